@@ -16,13 +16,16 @@ import { finalReadsIn, type WeakerInput } from "./final-reads.js";
 import { checkerName, KeyJudge, unknownFor } from "./judge-key.js";
 import { rowsOf } from "./reads.js";
 
+/** The weaker models are defined only for registers. Each key of the model `kv` is a register too. */
 const isRegister = (model: AnyModel): boolean => model.register || model === kv;
+
 const keysOf = ({ operations }: WeakerInput): readonly KeySequence[] =>
   keysIn(operations instanceof History ? operations : inOrderOfCall(toArray(operations)));
 
 /**
- * Judges a history by `promise`. The final reads must also agree, and see every acknowledged write.
- * `isPrefix` says that the run is still going on. Then there is no search, and final reads are not judged.
+ * Judges a history by the consistency model `promise`. The final reads must also agree, and see every acknowledged
+ * write. `model` is the data type, such as a register. `isPrefix` says that the history is only the beginning of a run
+ * that is still going on. Then there is no search, and final reads are not judged.
  */
 export function checkWeaker(input: WeakerInput, model: AnyModel, promise: string | undefined, isPrefix = false) {
   const applicable = ["linearizable", ...(isRegister(model) ? weakerModels : [])].join(", ");
@@ -41,11 +44,15 @@ export function checkWeaker(input: WeakerInput, model: AnyModel, promise: string
   return isPrefix ? result : withModelsThatHold(observed, input, model);
 }
 
-/** Adds `stillHolds` to a violated result: the weaker models that hold. A linearizable key satisfies all of them. */
+/**
+ * Adds `stillHolds` to a violated result: the weaker models that hold nevertheless. A key that already has a
+ * linearization satisfies all of them, so only the other keys are judged.
+ */
 export function withModelsThatHold<Judged extends CheckerResult>(result: Judged, input: WeakerInput, model: AnyModel) {
   if (result.valid !== false || !isRegister(model)) return result;
 
-  const proved = new Set(result.keys?.flatMap(({ key, linearization }) => (linearization ? canonical(key) : [])));
+  const linearized = result.keys?.filter(({ linearization }) => linearization);
+  const proved = new Set(linearized?.map(({ key }) => canonical(key)));
   const unprovedKeys = keysOf(input).filter(({ key }) => !proved.has(canonical(key)));
   const results = judgeKeys(input, model, unprovedKeys, weakerModels, false);
   return { ...result, stillHolds: weakerModels.filter((_, index) => results[index]?.valid === true) };
@@ -70,23 +77,30 @@ function judgeKeys(
   if (byKey === null) return [];
 
   return promises.map((promise, index) => {
-    const found = byKey.flatMap((results) => results[index] ?? []);
-    const lack = promise === "eventual" ? "no key has a final read" : "no process made two operations that it orders";
-    if (found.length === 0)
-      return unknownFor("nothing-to-judge", `nothing could have contradicted ${promise}: ${lack}`);
-
-    // A run does not wait for the replicas after another violation, so a missed convergence counts only by itself.
-    const certain = found.flatMap(({ violations, isBoundByTime }) => (isBoundByTime ? [] : violations));
-    if (certain.length > 0) return resultOf(checkerName, certain);
-
-    const late = found.flatMap((result) => result.violations);
-    const unknown = found.flatMap((result) => result.unknown);
-    const message = `Each key by itself satisfies the model ${promise}.`;
-    const warnings = [...new Set(found.flatMap((result) => result.warnings ?? []))];
-    return {
-      ...resultOf(checkerName, late, undefined, unknown),
-      ...(warnings.length > 0 && { warnings }),
-      ...(late[0] ? { isBoundByTime: true } : { message }),
-    };
+    const ofKeys = byKey.map((results) => results[index] ?? null).filter((result) => result !== null);
+    return combineKeys(promise, ofKeys);
   });
+}
+
+/** Combines the results of those keys that could have broken the promise. */
+function combineKeys(promise: WeakerModel, results: readonly CheckerResult[]): CheckerResult {
+  if (results.length === 0) {
+    const lack = promise === "eventual" ? "no key has a final read" : "no process made two operations that it orders";
+    return unknownFor("nothing-to-judge", `nothing could have contradicted ${promise}: ${lack}`);
+  }
+
+  // A violation is "bound by time" if it says only that the replicas had not converged in time. After any other
+  // violation, a run does not wait for its replicas to converge. So if there is another one, only that is reported.
+  const certain = results.filter(({ isBoundByTime }) => !isBoundByTime).flatMap(({ violations }) => violations);
+  if (certain.length > 0) return resultOf(checkerName, certain);
+
+  const notConverged = results.flatMap((result) => result.violations);
+  const unknown = results.flatMap((result) => result.unknown);
+  const message = `Each key by itself satisfies the model ${promise}.`;
+  const warnings = [...new Set(results.flatMap((result) => result.warnings ?? []))];
+  return {
+    ...resultOf(checkerName, notConverged, undefined, unknown),
+    ...(warnings.length > 0 && { warnings }),
+    ...(notConverged.length > 0 ? { isBoundByTime: true } : { message }),
+  };
 }

@@ -12,21 +12,23 @@ export interface Edge {
 const maxStartNodes = 64;
 
 /**
- * Returns a short cycle, or null if there is none. The node `first` precedes all others, so an edge to it is a cycle.
+ * Returns a short cycle, or null if there is none. The node `first` counts as preceding all others, so a single edge
+ * that leads to it is returned as a cycle.
  */
 export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number): readonly Link[] | null {
   const loop = edges.find(({ from, to }) => to === first || from === to);
   if (loop !== undefined) return [loop];
 
+  // The sort needs nodes that count from 0, so each is shifted by one.
   const tails = Int32Array.from(edges, ({ from }) => from + 1);
   const heads = Int32Array.from(edges, ({ to }) => to + 1);
-  // A node without incoming or outgoing edges is on no cycle.
+  // An edge of a cycle is left over by a topological sort in both directions. Only such edges are searched.
   const forwards = sortTopologically(tails, heads);
   const backwards = sortTopologically(heads, tails);
 
   const edgesFrom = new Map<number, Link[]>();
   for (const [index, edge] of edges.entries())
-    if (forwards.isLeft(index) && backwards.isLeft(index)) addTo(edgesFrom, edge.from, edge);
+    if (forwards.isLeftOver(index) && backwards.isLeftOver(index)) addTo(edgesFrom, edge.from, edge);
 
   let best = null as readonly Link[] | null;
   let tried = 0;
@@ -40,8 +42,8 @@ export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number
 export interface TopologicalOrder {
   /** The nodes that no cycle leads to, in topological order. */
   readonly order: readonly number[];
-  /** Whether the edge with this index is left over, because its tail is on a cycle or behind one. */
-  readonly isLeft: (edge: number) => boolean;
+  /** Whether the sort could not remove the edge with this index, because it starts on a cycle or downstream of one. */
+  readonly isLeftOver: (edge: number) => boolean;
 }
 
 /**
@@ -63,6 +65,7 @@ export function sortTopologically(tails: Int32Array, heads: Int32Array): Topolog
   });
 
   incoming.forEach((count, node) => count === 0 && order.push(node));
+  // `order` is also the queue of nodes to remove, and grows during the loop.
   for (const node of order) {
     for (let edge = lastEdge[node] ?? -1; edge !== -1; edge = previousEdge[edge] ?? -1) {
       const head = heads[edge] ?? 0;
@@ -71,7 +74,7 @@ export function sortTopologically(tails: Int32Array, heads: Int32Array): Topolog
       if (remaining === 0) order.push(head);
     }
   }
-  return { order, isLeft: (edge: number): boolean => (incoming[tails[edge] ?? 0] ?? 0) > 0 };
+  return { order, isLeftOver: (edge: number): boolean => (incoming[tails[edge] ?? 0] ?? 0) > 0 };
 }
 
 /** A breadth-first search for the shortest cycle through `start` that has fewer than `bound` edges. */
@@ -84,7 +87,7 @@ function cycleThrough<Link extends Edge>(
   for (let length = 1, frontier = [start]; length < bound && frontier.length > 0; length++) {
     const edges = frontier.flatMap((node) => edgesFrom.get(node) ?? []);
     const cycle = edges.filter(({ to }) => to === start).slice(0, 1);
-    // The list grows during the loop, until it is back at the start.
+    // If an edge leads back to `start`, trace the path to it backwards. The loop also visits the edges that it appends.
     for (const { from } of cycle) {
       const before = reachedBy.get(from);
       if (before !== undefined) cycle.push(before);

@@ -2,9 +2,11 @@
 //
 // 1. Each read by itself must return a value that a write can have left (reads.ts).
 // 2. One order of the writes must satisfy the model (write-order.ts).
-// 3. If the key has a cas or a repeated value, step 2 sees only a part of the answers, and a search judges the rest
-//    (judge-weaker.ts).
+// 3. If the key has a cas or a repeated value, step 2 cannot use every answer, such as that of a refused cas. A search
+//    (judge-weaker.ts) then judges all of them.
 // 4. The final reads must agree, and their value must be able to stand last in that order (final-reads.ts).
+//
+// A "row" is the index of an operation in the table of reads.ts.
 import { toArray, type Operation } from "../../history/index.js";
 import { checkFailedButSeen } from "../checkers/failed-but-seen.js";
 import type { Budget } from "../common/budget.js";
@@ -20,32 +22,39 @@ import type { FinalReadFinder, WeakerInput } from "./final-reads.js";
 import { judgeWeaker, modelOf } from "./judge-weaker.js";
 import { wrongRead, type Rows } from "./reads.js";
 import { initialWrite } from "./sessions.js";
-import { orderWrites, uncertain } from "./write-order.js";
+import { orderWrites, uncertain, type FinalRead } from "./write-order.js";
 
 /** What the keys of one check share. */
 interface Check extends Pick<WeakerInput, "initial" | "clock"> {
   readonly model: AnyModel;
+  /** Whether the history is only the beginning of a run that is still going on. */
   readonly isPrefix: boolean;
   readonly budget: Budget;
   readonly finalReads: FinalReadFinder;
 }
 
 export const checkerName = "consistency";
+
+/** A result of this checker with the verdict "unknown". */
 export const unknownFor = (code: UnknownReason["code"], message: string): CheckerResult =>
   resultOf(checkerName, [], undefined, [{ code, message }]);
 
-/** A longer key gets no search for an order that explains its cas operations and its repeated values. */
+/** A key with more operations than this does not get the search of step 3, unless it proves to be linearizable. */
 const maxSearched = 100_000;
 const searchAdvice = `use only get and put, and write each value once; a search takes at most ${maxSearched} operations of a key`;
 const finalReadAdvice =
   "end the test with a read through each node; in history.edn, mark these reads with :final? true";
 const lossNotTested =
   "On a key with a cas or a repeated value, the search leaves out that the final reads come last, so a lost write may have been missed.";
+
 const holding: SequentialFinding = { holds: true, witness: [] };
 const undecided: SequentialFinding = { holds: "unknown", witness: [] };
+
 /**
- * A session guarantee alone leaves the order of the writes so free that it explains reads which plainly go back.
- * So without a final read, a guarantee is valid only if it also holds together with its companion in this table.
+ * One session guarantee alone allows so many orders of the writes that it can explain nearly any reads. For example,
+ * monotonic reads explains "get 2, get 1" by ordering write 2 first, even if one process wrote 1 and then 2. So unless
+ * a final read fixes the last write, a guarantee counts as valid only if it also holds with its companion in this
+ * table.
  */
 const judgedWith: Partial<Record<WeakerModel, WeakerModel>> = {
   "read-your-writes": "writes-follow-reads",
@@ -55,7 +64,10 @@ const judgedWith: Partial<Record<WeakerModel, WeakerModel>> = {
 };
 
 export class KeyJudge {
-  /** The cached result of the search. True if the key is linearizable, and false if it is too long for a search. */
+  /**
+   * The cached result of step 3: true if the key is linearizable, false if it is too long for a search, and otherwise
+   * what the search found for each model.
+   */
   #searched: WeakerModels | boolean | undefined;
 
   constructor(
@@ -66,53 +78,45 @@ export class KeyJudge {
 
   /** Returns the key's result, or null if its operations could not have broken the model. Throws BudgetExhausted. */
   judge(promise: WeakerModel): CheckerResult | null {
-    const rows = this.rows;
-    const { budget, isPrefix } = this.check;
+    const { rows } = this;
     if (promise === "regular" && rows.hasCas) return this.#unknown("not-applicable", "a regular register has no cas");
 
+    // Step 1.
     const wrong = this.#wrongRead(promise);
     if (wrong !== null) return wrong;
 
+    // Step 2. The models `regular` and `eventual` do not constrain the order of the writes.
     const orderingModels = promise === "regular" || promise === "eventual" ? [] : [promise];
     const { finals, endings, isOverdue } = this.#finalReads(promise);
-    const fits = (ending: (typeof endings)[0]) =>
-      budget.leftMs > 0 && orderWrites(rows, orderingModels, ending).cycle.length === 0;
-    const final = (endings.length > 1 ? endings.find(fits) : undefined) ?? endings[0];
-    budget.poll();
+    const final = this.#chooseEnding(endings, orderingModels);
+    this.check.budget.poll();
     const { cycle, pairs } = orderWrites(rows, orderingModels, final);
+
+    // A cycle that needs the final read may only mean that the replicas lag, so it is left to step 4.
     const cycleWithoutFinal = cycle.length > 0 && final !== undefined ? orderWrites(rows, orderingModels).cycle : cycle;
     const noOrder = `No order of the writes satisfies ${promise}`;
     if (cycleWithoutFinal.length > 0)
       return this.#violated("stale read", promise, noOrder, this.#withSources(cycleWithoutFinal));
 
-    const needsNoSearch = rows.isExact || orderingModels.length === 0 || isPrefix;
+    // Step 3.
+    const needsNoSearch = rows.isExact || orderingModels.length === 0 || this.check.isPrefix;
     const { holds, witness } = needsNoSearch ? holding : this.#search(promise);
     if (holds === false) {
       const core = toArray(this.key.operations).filter(({ index }) => witness.includes(index));
       return this.#violated("wrong answer", promise, noOrder, core);
     }
 
+    // Step 4.
     if (finals.length > 1 || cycle.length > 0) {
-      // If the last write to begin has survived, then an earlier read was wrong.
-      const name = (final?.write ?? 0) >= (final?.acknowledged.at(-1) ?? 0) ? "stale read" : "lost write";
-      const why = `No order of the writes that ends with the final value satisfies ${promise}`;
-      const late =
-        finals.length > 1
-          ? this.#violated("replica divergence", promise, "The final reads differ", finals)
-          : this.#violated(name, promise, why, this.#withSources(cycle));
-      if (isOverdue) return { ...late, isBoundByTime: true };
-      return this.#unknown("not-settled", `${late.violations[0]?.message} The replicas may need more time`);
+      const notConverged = this.#notConverged(promise, finals, final, cycle);
+      if (isOverdue) return { ...notConverged, isBoundByTime: true };
+      return this.#unknown("not-settled", `${notConverged.violations[0]?.message} The replicas may need more time`);
     }
+
     if (holds !== true)
       return this.#unknown("budget", `the search for an order did not decide ${promise}`, searchAdvice);
-
-    const companion = final === undefined ? judgedWith[promise] : undefined;
-    if (companion !== undefined && orderWrites(rows, [promise, companion]).cycle.length > 0)
-      return this.#unknown(
-        "nothing-to-judge",
-        `${promise} or ${companion} fails, and no final read tells which`,
-        finalReadAdvice,
-      );
+    const doubt = final === undefined ? this.#unknownIfCompanionFails(promise) : null;
+    if (doubt !== null) return doubt;
 
     const isTested =
       promise === "eventual" ? finals.length > 0 : pairs > 0 || ["sequential", "regular"].includes(promise);
@@ -120,6 +124,41 @@ export class KeyJudge {
     return isTested ? { ...resultOf(checkerName, []), ...(mayMissLoss && { warnings: [lossNotTested] }) } : null;
   }
 
+  /** If the final value was written several times, prefers a write that can stand last. Otherwise takes the first. */
+  #chooseEnding(endings: readonly FinalRead[], models: readonly WeakerModel[]): FinalRead | undefined {
+    if (endings.length <= 1) return endings[0];
+
+    const canStandLast = (ending: FinalRead): boolean =>
+      this.check.budget.leftMs > 0 && orderWrites(this.rows, models, ending).cycle.length === 0;
+    return endings.find(canStandLast) ?? endings[0];
+  }
+
+  /** The violation that the final reads differ, or that `cycle` keeps the final value from standing last. */
+  #notConverged(
+    promise: WeakerModel,
+    finals: readonly Operation[],
+    final: FinalRead | undefined,
+    cycle: readonly number[],
+  ): CheckerResult {
+    if (finals.length > 1) return this.#violated("replica divergence", promise, "The final reads differ", finals);
+
+    // If no acknowledged write began after the write of the final value, then nothing was lost, and an earlier read
+    // must have been wrong.
+    const hasNewestSurvived = (final?.write ?? 0) >= (final?.acknowledged.at(-1) ?? 0);
+    const why = `No order of the writes that ends with the final value satisfies ${promise}`;
+    return this.#violated(hasNewestSurvived ? "stale read" : "lost write", promise, why, this.#withSources(cycle));
+  }
+
+  /** Returns "unknown" if the promise cannot hold together with its companion (see `judgedWith`), and else null. */
+  #unknownIfCompanionFails(promise: WeakerModel): CheckerResult | null {
+    const companion = judgedWith[promise];
+    if (companion === undefined || orderWrites(this.rows, [promise, companion]).cycle.length === 0) return null;
+
+    const why = `${promise} or ${companion} fails, and no final read tells which`;
+    return this.#unknown("nothing-to-judge", why, finalReadAdvice);
+  }
+
+  /** Step 1: returns the violation of the first read that is wrong by itself, or null. */
   #wrongRead(promise: WeakerModel): CheckerResult | null {
     const wrong = wrongRead(this.rows, promise);
     const [read, replacer] = this.#operationsAt(wrong);
@@ -127,7 +166,9 @@ export class KeyJudge {
 
     const { output: value, index } = read;
     const kind = [checkerName, promise] as const;
-    const core = [...this.#withSources(wrong.slice(0, 1)).slice(0, -1), replacer ?? [], read].flat();
+    // `#withSources` ends with the read itself, which is cut off here, because it must come last.
+    const sourceOfRead = this.#withSources(wrong.slice(0, 1)).slice(0, -1);
+    const core = replacer === undefined ? [...sourceOfRead, read] : [...sourceOfRead, replacer, read];
     const violation =
       replacer === undefined
         ? (checkFailedButSeen([this.key], this.check.initial).violations[0] ??
@@ -136,7 +177,10 @@ export class KeyJudge {
     return resultOf(checkerName, [{ culprit: index, ...violation, checker: checkerName }]);
   }
 
-  /** Finds the final reads. `endings` has one entry for each write that the first may have returned, latest first. */
+  /**
+   * Finds the final reads. `endings` lists the ways in which the order of writes may end: one for each write whose
+   * value the first final read may have returned, with the latest write first.
+   */
   #finalReads(promise: WeakerModel) {
     const { source, value, position, return: endNs, isWrite, processOf } = this.rows;
     const { operations } = this.key;
@@ -150,14 +194,16 @@ export class KeyJudge {
 
     let writes = [source[read] ?? initialWrite];
     if (writes[0] === uncertain) {
-      // If an earlier write of a process can stand last, then so can its last write of that value.
-      const all = source.filter((_, row) => isWrite(row) && value[row] === value[read]);
-      writes = [...new Map([...all].map((row) => [processOf(row), row])).values()].sort((one, other) => other - one);
+      // The value was written several times. If an earlier write of a process can stand last, then so can its last
+      // write of that value. So one write per process is enough.
+      const writesOfValue = source.filter((_, row) => isWrite(row) && value[row] === value[read]);
+      const lastByProcess = new Map([...writesOfValue].map((row) => [processOf(row), row]));
+      writes = [...lastByProcess.values()].sort((one, other) => other - one);
     }
     return { ...found, endings: writes.map((write) => ({ read, write, acknowledged })) };
   }
 
-  /** Whether the model also holds with the answers that the rows leave out. */
+  /** Step 3: whether the promise also holds with the answers that step 2 cannot use. */
   #search(promise: WeakerModel): SequentialFinding {
     const { model, initial, budget } = this.check;
     const all = toArray(this.key.operations);
@@ -169,9 +215,12 @@ export class KeyJudge {
 
     if (typeof found === "boolean") return found ? holding : undecided;
     if (promise === "sequential" || found.sequential.holds === true) return found.sequential;
-    return found.guarantees.find(({ guarantee, given }) => modelOf(guarantee) === promise && !given[0]) ?? undecided;
+    // A finding that depends on other guarantees (`given`) says nothing about this one alone.
+    const finding = found.guarantees.find(({ guarantee, given }) => modelOf(guarantee) === promise && !given[0]);
+    return finding ?? undecided;
   }
 
+  /** The operations of these rows. A negative row, such as `initialWrite`, has none. */
   #operationsAt(rows: readonly number[]): readonly Operation[] {
     return rows.flatMap((row) => (row < 0 ? [] : (this.key.operations.at(this.rows.position[row] ?? 0) ?? [])));
   }
@@ -181,10 +230,12 @@ export class KeyJudge {
     return this.#operationsAt([...new Set(rows.flatMap((row) => [this.rows.source[row] ?? uncertain, row]))]);
   }
 
+  /** A result with one violation of the class `name`. Its message is `why`, followed by the last eight operations. */
   #violated(name: string, promise: WeakerModel, why: string, operations: readonly Operation[]): CheckerResult {
     const core = operations.toSorted((one, other) => one.callNs - other.callNs);
     const lines = legendOf(new Set(core.slice(-8).map(({ index }) => index)), core, this.check.clock);
-    const message = `${why}${lines.length === 0 ? "" : ": "}${lines.map(({ text }) => text).join("; ")}.`;
+    const listed = lines.map(({ text }) => text).join("; ");
+    const message = lines.length === 0 ? `${why}.` : `${why}: ${listed}.`;
     return resultOf(checkerName, [{ ...violationAt(name, [checkerName, promise], core, message), key: this.key.key }]);
   }
 

@@ -1,6 +1,7 @@
-// Finds the weaker models that one key still satisfies. It tries sequential consistency first, and then the four
-// session guarantees (see write-order.ts). Every kind of answer counts, including that of a cas. The result covers only
-// this key, because a history whose keys are each sequentially consistent need not be so as a whole.
+// Finds the consistency models below linearizability (the "weaker models") that one key still satisfies. It tries
+// sequential consistency first, and then the four session guarantees (see write-order.ts). Every kind of answer counts,
+// including that of a cas. The result covers only this key, because a history whose keys are each sequentially
+// consistent need not be so as a whole.
 //
 // A "witness" is a set of operations that break a model by themselves. A "position" is an index into the key's list of
 // operations.
@@ -19,6 +20,7 @@ import { orderWrites, uncertain } from "./write-order.js";
 
 /** A witness with more operations than this is too long to read, and is left out. */
 const maxWitness = 200;
+/** The search for a sequential order gives up after it has visited this many states. */
 const searchConfigurations = 50_000;
 
 /** Guarantees about writes come first, because reads are judged against the order of writes. */
@@ -28,7 +30,7 @@ export const guarantees = ["monotonic writes", "writes follow reads", "monotonic
 export const modelOf = (guarantee: SessionGuarantee) => guarantee.replaceAll(" ", "-") as WeakerModel;
 
 /**
- * Judges all operations on one key against the weaker models.
+ * Judges all operations on one key against the weaker models. `timeMs` limits the search for a sequential order.
  * Only registers get the session guarantees. A caller that has already normalised the register passes `normalised`.
  */
 export function judgeWeaker(
@@ -46,38 +48,60 @@ export function judgeWeaker(
       guarantees.map((guarantee) => ({ guarantee, holds, given: [], witness })),
     );
 
-  const judged = model.register ? casRegister : model;
-  const isVerified = (order: readonly number[]): boolean =>
-    judged.open((opened) => isSequentialOrder(opened, opened.initial(initial), operations, order));
-  const search = (): SequentialFinding => {
-    const budget = new Budget({ timeMs, configurations: searchConfigurations });
-    const holds = withinBudget(() => {
-      const order = judged.open((opened) => searchSequential(opened, opened.initial(initial), operations, budget));
-      if (order === null) return false;
-      return isVerified(order) ? true : null;
-    });
-    // The only witness is the whole history, which would not help.
-    return { holds: holds ?? "unknown", witness: [] };
-  };
+  if (!model.register) return summarise(searchForOrder(model, operations, initial, timeMs), []);
 
-  if (!model.register) return summarise(search(), []);
   const normal = normalised ?? normaliseRegister(operations, initial);
   const reading = "values" in normal ? readSessions(normal, operations) : { witness: normal.operations };
   if ("witness" in reading) return sameForAll(false, indicesOf(reading.witness));
 
-  // A contradiction counts only if it follows from what is known. An order may rest on a guess, because it is verified.
+  // If a value was written several times, it is only a guess which write a read saw. So a contradiction counts only if
+  // it follows from what is known. An order may rest on the guess, because it is verified against the operations.
   const { known, guess } = reading;
   const certain = judgeBlocks(known);
   const guessed = guess === known || guess === null || "witness" in certain ? certain : judgeBlocks(guess);
-  if ("order" in guessed && isVerified(guessed.order)) return sameForAll(true, []);
-  const sequential = "witness" in certain ? { holds: false, witness: indicesOf(certain.witness) } : search();
+  if ("order" in guessed && isVerified(casRegister, operations, initial, guessed.order)) return sameForAll(true, []);
+
+  const sequential =
+    "witness" in certain
+      ? { holds: false, witness: indicesOf(certain.witness) }
+      : searchForOrder(casRegister, operations, initial, timeMs);
   if (sequential.holds === true) return sameForAll(true, []);
 
   const found = judgeGuarantees(known, guess).map((answer) => ({ ...answer, witness: indicesOf(answer.witness) }));
   return summarise(sequential, found);
 }
 
-/** Accepts each guarantee that can hold together with those accepted before. The witnesses hold positions. */
+/** Whether `order`, a list of positions, proves sequential consistency. */
+function isVerified(
+  model: AnyModel,
+  operations: readonly Operation[],
+  initial: JsonValue,
+  order: readonly number[],
+): boolean {
+  return model.open((opened) => isSequentialOrder(opened, opened.initial(initial), operations, order));
+}
+
+/** Decides sequential consistency by a search. The result is "unknown" if the search runs out of its budget. */
+function searchForOrder(
+  model: AnyModel,
+  operations: readonly Operation[],
+  initial: JsonValue,
+  timeMs: number,
+): SequentialFinding {
+  const budget = new Budget({ timeMs, configurations: searchConfigurations });
+  const holds = withinBudget(() => {
+    const order = model.open((opened) => searchSequential(opened, opened.initial(initial), operations, budget));
+    if (order === null) return false;
+    return isVerified(model, operations, initial, order) ? true : null;
+  });
+  // A failed search does not tell which operations are at fault, so there is no witness.
+  return { holds: holds ?? "unknown", witness: [] };
+}
+
+/**
+ * Judges the guarantees one after the other, and accepts each that can hold together with those accepted before.
+ * `known` and `guess` come from `readSessions`. The witnesses hold positions.
+ */
 export function judgeGuarantees(known: Sessions, guess: Sessions | null): readonly GuaranteeFinding[] {
   const accepted: SessionGuarantee[] = [];
   return guarantees.map((guarantee): GuaranteeFinding => {
@@ -85,13 +109,17 @@ export function judgeGuarantees(known: Sessions, guess: Sessions | null): readon
     const { witness, by } = contradictionIn(known, wanted);
     const given = accepted.filter((earlier) => by.includes(modelOf(earlier)));
     if (by.length > 0) return { guarantee, holds: false, given, witness };
+
     const holds = guess === known || (guess !== null && contradictionIn(guess, wanted).by.length === 0);
     if (holds) accepted.push(guarantee);
     return { guarantee, holds: holds || "unknown", given, witness };
   });
 }
 
-/** Looks for a cycle that rules out the `wanted` models. A successful cas counts as a read followed by a write. */
+/**
+ * Looks for a cycle of writes that rules out the `wanted` models. A successful cas counts as a read followed by a
+ * write. Returns the models that take part in the cycle (`by`), which is an empty list if there is none, and a witness.
+ */
 function contradictionIn({ sessions, provedBy }: Sessions, wanted: readonly WeakerModel[]) {
   const rows = sessions.flatMap((steps, process) =>
     steps.flatMap(({ position, sees, writes }) => [
@@ -113,6 +141,7 @@ function summarise(sequential: SequentialFinding, found: readonly GuaranteeFindi
   return { strongest: strongestOf(sequential, found), sequential, guarantees: found };
 }
 
+/** Names the strongest models that hold, in words for the user. */
 function strongestOf(sequential: SequentialFinding, found: readonly GuaranteeFinding[]): string {
   if (sequential.holds === true) return "sequential consistency";
   const holding = found.filter(({ holds }) => holds === true).map(({ guarantee }) => guarantee);

@@ -1,5 +1,6 @@
 // Turns one key into a table with a row for each operation, and judges each read by itself. The table is stored in
 // columns of numbers (see engines/register/columns.ts), so a million operations need no objects.
+// The "source" of a read is the row of the write whose value it returned.
 import { countWhile } from "../../common/index.js";
 import { type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { WeakerModel } from "../common/consistency.js";
@@ -13,9 +14,13 @@ import { uncertain, type Accesses } from "./write-order.js";
 /** The source of a read whose value was never written. */
 const noWrite = -3;
 
+/** The table of one key. Failed operations and indeterminate reads have no row. */
 export interface Rows extends RegisterColumns, Required<Accesses> {
   readonly hasCas: boolean;
-  /** Whether the rows hold every answer, and only one write fits each read. If so, no search is needed. */
+  /**
+   * Whether the key has no cas, no put that returns anything, and no read of a value that was written twice.
+   * If so, ordering the writes (write-order.ts) judges every answer, and no search is needed.
+   */
   readonly isExact: boolean;
 }
 
@@ -24,25 +29,26 @@ export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scra
   const filler = new ColumnFiller(operations.length, initial, scratch);
   const processes = [] as number[];
   let hasCas = false;
-  let hasAnswers = false;
+  let hasPutAnswers = false;
 
   for (const operation of operations) {
-    // A delete that found nothing may have written nothing. A fractional process number puts it in a session of its
-    // own.
-    const isVoid = operation.function === "delete" && statusIn(operation.output) === "not-found";
-    const position = processes.push(isVoid ? processes.length + 0.5 : operation.process) - 1;
+    // A delete that found nothing may have written nothing, so it must not constrain the rest of its session. It gets a
+    // session of its own, by a fractional process number that no other operation has.
+    const isEmptyDelete = operation.function === "delete" && statusIn(operation.output) === "not-found";
+    const position = processes.push(isEmptyDelete ? processes.length + 0.5 : operation.process) - 1;
     if (operation.outcome === "fail") continue;
 
     const isPut = operation.function === "put" || operation.function === "delete";
     hasCas ||= operation.function === "cas";
-    hasAnswers ||= isPut && operation.output !== null;
-    const isPlain = !isPut || (operation.function === "put" && operation.output === null);
-    // The columns would take a put that replaces an equal value for a read.
+    hasPutAnswers ||= isPut && operation.output !== null;
+    const needsNoRewrite = !isPut || (operation.function === "put" && operation.output === null);
+    // A delete is stored as a put of null. If a put reports that it replaced an equal value, the columns would store it
+    // as a read. It has to stay a write, so that output is dropped.
     const output =
-      isPlain || canonical(previousIn(operation.output) ?? null) === canonical(operation.input)
+      needsNoRewrite || canonical(previousIn(operation.output) ?? null) === canonical(operation.input)
         ? null
         : operation.output;
-    filler.add(isPlain ? operation : { ...operation, function: "put", output }, position);
+    filler.add(needsNoRewrite ? operation : { ...operation, function: "put", output }, position);
   }
 
   const columns = filler.columns();
@@ -58,7 +64,8 @@ export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scra
     return kind[row] === readKind ? (writers[seen] ?? 0) : uncertain;
   });
 
-  const isExact = !hasCas && !hasAnswers && !source.includes(uncertain);
+  const isExact = !hasCas && !hasPutAnswers && !source.includes(uncertain);
+  // For a row that expected the value `old`, the write of that value. An indeterminate cas may have replaced nothing.
   const replacedBy = (old: number, row: number) =>
     columns.return[row] === Infinity ? noWrite : (writers[old] ?? noWrite);
   const replaced = isExact ? new Int32Array() : columns.expected.map(replacedBy);
@@ -67,8 +74,9 @@ export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scra
 }
 
 /**
- * The row of the first read whose value no write can have left. If it is stale, the row of the write that had replaced
- * the value follows. Only `regular` and `eventual` compare the times of different processes.
+ * Returns the row of the first read whose value no write can have left, or an empty list. If the read is stale, the
+ * list also has the row of the write that had replaced the value. Only `regular` and `eventual` compare the times of
+ * different processes: for `eventual`, a write of the value must have begun before the read ended.
  *
  * `regular` is MWRegWeak of Shao, Welch, Pierce and Lee ("Multiwriter Consistency Conditions for Shared Memory
  * Registers", 2011): each read by itself is linearizable with all writes. So it returns the value of a write that began
@@ -82,7 +90,10 @@ export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
   }
 
   const endNs = (row: number): number => (row < count ? (rows.return[row] ?? 0) : Infinity);
-  /** For each row, the acknowledged write from there on that ends first, or `count`. */
+  /**
+   * For each row, the acknowledged write that ends first among this row and the later ones, or `count` if there is
+   * none. For `eventual` all entries stay `count`, so that no write counts as replaced.
+   */
   const firstToEnd = new Int32Array(count + 1).fill(count);
   if (promise === "regular") {
     let first = count;
@@ -92,29 +103,33 @@ export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
     }
   }
 
-  /** For each value, the first write that has certainly replaced all of its writes so far, or `count`. */
+  /**
+   * For each value, the earliest-ending write that began after all writes of the value so far had ended. The entry is
+   * `count` if there is no such write, and `noWrite` if the value has not been written yet.
+   */
   const replacedBy = new Int32Array(rows.values.size).fill(noWrite).fill(firstToEnd[0] ?? count, 0, 1);
   for (let row = 0; row < count; row++) {
     const rowValue = value[row] ?? 0;
     const untilNs = endNs(row);
-    const known = replacedBy[rowValue] ?? noWrite;
+    const replacer = replacedBy[rowValue] ?? noWrite;
     const hasBegun = (otherRow: number) => (call[otherRow] ?? Infinity) <= untilNs;
     if (isWrite(row)) {
       const next = firstToEnd[countWhile(count, hasBegun)] ?? count;
-      if (known === noWrite || endNs(next) > endNs(known)) replacedBy[rowValue] = next;
-    } else if (kind[row] === readKind && (known === noWrite || endNs(known) < (call[row] ?? 0))) {
+      if (replacer === noWrite || endNs(next) > endNs(replacer)) replacedBy[rowValue] = next;
+    } else if (kind[row] === readKind && (replacer === noWrite || endNs(replacer) < (call[row] ?? 0))) {
       // No earlier write explains this read. Look for a write of its value that began during the read.
       let later = Math.max(row + 1, source[row] ?? 0);
       while (hasBegun(later) && !(isWrite(later) && value[later] === rowValue)) later += 1;
-      if (!hasBegun(later)) return known === noWrite ? [row] : [row, known];
+      if (!hasBegun(later)) return replacer === noWrite ? [row] : [row, replacer];
     }
   }
   return [];
 }
 
 /**
- * By jepsen.io, a read observes the effects of its process's writes. So it must not return an older one of them than
- * the last, although the formal definition could order the two the other way round.
+ * Finds a read that returned an older write of its own process than the last one. Returns the rows of the read and of
+ * that last write, or an empty list. The formal definition of read your writes would allow such a read, by ordering the
+ * two writes the other way round. The definition of jepsen.io forbids it, and Minos follows that.
  */
 function readOfReplacedOwnWrite({ count, source, isWrite, processOf }: Rows): readonly number[] {
   const lastWrites = new Map<number | undefined, number>();

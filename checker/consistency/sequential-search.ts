@@ -30,6 +30,7 @@ export function searchSequential<State>(
       const position = queue[point.heads[session] ?? 0] ?? -1;
       const operation = operations[position];
       if (operation === undefined) continue;
+
       const after = model.step(point.state, operation);
       if (after === "illegal") continue;
       const heads = point.heads.with(session, (point.heads[session] ?? 0) + 1);
@@ -43,7 +44,7 @@ export function searchSequential<State>(
       choices.push({ point: next, call: operation.callNs });
     }
 
-    // Try the earliest call first, because most histories are nearly in order.
+    // Try the earliest call first, because most histories are nearly in order. It goes onto the stack last.
     choices.sort((one, other) => other.call - one.call);
     for (const choice of choices) stack.push(choice.point);
   }
@@ -55,7 +56,7 @@ interface Point<State> {
   /** For each queue, how many of its operations were taken. */
   readonly heads: readonly number[];
   readonly state: State;
-  /** How many answered operations were taken. */
+  /** How many operations with the outcome `ok` were taken. The order is complete when it has all of them. */
   readonly answered: number;
   /** The position of the operation that was taken last, and the node before it. Null at the root. */
   readonly last: { readonly position: number; readonly before: Point<State> } | null;
@@ -67,7 +68,7 @@ function orderOf(point: Point<unknown>): readonly number[] {
   return order.reverse();
 }
 
-/** Groups positions by process, without failed operations and unanswered reads. */
+/** Groups the positions of the operations by process. Leaves out failed operations and indeterminate reads. */
 function queuesOf<State>(model: Model<State>, operations: readonly Operation[]): readonly (readonly number[])[] {
   // The sort is stable, so simultaneous calls keep their order.
   const inOrder = [...operations.entries()].sort(([, one], [, other]) => one.callNs - other.callNs);

@@ -1,5 +1,5 @@
 // Groups the operations on one register into sessions, one for each process, and finds the write that each operation
-// saw. The weaker models need no more than that, because they ignore real time between sessions.
+// saw. The models below linearizability need no more than that, because they ignore real time between sessions.
 //
 // Values are the numbers that engines/register/normalise.ts gives them, and 0 is the initial value.
 import type { Operation } from "../../history/index.js";
@@ -31,15 +31,16 @@ export interface Sessions {
   readonly provedBy: ReadonlyMap<number, number>;
 }
 
+/** The result of `readSessions`. */
 export type Reading =
   /**
-   * `known` holds only what is certain. `guess` is one possible completion, or null.
-   * They are the same object if everything is certain.
+   * `known` holds only what is certain. `guess` also has a guessed write for each operation that several writes could
+   * explain, or is null if guessing failed. They are the same object if everything is certain.
    */
   | { readonly known: Sessions; readonly guess: Sessions | null }
   /**
-   * An operation saw a value that was never written, which no model explains.
-   * If it is indeterminate, the witness includes the operations that prove it happened.
+   * An operation saw a value that was never written, which no model explains. `witness` holds its position, and, if it
+   * is indeterminate, the positions of the operations that prove that it happened.
    */
   | { readonly witness: readonly number[] };
 
@@ -47,10 +48,10 @@ export type Reading =
 const maxGuessing = 5_000_000;
 
 /**
- * Finds the write that each operation saw.
- * This is certain if the value has one source: a single write, or the initial value. Such a write
- * happened even if it is indeterminate. Otherwise the guess is the last write called before the
- * answer.
+ * Finds the write that each operation saw. This is certain if the value has one source: a single write, or the initial
+ * value. Such a write happened even if it is indeterminate. If the value has several sources, the guess is the last of
+ * its writes that was called before the operation returned.
+ * `originals` is the list from which the register was normalised, which tells the process of each operation.
  */
 export function readSessions({ operations }: NormalisedRegister, originals: readonly Operation[]): Reading {
   const writers = groupBy(operations.filter(isWrite), ({ value }) => value);
@@ -59,12 +60,13 @@ export function readSessions({ operations }: NormalisedRegister, originals: read
   const provedBy = new Map<number, number>();
   const ambiguous: RegisterOperation[] = [];
 
+  // Start from the operations that returned. Each indeterminate write that one of them saw joins the list.
   const waiting = operations.filter(({ required }) => required);
   for (let operation = waiting.pop(); operation !== undefined; operation = waiting.pop()) {
     if (happened.has(operation)) continue;
     happened.add(operation);
 
-    const value = seenBy(operation);
+    const value = valueSeenBy(operation);
     if (value === null) continue;
     if (value === "something") {
       ambiguous.push(operation);
@@ -95,6 +97,7 @@ export function readSessions({ operations }: NormalisedRegister, originals: read
   return { known: certain, guess: { sessions: bySession(happened, originals, sees), provedBy } };
 }
 
+/** The writes of each value, by its number. */
 type Writers = ReadonlyMap<number, readonly RegisterOperation[]>;
 
 /**
@@ -107,20 +110,22 @@ function guessWriters(
   writers: Writers,
 ): Map<RegisterOperation, number> | null {
   const guessed = new Map<RegisterOperation, number>();
-  const answered = [...writers.values()].flat().filter(({ required }) => required);
+  const acknowledgedWrites = [...writers.values()].flat().filter(({ required }) => required);
   let examined = 0;
 
-  // The list grows during the loop.
+  // The loop also visits the operations that it appends to `ambiguous`.
   for (const operation of ambiguous) {
-    const value = seenBy(operation);
+    const value = valueSeenBy(operation);
+    // A refused cas saw any value but the one that it expected.
     const excluded = value === "something" ? operation.value : null;
-    const candidates = value === "something" ? answered : (writers.get(value ?? 0) ?? []);
+    const candidates = value === "something" ? acknowledgedWrites : (writers.get(value ?? 0) ?? []);
     examined += candidates.length;
     if (examined > maxGuessing) return null;
 
     const others = candidates.filter((write) => write !== operation && write.value !== excluded);
     const begun = others.filter(({ call }) => call <= operation.return);
-    // Take the last write that was called before the answer, or else any. The operation itself stands for "no write".
+    // Take the last write that was called before the operation returned, or else any write. If there is none, `source`
+    // is the operation itself.
     const source = begun.reduce(
       (last, next) => (next.call > last.call ? next : last),
       begun[0] ?? others.at(-1) ?? operation,
@@ -130,18 +135,21 @@ function guessWriters(
     if (source === operation && !canBeInitial) return null;
     guessed.set(operation, source === operation ? initialWrite : source.position);
     if (happened.has(source)) continue;
-    // An unknown cas that happened needs a writer of its own expected value.
+    // The guess says that this write happened. If it is an indeterminate cas, its expected value needs a write too.
     happened.add(source);
     if (source.kind === "cas") ambiguous.push(source);
   }
   return guessed;
 }
 
-/** Adds the operations that prove that a witness's unknown operations happened. */
+/**
+ * Completes a witness, a set of positions that contradict each other: for each indeterminate write among them, it adds
+ * the operation that proves that the write happened. Returns the positions in ascending order.
+ */
 export function withProofs(witness: Iterable<number>, provedBy: Sessions["provedBy"]): readonly number[] {
   const all = new Set(witness);
   all.delete(initialWrite);
-  // The set grows during the loop, because a proof may need a proof. Each chain ends at an answer.
+  // The loop also visits the positions that it adds, because the proof may itself be an indeterminate cas.
   for (const position of all) {
     const proof = provedBy.get(position);
     if (proof !== undefined) all.add(proof);
@@ -149,8 +157,8 @@ export function withProofs(witness: Iterable<number>, provedBy: Sessions["proved
   return [...all].sort((one, other) => one - other);
 }
 
-/** The value that an operation saw. A failed cas that does not tell the value saw `something`. */
-function seenBy(operation: RegisterOperation): number | "something" | null {
+/** The value that an operation saw, or null for a put. A refused cas that does not report the value saw `something`. */
+function valueSeenBy(operation: RegisterOperation): number | "something" | null {
   return operation.kind === "not" ? "something" : observedValue(operation);
 }
 

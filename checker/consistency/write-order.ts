@@ -10,27 +10,36 @@
 //   monotonic writes     the writes of a session stand in the session's order;
 //   writes follow reads  what was visible to a read stands before the later writes of its session.
 //
-// Fewer visible writes are always better, so each model only orders some pairs of writes. Models hold together iff
-// their pairs form no cycle.
+// The checker may choose which writes are visible to a read. Each further visible write only adds a constraint, so it
+// chooses just those that a guarantee demands. A guarantee then comes down to pairs of writes, of which the first must
+// precede the second. For example, if a session reads the value of write A and then that of write B, monotonic reads
+// requires that A precedes B. Several guarantees hold together exactly if all their pairs form no cycle.
+//
+// A session is the operations of one process. A "row" is the index of an operation in the table `Accesses`.
 import type { WeakerModel } from "../common/consistency.js";
 import { getOrCreate } from "../common/values.js";
 import { cycleIn, sortTopologically, type Edge } from "./graph.js";
 import { initialWrite } from "./sessions.js";
 
-/** The source of a read whose value has several writes. Such a read orders nothing. */
+/** Stands for the source of a read whose value was written several times. Such a read constrains no write. */
 export const uncertain = -2;
 
 /** The reads and writes of one key as a table. The rows of each process are in order of call. */
 export interface Accesses {
-  /** The row of the write whose value a row wrote or read. */
+  /**
+   * For a read, the row of the write whose value it returned, or `initialWrite` or `uncertain`. For a write, its row.
+   */
   readonly source: Int32Array;
-  /** The row of the write that a cas replaced, or that a put named as `previous`. Negative if it is not known. */
+  /**
+   * For a cas, or a put that reports the previous value, the row of the write whose value it replaced.
+   * The entry is negative if that row is not known.
+   */
   readonly replaced?: Int32Array;
   readonly isWrite: (row: number) => boolean;
   readonly processOf: (row: number) => number | undefined;
 }
 
-/** A final read, which shows the write that must stand last in the order. All numbers are rows. */
+/** A final read (see final-reads.ts), which shows the write that must stand last in the order. All numbers are rows. */
 export interface FinalRead {
   readonly read: number;
   /** The write whose value the read returned. */
@@ -42,98 +51,170 @@ export interface FinalRead {
 export interface WriteOrderResult {
   /** The rows that no order of the writes explains. Empty if there is an order. */
   readonly cycle: readonly number[];
-  /** How often a model compared a row with an earlier one of its session. With 0, nothing could have broken it. */
+  /** How many rows were constrained by an earlier row of their session. If none was, the models were hardly tested. */
   readonly pairs: number;
   /** The models that contribute an edge to the cycle. */
   readonly by: readonly WeakerModel[];
 }
 
 /** Decides whether one order of the writes satisfies all `models` and the final read. Takes linear time. */
-export function orderWrites(
-  { source, replaced, isWrite, processOf }: Accesses,
-  models: readonly WeakerModel[],
-  final?: FinalRead,
-): WriteOrderResult {
-  const count = source.length;
-  const sourceOf = (row: number): number => source[row] ?? uncertain;
-
-  // The edges are stored in columns. An edge says that the write `from` precedes the write `to`. The rows `earlier`
-  // and `later` are the evidence, and its label is the index of the model that demands it.
-  const edgeColumn = (): Int32Array => new Int32Array(count * (3 * models.length + 1));
-  const from = edgeColumn();
-  const to = edgeColumn();
-  const earlier = edgeColumn();
-  const later = edgeColumn();
-  const labels = edgeColumn();
-  let edgeCount = 0;
+export function orderWrites(accesses: Accesses, models: readonly WeakerModel[], final?: FinalRead): WriteOrderResult {
+  // A model adds at most three times as many edges as there are rows, and the final read at most one for each row.
+  const graph = new WriteGraph(accesses.source.length * (3 * models.length + 1));
   let pairs = 0;
-  let label = 0;
-  const addEdge = (tail: number, head: number, earlierRow: number, laterRow: number): void => {
-    if (tail === initialWrite || tail === head) return;
-    // Nothing stands before the initial value, so such an edge is a cycle.
-    from[edgeCount] = tail;
-    to[edgeCount] = head === initialWrite ? tail : head;
-    earlier[edgeCount] = earlierRow;
-    later[edgeCount] = laterRow;
-    labels[edgeCount] = label;
-    edgeCount += 1;
-  };
-
   for (const model of models) {
-    // For each process: its last row that orders later ones, and the writes that a read of its own write must see.
-    const sessions = new Map<number | undefined, { last: number; readonly ownWrites: number[] }>();
-    const linksReadsAndWrites = model === "read-your-writes" || model === "writes-follow-reads";
-    const beginsWithWrite = model === "read-your-writes" || model === "monotonic-writes";
-
-    for (let row = 0; row < count; row++) {
-      const write = sourceOf(row);
-      const ordersLaterRows = model === "sequential" || isWrite(row) === beginsWithWrite;
-      // A read of a later write of the same session breaks every model.
-      if (write > row && processOf(write) === processOf(row)) addEdge(write, initialWrite, row, write);
-      const replacedWrite =
-        model === "sequential" || model === "writes-follow-reads" ? (replaced?.[row] ?? uncertain) : uncertain;
-      if (replacedWrite >= 0) addEdge(replacedWrite, row, replacedWrite, row);
-      if (write === uncertain || !(ordersLaterRows || linksReadsAndWrites)) continue;
-
-      const session = getOrCreate(sessions, processOf(row), () => ({ last: -1, ownWrites: [] }));
-      const { last, ownWrites } = session;
-      if (ordersLaterRows) session.last = row;
-      if (linksReadsAndWrites && ordersLaterRows) {
-        // The node `count + row` stands for this row and those before it, which saves an edge for each pair.
-        addEdge(write, count + row, row, row);
-        if (last !== -1) addEdge(count + last, count + row, last, row);
-        if (isWrite(row)) ownWrites.push(row);
-      } else if (last !== -1) {
-        pairs += 1;
-        if (!linksReadsAndWrites) addEdge(sourceOf(last), write, last, row);
-        else if (isWrite(row) || write < 0 || processOf(write) !== processOf(row))
-          addEdge(count + last, write, last, row);
-        else
-          for (const ownWrite of ownWrites.splice(0, ownWrites.length, write)) addEdge(ownWrite, write, ownWrite, row);
-      }
-    }
-    label += 1;
+    pairs += addEdgesOfModel(graph, accesses, model);
+    graph.currentModel += 1;
   }
-  final?.acknowledged.forEach((write) => addEdge(write, final.write, write, final.read));
+  final?.acknowledged.forEach((write) => graph.addEdge(write, final.write, write, final.read));
 
-  const { isLeft } = sortTopologically(from.subarray(0, edgeCount), to.subarray(0, edgeCount));
-  const edges = [] as (Edge & { at: number })[];
-  for (let edge = 0; edge < edgeCount; edge++)
-    if (isLeft(edge)) edges.push({ from: from[edge] ?? 0, to: to[edge] ?? 0, at: edge });
-  const cycleEdges = cycleIn(edges, initialWrite)?.map(({ at }) => at) ?? [];
+  const cycleEdges = graph.findCycle();
+  return {
+    cycle: rowsThatShowCycle(graph, cycleEdges, accesses),
+    pairs,
+    by: models.filter((_, index) => cycleEdges.some((edge) => graph.modelOf[edge] === index)),
+  };
+}
 
-  // A joint is where one edge of the cycle meets the next. It "goes on" if both belong to one model and one session.
+/** A graph whose edges say that one write precedes another. Each array has an entry for each edge. */
+class WriteGraph {
+  /** The two rows that are the reason for the edge, such as two reads of one session. */
+  readonly earlierRow: Int32Array;
+  readonly laterRow: Int32Array;
+  /** The index of the model that demands the edge. The final read counts as one more model after the last. */
+  readonly modelOf: Int32Array;
+  /** The index of the model whose edges are being added. */
+  currentModel = 0;
+  readonly #from: Int32Array;
+  readonly #to: Int32Array;
+  #edgeCount = 0;
+
+  constructor(maxEdges: number) {
+    this.earlierRow = new Int32Array(maxEdges);
+    this.laterRow = new Int32Array(maxEdges);
+    this.modelOf = new Int32Array(maxEdges);
+    this.#from = new Int32Array(maxEdges);
+    this.#to = new Int32Array(maxEdges);
+  }
+
+  /** Notes that the write `from` precedes the write `to`, unless both are the same write. */
+  addEdge(from: number, to: number, earlierRow: number, laterRow: number): void {
+    // The initial value precedes every write anyway.
+    if (from === initialWrite || from === to) return;
+
+    const edge = this.#edgeCount++;
+    this.#from[edge] = from;
+    // No write can precede the initial value. Such a demand is stored as an edge from the write to itself, so that it
+    // is found as a cycle.
+    this.#to[edge] = to === initialWrite ? from : to;
+    this.earlierRow[edge] = earlierRow;
+    this.laterRow[edge] = laterRow;
+    this.modelOf[edge] = this.currentModel;
+  }
+
+  /** Returns the indices of the edges of a short cycle, or an empty list if there is no cycle. */
+  findCycle(): readonly number[] {
+    const from = this.#from.subarray(0, this.#edgeCount);
+    const to = this.#to.subarray(0, this.#edgeCount);
+    const { isLeftOver } = sortTopologically(from, to);
+
+    // Only the edges that the sort left over can be on a cycle, so only they become objects.
+    const suspects: (Edge & { index: number })[] = [];
+    for (let index = 0; index < from.length; index++)
+      if (isLeftOver(index)) suspects.push({ from: from[index] ?? 0, to: to[index] ?? 0, index });
+    return cycleIn(suspects, initialWrite)?.map(({ index }) => index) ?? [];
+  }
+}
+
+/** What `addEdgesOfModel` remembers about the rows of one session that it has passed. */
+interface SessionSoFar {
+  /** The latest row that constrains later rows, or -1. */
+  last: number;
+  /** For read your writes: the session's writes that its next read of one of them must be compared with. */
+  ownWrites: number[];
+}
+
+/**
+ * Adds the edges that one model demands, and returns its share of `WriteOrderResult.pairs`.
+ * In each session, a model lets the rows of one kind constrain the later rows of one kind:
+ *
+ *   model                 earlier row   later row
+ *   sequential            any           any
+ *   monotonic-reads       read          read
+ *   monotonic-writes      write         write
+ *   read-your-writes      write         read
+ *   writes-follow-reads   read          write
+ *
+ * The source of the earlier row must then be the source of the later row, or precede it.
+ */
+function addEdgesOfModel(graph: WriteGraph, accesses: Accesses, model: WeakerModel): number {
+  const { source, replaced, isWrite, processOf } = accesses;
+  const count = source.length;
+  const earlierIsWrite = model === "read-your-writes" || model === "monotonic-writes";
+  const kindsDiffer = model === "read-your-writes" || model === "writes-follow-reads";
+  // A cas has read the value that it replaces. Only these two models put a write after what its session has read.
+  const followsReplacedWrite = model === "sequential" || model === "writes-follow-reads";
+  const sessions = new Map<number | undefined, SessionSoFar>();
+  let pairs = 0;
+
+  for (let row = 0; row < count; row++) {
+    const write = source[row] ?? uncertain;
+    // A read of a later write of the same session breaks every model, so it gets an edge that no order can satisfy.
+    if (write > row && processOf(write) === processOf(row)) graph.addEdge(write, initialWrite, row, write);
+
+    const replacedWrite = followsReplacedWrite ? (replaced?.[row] ?? uncertain) : uncertain;
+    if (replacedWrite >= 0) graph.addEdge(replacedWrite, row, replacedWrite, row);
+
+    const constrainsLaterRows = model === "sequential" || isWrite(row) === earlierIsWrite;
+    if (write === uncertain || !(constrainsLaterRows || kindsDiffer)) continue;
+
+    const session = getOrCreate(sessions, processOf(row), () => ({ last: -1, ownWrites: [] }));
+    const { last } = session;
+    if (constrainsLaterRows) session.last = row;
+
+    if (kindsDiffer && constrainsLaterRows) {
+      // A later row must follow all such rows of the session, and an edge for each pair would take quadratic time. So
+      // the extra node `count + row` follows the source of this row and the extra node of the previous one, and a
+      // later row needs only one edge, from the newest extra node.
+      graph.addEdge(write, count + row, row, row);
+      if (last !== -1) graph.addEdge(count + last, count + row, last, row);
+      if (isWrite(row)) session.ownWrites.push(row);
+      continue;
+    }
+    if (last === -1) continue;
+
+    pairs += 1;
+    if (!kindsDiffer) graph.addEdge(source[last] ?? uncertain, write, last, row);
+    else if (isWrite(row) || write < 0 || processOf(write) !== processOf(row))
+      graph.addEdge(count + last, write, last, row);
+    else {
+      // The read returned a write of its own session. The extra node already follows that write, so an edge from it
+      // would make a false cycle. The session's writes get direct edges instead, and `write` stands for them hereafter.
+      for (const ownWrite of session.ownWrites) graph.addEdge(ownWrite, write, ownWrite, row);
+      session.ownWrites = [write];
+    }
+  }
+  return pairs;
+}
+
+/** Chooses the rows that show a cycle to the user. `cycleEdges` are the indices of its edges, in order. */
+function rowsThatShowCycle(graph: WriteGraph, cycleEdges: readonly number[], { processOf }: Accesses): number[] {
+  // A joint is where one edge of the cycle meets the next: the later row of the one, and the earlier row of the next.
   const joints = cycleEdges.map((edge, index) => {
     const next = cycleEdges[(index + 1) % cycleEdges.length] ?? edge;
-    const end = later[edge] ?? 0;
-    const start = earlier[next] ?? 0;
-    return { end, start, goesOn: labels[edge] === labels[next] && processOf(end) === processOf(start) && end <= start };
+    const end = graph.laterRow[edge] ?? 0;
+    const start = graph.earlierRow[next] ?? 0;
+    const isSameModel = graph.modelOf[edge] === graph.modelOf[next];
+    return { end, start, staysInSession: isSameModel && processOf(end) === processOf(start) && end <= start };
   });
-  // Of a stretch within one session, only the ends are reported. If the stretch is the whole cycle, one joint between
-  // the ends is needed too.
-  const reported = joints.filter(({ goesOn }) => !goesOn);
-  const inside = joints.find(({ goesOn }) => goesOn);
-  if (inside && reported.length === 1) reported.push(inside);
-  const cycle = reported.flatMap(({ end, start }) => [end, start]);
-  return { cycle, pairs, by: models.filter((_, index) => cycleEdges.some((edge) => labels[edge] === index)) };
+
+  // Where the cycle just moves on through one session, the first and the last row of that stretch say it all, so the
+  // joints between them are left out.
+  const shown = joints.filter(({ staysInSession }) => !staysInSession);
+  // If the whole cycle is one such stretch, its ends have the same source and show no contradiction, as in "get 1,
+  // get 2, get 1". So one joint from the middle is kept.
+  const middle = joints.find(({ staysInSession }) => staysInSession);
+  if (middle !== undefined && shown.length === 1) shown.push(middle);
+
+  return shown.flatMap(({ end, start }) => [end, start]);
 }

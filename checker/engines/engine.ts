@@ -6,9 +6,10 @@
 // 1. no-search/ decides if no value that is read was written twice.
 // 2. register/overwritten.ts looks for a read of a value that was certainly gone.
 // 3. register/greedy.ts tries to build a linearization in one pass.
-// 4. register/sweep.ts searches sets of configurations.
+// 4. register/sweep.ts searches. It keeps a set of "configurations", the ways to linearize the history so far.
 //
-// Sets, counters and queues go to direct/, and all other models to general-search/.
+// Sets, counters and queues go to the "direct checks" in direct/, which use the rules of these data types. Strings with
+// appends go to no-search/appended-strings.ts. All other models, and what these leave undecided, go to general-search/.
 // A "position" is an index into the list of operations that an engine was given.
 import { toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
@@ -30,8 +31,8 @@ import { searchWingGong } from "./general-search/wing-gong.js";
 
 /**
  * The engines that judge a key:
- * - `no-search`: registers with distinct written values, strings that split uniquely, and most
- *   sets, counters and queues;
+ * - `no-search`: registers with distinct written values, strings whose reads can be split into appends in only one way,
+ *   and most sets, counters and queues;
  * - `configuration-sets`: every register;
  * - `wing-gong`: every model.
  *
@@ -44,7 +45,7 @@ export type EngineAnswer =
   /** `order` is a linearization, as positions. The array may be in scratch memory (common/scratch.ts). */
   | { readonly valid: true; readonly order: readonly number[] | Int32Array }
   /**
-   * `stuck` is the position of the operation whose return no configuration survives.
+   * `stuck` is the position of the operation at whose return the history stops being linearizable.
    * `conflict` lists operations that contradict each other. An engine may know neither.
    * `found` says what is wrong with a set, a counter or a queue.
    */
@@ -76,7 +77,9 @@ export interface Judgement {
   readonly answer: EngineAnswer;
 }
 
-/** Columns that were built in advance, and their scratch memory. */
+/**
+ * The columns of a register (register/columns.ts) that the caller has already built, and the memory that holds them.
+ */
 export interface Prepared {
   readonly columns: RegisterColumns | Contradiction;
   readonly scratch: Scratch;
@@ -104,7 +107,7 @@ export function judgeOperations(
   const { collection } = model;
   onEngine(engine);
 
-  // A direct check needs no budget, so it also judges the keys after one that used up the time.
+  // A direct check runs even if the budget is used up, so that one slow key does not leave the later keys unjudged.
   if (engine === "no-search" && collection !== undefined)
     return judgeCollection(operations, model, collection, initial, budget, requested, onEngine);
 
@@ -119,7 +122,7 @@ export function judgeOperations(
   if (engine === "wing-gong") {
     const answer = judgeByGeneralSearch(toArray(operations), model, initial, budget);
     if (collection === undefined || answer.valid) return { engine, answer };
-    // A direct check may tell what is wrong.
+    // The search says only that there is no linearization. A direct check may also tell what is wrong.
     const direct = withinBudget(() => judgeDirectly(collection, operations, initial, elementJudge(budget)));
     return { engine, answer: direct?.kind === "violation" ? { ...answer, found: direct.found } : answer };
   }
@@ -130,19 +133,24 @@ export function judgeOperations(
     const columns = columnsOf(operations, initial, scratch, budget);
     const judged = judgeColumns(columns, scratch, budget, engine, requested, onEngine);
     const { answer } = judged;
+    // The order is in scratch memory, which is reused after this callback, so it is copied.
     return answer.valid ? { ...judged, answer: { valid: true, order: answer.order.slice() } } : judged;
   });
 }
 
 /**
  * If a direct check is undecided, the general search follows. It gets the whole budget only for a history with at most
- * so many operations, or so many indeterminate ones. `operationsIfChosen` applies if the user has set the budget.
+ * `operations` operations, or at most `unknown` indeterminate ones. If the user has set the budget,
+ * `operationsIfChosen` takes the place of `operations`.
  */
-const searchedInFull = { operations: 300, unknown: 16, operationsIfChosen: 10_000 };
+const fullSearchLimits = { operations: 300, unknown: 16, operationsIfChosen: 10_000 };
 /** The budget for a larger history, where a search that does not end soon hardly ever ends. */
 const shortSearch = { configurations: 1_000_000, timeMs: 3_000 };
 
-/** Judges a set, counter or queue directly, and by a search if that is undecided. Throws PartlyProved if both fail. */
+/**
+ * Judges a set, counter or queue directly, and by a search if that is undecided. Throws PartlyProved if neither
+ * decides.
+ */
 function judgeCollection(
   operations: Sequence<Operation>,
   model: AnyModel,
@@ -159,21 +167,22 @@ function judgeCollection(
   if (requested !== null) throw new EngineDoesNotApply(`no-search proves only that ${direct.proved}`);
 
   const unknown = selectOperations(operations, (name, outcome) => outcome === "info" && name !== "get").length;
-  const max = budget.isChosen ? searchedInFull.operationsIfChosen : searchedInFull.operations;
-  const isSmall = operations.length <= max || unknown <= searchedInFull.unknown;
-  const allowed = isSmall ? budget : budget.part(shortSearch);
+  const maxOperations = budget.isChosen ? fullSearchLimits.operationsIfChosen : fullSearchLimits.operations;
+  const isSmall = operations.length <= maxOperations || unknown <= fullSearchLimits.unknown;
+  const searchBudget = isSmall ? budget : budget.part(shortSearch);
   onEngine("wing-gong");
   try {
-    return { engine: "wing-gong", answer: judgeByGeneralSearch(toArray(operations), model, initial, allowed) };
+    return { engine: "wing-gong", answer: judgeByGeneralSearch(toArray(operations), model, initial, searchBudget) };
   } catch (error) {
-    // A time limit that the user has set must not turn a violation into a valid result.
+    // `PartlyProved` can count as valid. If the user's own time limit has cut the search short, a violation may have
+    // been missed only because of that limit, so the plain error is passed on, which makes the result unknown.
     if (!(error instanceof BudgetExhausted) || (budget.isChosen && budget.leftMs === 0)) throw error;
     onEngine("no-search");
     throw new PartlyProved(direct.proved, error);
   }
 }
 
-/** Judges whether one element is in a set. */
+/** Returns the function with which the direct check of a set judges one element, as a register of true or false. */
 const elementJudge =
   (budget: Budget): JudgeRegister =>
   (operations, initial) =>
@@ -192,6 +201,7 @@ function judgeColumns(
   requested: EngineName | null,
   onEngine: (engine: EngineName) => void,
 ): Judgement {
+  // A `Contradiction` is an answer that is impossible by itself, and needs no engine.
   if ("operations" in columns) return { engine, answer: { valid: false, stuck: columns.operations[0] ?? null } };
 
   if (engine === "no-search") {
@@ -240,7 +250,7 @@ function judgeByGeneralSearch(
   budget: Budget,
 ): EngineAnswer {
   return model.open((opened) => {
-    // Failed operations and unanswered reads add no constraint.
+    // Failed operations and indeterminate reads add no constraint.
     const positions: number[] = [];
     const kept: Operation[] = [];
     for (let position = 0; position < operations.length; position++) {

@@ -1,8 +1,9 @@
 // Adds context to a violation on a register. The proof of a violation has as few operations as possible, so it may lack
-// the writes whose values were read; those are added. And if a stale read follows a crash, after which the last write
-// was never seen again, the violation is shown under the name "lost write".
+// the writes whose values were read. This file adds them. It also recognises a stale read that follows a crash, after
+// which the last write was never seen again, and shows that violation under the name "lost write".
 //
-// The class and the fingerprint stay as they are, because regressions and known bugs are matched by them.
+// The class and the fingerprint (the text that is equal for repeats of one bug) stay as they are, because regressions
+// and known bugs are matched by them.
 import { canonical, fieldOf, type History, type Operation } from "../../history/index.js";
 import { show } from "../common/values.js";
 import type { Violation } from "../common/verdict.js";
@@ -14,14 +15,19 @@ const maxExplainedReads = 10;
 /** A power cut stops its nodes one after the other. Exits within this time count as one crash. */
 const sameCrashNs = 1e9;
 
+/**
+ * Whether an operation may have taken effect: it did not fail, and was not refused with a status such as "mismatch".
+ */
 const tookEffect = ({ outcome, output }: Operation) =>
   outcome !== "fail" && (fieldOf(output, "status") ?? "ok") === "ok";
+
 const valueWritten = (operation: Operation): string | null => (tookEffect(operation) ? wouldWrite(operation) : null);
+
 const precedes = (earlier: Operation, later: Operation) =>
   earlier.outcome === "ok" && (earlier.returnNs ?? 0) < later.callNs;
 
 /** The canonical JSON of the value that an operation found in the register, if its answer shows that. */
-function seenBy(operation: Operation): string | undefined {
+function valueSeenBy(operation: Operation): string | undefined {
   if (operation.outcome !== "ok") return undefined;
   const value = valueFound(operation);
   return value === undefined ? undefined : canonical(value);
@@ -38,41 +44,56 @@ function valueFound(operation: Operation) {
 export function withCircumstances(violation: Violation, history: History): Violation {
   const read = history.at(violation.culprit ?? violation.operations.at(-1) ?? -1);
   const hasWrites = history.hasFunction("put") || history.hasFunction("cas");
-  if (read === undefined || !hasWrites || seenBy(read) === undefined) return violation;
+  if (read === undefined || !hasWrites || valueSeenBy(read) === undefined) return violation;
 
   const onKey = [...history.where((index) => history.keyNumber(index) === history.keyNumber(read.index))];
-  const sourceOf = (reader: Operation, seen = seenBy(reader)) =>
-    onKey.findLast((operation) => operation.callNs <= (reader.returnNs ?? 0) && valueWritten(operation) === seen);
-  const core = violation.operations.slice(-maxExplainedReads).flatMap((index) => history.at(index) ?? []);
-  const writes = core.flatMap((operation) => sourceOf(operation)?.index ?? []);
-  const explained = writes.every((index) => violation.operations.includes(index))
-    ? violation
-    : { ...violation, writes };
+  /** The last write of the value that an operation saw, among those that began before the operation ended. */
+  const sourceOf = (reader: Operation): Operation | undefined => {
+    const seen = valueSeenBy(reader);
+    return onKey.findLast((write) => write.callNs <= (reader.returnNs ?? 0) && valueWritten(write) === seen);
+  };
 
+  const core = violation.operations.slice(-maxExplainedReads).flatMap((index) => history.at(index) ?? []);
+  const writes = core.map((operation) => sourceOf(operation)?.index).filter((index) => index !== undefined);
+  const hasAllWrites = writes.every((index) => violation.operations.includes(index));
+  const explained = hasAllWrites ? violation : { ...violation, writes };
+
+  // A class that rests on the system's own log (`evidence`) is not second-guessed.
+  const isStale = violation.class === "stale read" && violation.evidence === undefined;
   const lastWrite = onKey.findLast((operation) => valueWritten(operation) !== null && precedes(operation, read));
   const source = sourceOf(read);
-  const isStale = violation.class === "stale read" && violation.evidence === undefined;
   if (!isStale || lastWrite === undefined || (source && !precedes(source, lastWrite))) return explained;
 
-  const nodeEvents = history.others.filter((event) => event.type === "node");
-  const between = nodeEvents.filter(({ time }) => lastWrite.callNs < time && time < (read.returnNs ?? 0));
-  // Another node may end at any moment by chance, so it counts only if it has started again.
-  const hasRestarted = (node: string) => between.some((event) => event.what === "started" && event.node === node);
-  const crash = between.findLast(
-    ({ what, node }) => what === "exited" && (node === lastWrite.node || hasRestarted(node)),
-  );
-  if (crash === undefined) return explained;
+  const crash = crashBetween(lastWrite, read, history);
+  if (crash === null || isSeenAfter(crash.timeNs, lastWrite, onKey)) return explained;
 
-  // A concurrent write may rightly have replaced the last one.
-  const newest = new Set(
-    onKey.filter((operation) => operation.callNs < crash.time && !precedes(operation, lastWrite)).map(valueWritten),
-  );
-  if (onKey.some((operation) => operation.callNs > crash.time && newest.has(seenBy(operation) ?? ""))) return explained;
-
-  const exitsNearby = between.filter(
-    ({ what, time }) => what === "exited" && Math.abs(crash.time - time) < sameCrashNs,
-  );
-  const exitedNodes = [...new Set(exitsNearby.map(({ node }) => node))].toSorted().join(", ");
-  const message = `${violation.message} The last acknowledged write, of ${show(fieldOf(lastWrite.input, "new") ?? lastWrite.input)}, was never seen again after ${exitedNodes} went down at ${seconds(crash.time)}.`;
+  const value = show(fieldOf(lastWrite.input, "new") ?? lastWrite.input);
+  const nodes = crash.nodes.join(", ");
+  const message = `${violation.message} The last acknowledged write, of ${value}, was never seen again after ${nodes} went down at ${seconds(crash.timeNs)}.`;
   return { ...violation, name: "lost write", message, writes: [...writes, lastWrite.index] };
+}
+
+/** The last crash between a write and a read that can explain the loss of the write, with the nodes that went down. */
+function crashBetween(write: Operation, read: Operation, history: History) {
+  const nodeEvents = history.others.filter((event) => event.type === "node");
+  const between = nodeEvents.filter(({ time }) => write.callNs < time && time < (read.returnNs ?? 0));
+
+  // The exit of the node that took the write always counts. Any other node counts only if it was also started in this
+  // time, because its exit may otherwise be a mere coincidence.
+  const hasRestarted = (node: string) => between.some((event) => event.what === "started" && event.node === node);
+  const crash = between.findLast(({ what, node }) => what === "exited" && (node === write.node || hasRestarted(node)));
+  if (crash === undefined) return null;
+
+  const exits = between.filter(({ what, time }) => what === "exited" && Math.abs(crash.time - time) < sameCrashNs);
+  return { timeNs: crash.time, nodes: [...new Set(exits.map(({ node }) => node))].toSorted() };
+}
+
+/**
+ * Whether an operation after the crash saw the value of `lastWrite`. A write that is not older than `lastWrite` may
+ * rightly have replaced it before the crash, so the values of such writes count too.
+ */
+function isSeenAfter(crashNs: number, lastWrite: Operation, onKey: readonly Operation[]): boolean {
+  const notOlder = onKey.filter((operation) => operation.callNs < crashNs && !precedes(operation, lastWrite));
+  const newestValues = new Set(notOlder.map(valueWritten));
+  return onKey.some((operation) => operation.callNs > crashNs && newestValues.has(valueSeenBy(operation) ?? ""));
 }

@@ -7,15 +7,15 @@
 import type { JsonValue, Operation } from "../../history/index.js";
 
 /**
- * One fact about a history. Operations are given by Operation.index.
- * "Begun by then" means called before the named operation was answered.
+ * One fact about a history. Operations are given by their `Operation.index`. `seenBy` is the operation whose answer
+ * showed the value, and "begun by then" means called before that answer, or before the answer of `operation`.
  */
 export type Claim =
-  /** The operation's answer. */
+  /** States what the operation answered. Most messages begin with this claim. */
   | { readonly says: "answer"; readonly operation: number }
   /** The listed operations together have no linearization, whatever the others did. */
   | { readonly says: "no order"; readonly operations: readonly number[] }
-  /** Like "no order", but there was no time to find a smaller core. */
+  /** Like "no order", but there was no time to reduce the list to the few operations that contradict each other. */
   | { readonly says: "no linearization"; readonly operations: readonly number[] }
   /** The operations of the preceding "no order" would be consistent if this failed operation had taken effect. */
   | { readonly says: "unless denied"; readonly operation: number }
@@ -23,28 +23,28 @@ export type Claim =
   | { readonly says: "unless again" }
   /** No state at all gives this answer. */
   | { readonly says: "contradicts itself"; readonly operation: number }
-  /** No operation begun by then can have left the value there, in whatever order. */
+  /** No operation begun by then can have left the value in the object, in whatever order they took effect. */
   | { readonly says: "from nowhere"; readonly value: JsonValue; readonly seenBy: number }
-  /** Like "from nowhere", except for this operation, which had begun by then and failed. */
+  /** Like "from nowhere", except that `operation` would have written the value, but it failed or was refused. */
   | { readonly says: "denied"; readonly value: JsonValue; readonly seenBy: number; readonly operation: number }
   /** The operation was recorded as failed, with an error that names a time-out. */
   | { readonly says: "time-out"; readonly operation: number }
   /** The operation was sent `attempts` times, which is at least twice. */
   | { readonly says: "sent again"; readonly operation: number; readonly attempts: number }
-  /** The operation saw a value that only it can have caused, after `since` if that is given. */
+  /** The operation saw a value that only it can have written. With `since`, that holds for the time after `since`. */
   | {
       readonly says: "saw itself";
       readonly value: JsonValue;
       readonly operation: number;
       readonly since?: number;
     }
-  /** Nothing begun by then leads to the value without this unknown operation. */
+  /** Only this indeterminate operation, among those begun by then, can have led to the value. */
   | { readonly says: "came of"; readonly value: JsonValue; readonly seenBy: number; readonly operation: number }
   /** `by` overwrote the value and ended before `before` began. Nothing restored the value. */
   | { readonly says: "replaced"; readonly value: JsonValue; readonly by: number; readonly before: number }
   /** `by` ended before `before` began, and nothing since then can have led to the value. */
   | { readonly says: "left behind"; readonly value: JsonValue; readonly by: number; readonly before: number }
-  /** Nothing can have replaced the value between `since` (or the start) and the answer. */
+  /** Nothing can have replaced the value between the operation `since` (or the start, if null) and `seenBy`. */
   | { readonly says: "still there"; readonly value: JsonValue; readonly since: number | null; readonly seenBy: number }
   /**
    * `one` and `other` both replaced a value that was written once.
@@ -60,15 +60,18 @@ export type Claim =
   /** A later operation saw the value too. */
   | { readonly says: "seen too"; readonly value: JsonValue; readonly operation: number }
   /**
-   * The acknowledged operation took effect no later than `since`.
-   * Yet `shownBy`, a later write or comparison, met a value that nothing can have restored.
+   * The acknowledged write `operation` is lost. It took effect no later than `since`, and yet the later write or cas
+   * `shownBy` found an older value, which nothing can have restored.
    */
   | { readonly says: "gone"; readonly operation: number; readonly since: number; readonly shownBy: number }
-  /** No operation that began after this one saw the value. */
+  /** No operation that began after the operation `after` saw the value. */
   | { readonly says: "not seen again"; readonly value: JsonValue; readonly after: number }
   /** The operation is indeterminate, and it alone can have written the value. */
   | { readonly says: "never acknowledged"; readonly operation: number; readonly value: JsonValue }
-  /** The operation writes the value, and may have done so again after `since`, being resent or indeterminate. */
+  /**
+   * The operation writes the value, and may have taken effect again after `since`, because it is indeterminate or was
+   * sent several times. `attempts` is how often it was sent, or null if that is unknown.
+   */
   | {
       readonly says: "may have come again";
       readonly operation: number;
@@ -77,8 +80,8 @@ export type Claim =
       readonly since: number;
     }
   /**
-   * The answered acquires, including this one, and the begun releases imply two holders.
-   * `other` is another acquire that was answered by then.
+   * A lock had two holders: when this acquire returned, `acquired` acquires had succeeded, but only `released` releases
+   * had begun. `other` is another of those acquires. `heldAtFirst` says that the lock had a holder at the start.
    */
   | {
       readonly says: "held twice";
@@ -88,7 +91,9 @@ export type Claim =
       readonly released: number;
       readonly heldAtFirst: boolean;
     }
-  /** The answered releases, including this one, outnumber the begun acquires. */
+  /**
+   * A lock was free when this release succeeded: `released` releases had succeeded, but only `acquired` acquires begun.
+   */
   | {
       readonly says: "no process held it";
       readonly operation: number;
@@ -127,9 +132,9 @@ export type Claim =
   | { readonly says: "lacks"; readonly operation: number; readonly value: JsonValue; readonly since: number }
   /** The element is in the list that this later operation returned. */
   | { readonly says: "shown again"; readonly operation: number; readonly value: JsonValue }
-  /** No read that began after this one contains the element. */
+  /** No read that began after the read `after` contains the element. */
   | { readonly says: "not shown again"; readonly after: number; readonly value: JsonValue }
-  /** The answer is outside the bounds given by the acknowledged and the possible additions. */
+  /** A counter's total is outside the bounds that the acknowledged and the possible additions give. */
   | { readonly says: "too little"; readonly operation: number; readonly least: number }
   | { readonly says: "too much"; readonly operation: number; readonly most: number }
   /** The history has no linearization, and no simple fact shows it. */
@@ -144,15 +149,18 @@ export type Claim =
     }
   /** The read holds the element of the add `later`, but not that of the add `since`, which had ended before. */
   | { readonly says: "skips"; readonly operation: number; readonly since: number; readonly later: number }
-  /** The counter moves one way. The answer is behind that of `since` plus the sum `added` wholly between them. */
+  /**
+   * A counter that moves only one way fell behind: its total should have reached that of the earlier operation `since`,
+   * plus `added`, the sum of the additions that lie wholly between the two.
+   */
   | { readonly says: "behind"; readonly operation: number; readonly since: number; readonly added: number }
   /** The dequeue returned the value of the enqueue `later`, which began after the enqueue `since` was answered. */
   | { readonly says: "overtook"; readonly operation: number; readonly since: number; readonly later: number }
-  /** This dequeue came after the other one, and returned the value that was overtaken. */
+  /** The dequeue `operation` came after the dequeue `after`, and returned the value that was overtaken. */
   | { readonly says: "out later"; readonly operation: number; readonly after: number }
   /**
-   * No dequeue returned `count` values that were acknowledged before the enqueue `later` began.
-   * Fewer dequeues that are indeterminate (`unknown`) had begun when the operation ended.
+   * No dequeue returned `count` values that were acknowledged before the enqueue `later` began. Only `unknown`
+   * indeterminate dequeues, which is fewer, had begun when the operation ended.
    */
   | {
       readonly says: "never out";
@@ -166,11 +174,11 @@ export type Claim =
    * Only `unknown` indeterminate dequeues had begun, which is fewer.
    */
   | { readonly says: "copies left"; readonly operation: number; readonly count: number; readonly unknown: number }
-  /** The same process had seen more of a grow-only value before. */
+  /** A value that only grows went back: the same process had seen more of it in the operation `before`. */
   | { readonly says: "less than before"; readonly operation: number; readonly before: number }
   /**
-   * The log that the system decided lacks `lacking` of the acknowledged writes in `among`.
-   * Writes with equal arguments cannot be told apart, so `among` may be longer.
+   * The system's replicated log (see log-evidence.ts) lacks `lacking` of the acknowledged writes in `among`.
+   * Writes with equal arguments cannot be told apart, so `among` may list more than are missing.
    */
   | {
       readonly says: "log lacks writes";
@@ -182,7 +190,7 @@ export type Claim =
   | { readonly says: "log lacks"; readonly operation: number | null }
   /** The log explains more answers if repeated requests take effect again. */
   | { readonly says: "log repeats" }
-  /** The log explains all writes and comparisons. Reads are not in the log. */
+  /** The log explains the answers of all puts and cas. Reads are not in the log. */
   | { readonly says: "log agrees" };
 
 /** Matches "timeout", "timed out", "time_out", "deadline" and the like. */
@@ -191,7 +199,7 @@ const timeoutPattern = /time[- _]?d?[- _]?out|deadline/i;
 /** The claims for a value that was seen, but that only a failed operation would have written. */
 export function denial(value: JsonValue, seenBy: number, { index, outcome, error }: Operation): readonly Claim[] {
   const denied: Claim = { says: "denied", value, seenBy, operation: index };
-  // Clients that give up do not know what became of the operation.
+  // A client that timed out cannot know that the operation failed, so the message then advises to record it as `info`.
   const gaveUp = outcome === "fail" && error !== null && timeoutPattern.test(error);
   return gaveUp ? [denied, { says: "time-out", operation: index }] : [denied];
 }

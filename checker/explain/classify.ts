@@ -4,11 +4,11 @@
 // Classes describe what the system did, but a history shows only answers, so some cases are ambiguous. The classifier
 // tries a list of rules, from the most specific to the most general, on a few suspect operations. A rule applies only
 // if its claims are true whatever happened inside the system. If none applies, the class is "wrong answer", or "stale
-// read" for a read that would have been right earlier. Writes and comparisons (cas) weigh more than reads, because the
-// system itself orders them.
+// read" for a read that would have been right earlier. What a write or a cas has found weighs more than what a read has
+// returned, because a system may serve reads from a stale replica, but must order its writes.
 //
 // Values are the numbers of engines/register/normalise.ts, where 0 is the initial value. A `required` operation is one
-// that was answered.
+// that returned, and so is not indeterminate.
 import { itemAt, type JsonValue, type Operation } from "../../history/index.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -19,9 +19,9 @@ import type { ExplainInput } from "./explain-register.js";
 import { valueAfter, wouldWrite, type RegisterFacts } from "./register-facts.js";
 
 export interface Evidence extends Pick<ExplainInput, "operations" | "attemptsOf" | "leaderChangesNs" | "settledNs"> {
-  /** Facts about the operations in which the violation was found. */
+  /** Facts about the operations in which the violation was found. They may be the key's operations without its gets. */
   readonly facts: RegisterFacts;
-  /** Facts about all operations on the key. `facts` may omit the reads. */
+  /** Facts about all operations on the key. */
   readonly allFacts: RegisterFacts;
   /** The answered operation whose return made the history inconsistent. */
   readonly witness: RegisterOperation;
@@ -36,9 +36,9 @@ export interface Evidence extends Pick<ExplainInput, "operations" | "attemptsOf"
 export interface Classified {
   readonly class: ViolationClass;
   readonly claims: readonly Claim[];
-  /** Whose answer is wrong: the witness, or the operation whose effect it saw. */
+  /** The operation whose answer is blamed: the witness, or another suspect (see `Classifier`). */
   readonly culprit: RegisterOperation;
-  /** The failed operation whose value was seen. */
+  /** The operation whose value was seen although it failed or was refused. */
   readonly denied?: Operation;
 }
 
@@ -59,7 +59,7 @@ export function classify(evidence: Evidence): Classified {
   };
 }
 
-/** The longest chain of comparisons that is followed backwards. */
+/** From the witness, the cas that wrote what it saw is followed backwards, and so on, for at most this many steps. */
 const maxChainLength = 64;
 /** How many recent operations outside the core are tried as the one that replaced a value. */
 const maxTriedOutsideCore = 30;
@@ -96,9 +96,10 @@ class Classifier {
     this.#suspects = [...chain, ...others.toSorted((left, right) => right.return - left.return)];
   }
 
+  /** Tries each rule on all suspects before the next rule. Returns null if none applies. */
   find(): Classified | null {
     const rules: readonly ((suspect: RegisterOperation) => Classified | null)[] = [
-      (suspect) => this.#unexplained(suspect),
+      (suspect) => this.#valueWithoutWriter(suspect),
       (suspect) => this.#ownEffect(suspect),
       (suspect) => this.#repeatedPut(suspect),
       (suspect) => this.#fork(suspect),
@@ -120,14 +121,17 @@ class Classifier {
     return Math.min(suspect.return, this.#facts.doneBy(suspect));
   }
 
+  /** The operation as it stands in the history. */
   #original({ position }: RegisterOperation): Operation {
     return itemAt(this.#evidence.operations, position);
   }
 
+  /** The `Operation.index` by which claims name an operation. */
   #index(suspect: RegisterOperation): number {
     return this.#original(suspect).index;
   }
 
+  /** The JSON value that has this number. */
   #value(number: number): JsonValue {
     return JSON.parse(this.#evidence.values[number] ?? "null") as JsonValue;
   }
@@ -143,8 +147,11 @@ class Classifier {
     return { class: name, culprit: witness, claims: [{ says: "answer", operation: seenBy }, cameOf, ...more] };
   }
 
-  /** Finds a value that was seen before any other possible writer began. */
-  #unexplained(suspect: RegisterOperation): Classified | null {
+  /**
+   * Finds a value that was seen before any other operation that can have written it began. The value then comes from
+   * the suspect itself, or from an operation that failed or was refused, or from nowhere.
+   */
+  #valueWithoutWriter(suspect: RegisterOperation): Classified | null {
     const seen = observedValue(suspect);
     if (seen === null || !suspect.required || this.#facts.canBeLeft(seen, suspect.return, suspect)) return null;
 
@@ -157,6 +164,7 @@ class Classifier {
       wouldWrite(this.#original(suspect)) === text && this.#canWrite(this.#original(suspect), canBeThere);
     if (mayBeOwn || this.#facts.canBeLeft(seen, suspect.return))
       return this.#classified("resurrected write", suspect, [{ says: "saw itself", value, operation }]);
+
     const denied = operations.find(
       (writer) =>
         writer.index !== operation &&
@@ -168,7 +176,7 @@ class Classifier {
       return this.#classified("value from nowhere", suspect, [{ says: "from nowhere", value, seenBy: operation }]);
 
     const denialClaims = denial(value, operation, denied);
-    // With retries, an earlier attempt had the effect and a later attempt gave the answer.
+    // A refused cas that was sent several times may have taken effect in an earlier attempt than the one that answered.
     const attempts = attemptsOf(denied) ?? 1;
     const isRepeated = denied.outcome === "ok" && attempts > 1;
     const claims: readonly Claim[] = isRepeated
@@ -180,7 +188,7 @@ class Classifier {
     };
   }
 
-  /** A comparison writes only where it finds what it expects. */
+  /** Whether an operation can have written its value. A cas can only if `canBeThere` allows its expected value. */
   #canWrite({ function: name, input }: Operation, canBeThere: (expected: number) => boolean): boolean {
     if (name !== "cas") return true;
     const expected = this.#evidence.values.indexOf(canonical(fieldOf(input, "expected") ?? null));
@@ -218,6 +226,7 @@ class Classifier {
     const rivals = this.#facts.observersOf(seen).filter((rival) => {
       if (rival === suspect || !isWrite(rival) || rival.return < suspect.call || suspect.return < rival.call)
         return false;
+      // Both replaced the very same write only if the value had just one source by the time that both had read it.
       const laterDeadline = Math.max(this.#readDeadline(suspect), this.#readDeadline(rival));
       if (laterDeadline === Infinity) return false;
       return seen === 0
@@ -228,7 +237,10 @@ class Classifier {
     const rival = rivals.find(({ position }) => this.#core.has(position)) ?? rivals[0];
     if (rival === undefined) return null;
 
-    const [culprit, other] = suspect.required || !rival.required ? [suspect, rival] : [rival, suspect];
+    // Blame the suspect, unless it is indeterminate and its rival is not.
+    const blamesSuspect = suspect.required || !rival.required;
+    const culprit = blamesSuspect ? suspect : rival;
+    const other = blamesSuspect ? rival : suspect;
     const shownBy = this.#facts.effectOf(other)?.shownBy ?? other;
     const claim: Claim = {
       says: "same replaced",
@@ -242,31 +254,34 @@ class Classifier {
   }
 
   /**
-   * Finds a value that was gone before the suspect was called. With `strictly`, a write must have replaced that very
-   * value. Without it, any operation that wrote or saw another value is proof enough.
+   * Finds a value that was gone before the suspect was called. With `byWriteOnly`, a write must have followed all
+   * writes of that value. Without it, any operation that wrote or saw another value is proof enough.
    */
-  #replaced(suspect: RegisterOperation, strictly: boolean): Classified | null {
+  #replaced(suspect: RegisterOperation, byWriteOnly: boolean): Classified | null {
     const seen = observedValue(suspect);
     if (seen === null) return null;
 
     const until = this.#readDeadline(suspect);
-    for (const replacer of this.#finishedBefore(suspect, seen, strictly)) {
+    for (const replacer of this.#finishedBefore(suspect, seen, byWriteOnly)) {
       if (this.#facts.canFollow(seen, replacer, until)) continue;
-      const wasThere = strictly
+      const wasThere = byWriteOnly
         ? this.#facts
             .writersOf(seen, until)
             .every((writer) => writer === suspect || this.#facts.isBefore(writer, replacer))
         : this.#facts.canBeLeft(seen, replacer.return, suspect);
       if (!wasThere) continue;
 
-      const says = strictly ? "replaced" : "left behind";
+      const says = byWriteOnly ? "replaced" : "left behind";
       const claim: Claim = { says, value: this.#value(seen), by: this.#index(replacer), before: this.#index(suspect) };
-      return this.#blame(suspect, seen, replacer, claim);
+      return this.#classifyReplaced(suspect, seen, replacer, claim);
     }
     return null;
   }
 
-  /** Finished operations that wrote or saw another value. Core members and recent ones first. */
+  /**
+   * The operations that returned before the suspect's call, and wrote or saw a value other than `seen`. Those of the
+   * core come first. Within each group, writes come before reads, and recent operations before older ones.
+   */
   #finishedBefore(suspect: RegisterOperation, seen: number, writesOnly: boolean): readonly RegisterOperation[] {
     const others = this.#facts.normal.filter((earlier) => {
       if (!earlier.required || earlier.return >= suspect.call) return false;
@@ -278,8 +293,14 @@ class Classifier {
   }
 
   /** Decides why a replaced value was seen: a stale or dirty read, or a lost or repeated write. */
-  #blame(suspect: RegisterOperation, seen: number, replacer: RegisterOperation, replaced: Claim): Classified {
+  #classifyReplaced(
+    suspect: RegisterOperation,
+    seen: number,
+    replacer: RegisterOperation,
+    replaced: Claim,
+  ): Classified {
     const newer = valueAfter(replacer) ?? 0;
+    // The write of the newer value, which the suspect should have seen.
     const missing = isWrite(replacer) ? replacer : this.#facts.onlyWriterOf(newer, replacer.return);
     const isReadOnly = this.#facts.isReadOnly(suspect);
     if (missing === null) return this.#classified(isReadOnly ? "stale read" : "wrong answer", suspect, [replaced]);
@@ -294,16 +315,18 @@ class Classifier {
       return this.#classified("dirty read", suspect, [replaced, ...notAgain, never]);
     }
 
-    const shownBy = later === null ? suspect : later.shows === "the state" ? later.by : null;
+    // The write is certainly lost only if a write or cas found the old value. If only reads did, they may be stale,
+    // unless they went on after the system had settled.
+    const laterWrite = later?.shows === "the state" ? later.by : null;
+    const shownBy = later === null ? suspect : laterWrite;
     if (shownBy === null || this.#facts.canFollow(seen, replacer, this.#readDeadline(shownBy))) {
       const { settledNs } = this.#evidence;
       const isSettled = settledNs !== null && (later?.by?.call ?? -Infinity) >= settledNs;
-      return this.#classified(isSettled && notAgain.length > 0 ? "lost write" : "stale read", suspect, [
-        replaced,
-        ...notAgain,
-      ]);
+      const name = isSettled && notAgain.length > 0 ? "lost write" : "stale read";
+      return this.#classified(name, suspect, [replaced, ...notAgain]);
     }
 
+    // The register really holds the old value again. Either its write was applied again, or the newer write was lost.
     const value = this.#value(seen);
     const seenToo: readonly Claim[] =
       shownBy === suspect ? [] : [{ says: "seen too", value, operation: this.#index(shownBy) }];
@@ -330,7 +353,7 @@ class Classifier {
     return again ? [] : [{ says: "not seen again", value: this.#value(value), after: this.#index(after) }];
   }
 
-  /** Finds a cas that failed although its expected value was current throughout. */
+  /** Finds a cas that was refused although its expected value was current throughout. */
   #stillThere(suspect: RegisterOperation): Classified | null {
     if (suspect.kind !== "not") return null;
 

@@ -5,10 +5,11 @@
 // whole history inconsistent. A core under "any-time" is self-contained: it must include the writes of the values that
 // it reads, because otherwise the context could supply them.
 //
-// The search places one operation after the other. Such a sequence respects real time iff no operation returns before
-// the latest call among those placed so far. So a configuration of the search consists only of the placed operations,
-// the register's value and that latest call, of which an earlier one is always better. Writes of the context that make
-// the same change are merged, and only the union of their intervals matters.
+// The search places one operation after the other. Such a sequence respects real time exactly if no operation returns
+// before the latest call among those placed so far. So a configuration of the search consists only of the placed
+// operations, the register's value and that latest call. If two configurations differ only in that call, the one with
+// the earlier call allows more, and the other is skipped. Writes of the context that make the same change are merged,
+// and only the union of their intervals matters. Values are the numbers of engines/register/normalise.ts.
 import { countWhile } from "../../common/index.js";
 import { itemAt } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
@@ -60,13 +61,14 @@ export class WriteIndex {
   /** The writes outside the core that can lead to a value that the core needs. */
   movesAround(core: readonly RegisterOperation[], context: CoreContext): readonly ContextMove[] {
     const inside = new Set(core);
+    // A refused cas of the kind `not` is explained by any other value.
     const needsAllValues = core.some(({ kind }) => kind === "not");
     const needed = new Set(
       needsAllValues ? this.#first.keys() : core.flatMap((operation) => observedValue(operation) ?? []),
     );
 
     const byTransition = new Map<string, RegisterOperation[]>();
-    // The set grows during the loop, so the expected values of comparisons are visited too.
+    // The loop also visits the values that it adds: a cas can write its value only if its expected value is there.
     for (const value of needed) {
       for (const write of this.writersOf(value)) {
         if (inside.has(write)) continue;
@@ -95,14 +97,16 @@ function union(operations: readonly RegisterOperation[]): readonly number[] {
   return ends;
 }
 
-/** The earliest of these moments that is not before `time`; Infinity when there is none. */
+/** The earliest time in these intervals (see `union`) that is not before `time`, or Infinity if there is none. */
 function firstMoment(moments: readonly number[], time: number): number {
   const endedIntervals = countWhile(moments.length >> 1, (interval) => (moments[2 * interval + 1] ?? Infinity) < time);
   const start = moments[2 * endedIntervals];
   return start === undefined ? Infinity : Math.max(start, time);
 }
 
-/** Whether a core is inconsistent. Also false if the budget runs out. */
+/**
+ * Whether a core is inconsistent. Also false if the search needs more than this many `configurations`, or two seconds.
+ */
 export function isInconsistentCore(
   core: readonly RegisterOperation[],
   writeIndex: WriteIndex,
@@ -115,11 +119,11 @@ export function isInconsistentCore(
 
 /** A state of the search. */
 interface Configuration {
-  /** All answered operations before this index are placed. */
+  /** All operations of `Placement.#required` before this index are placed. */
   readonly from: number;
-  /** The answered operations after `from` that are placed too, in ascending order. */
+  /** The indices after `from` whose operations are placed too, in ascending order. */
   readonly ahead: readonly number[];
-  /** The indeterminate operations that are placed, in ascending order. */
+  /** The indices into `Placement.#indeterminate` of the operations that are placed, in ascending order. */
   readonly used: readonly number[];
   readonly value: number;
   readonly latestCall: number;
@@ -127,8 +131,10 @@ interface Configuration {
 
 /** A depth-first search for an order of the core that explains all of its answers. */
 class Placement {
+  /** The operations of the core that returned, and so must be placed, in order of call. */
   readonly #required: readonly RegisterOperation[];
   readonly #indeterminate: readonly RegisterOperation[];
+  /** For each visited combination of placed operations and value, the least `latestCall` with which it was reached. */
   readonly #earliestCall = new Map<string, number>();
   readonly #stack: Configuration[] = [];
 
@@ -142,7 +148,7 @@ class Placement {
     this.#indeterminate = inOrder.filter(({ required }) => !required);
   }
 
-  /** Can every answered operation be placed? Throws BudgetExhausted. */
+  /** Whether all required operations can be placed. Throws BudgetExhausted. */
   explains(): boolean {
     this.#visit({ from: 0, ahead: [], used: [], value: 0, latestCall: -Infinity });
     for (let configuration = this.#stack.pop(); configuration !== undefined; configuration = this.#stack.pop()) {
@@ -161,6 +167,7 @@ class Placement {
     this.#stack.push(configuration);
   }
 
+  /** Visits each configuration that follows by one operation of the core or one write of the context. */
   #extend(configuration: Configuration): void {
     const { value, latestCall } = configuration;
     // The next operation must be called before the deadline, which is the first return among those not yet placed.
@@ -175,11 +182,12 @@ class Placement {
     }
     if (latestCall > deadline) return;
 
-    const candidates = waiting.flatMap((index) => {
-      const operation = this.#required[index];
-      const after = operation === undefined || operation.call > deadline ? null : valueAfter(value, operation);
-      return operation === undefined || after === null ? [] : [{ index, operation, after }];
-    });
+    const candidates: { index: number; operation: RegisterOperation; after: number }[] = [];
+    for (const index of waiting) {
+      const operation = itemAt(this.#required, index);
+      const after = operation.call > deadline ? null : valueAfter(value, operation);
+      if (after !== null) candidates.push({ index, operation, after });
+    }
 
     // A read that fits and does not move the latest call costs nothing, so no alternative needs to be tried.
     const safeRead = candidates.find(
@@ -210,6 +218,7 @@ class Placement {
     }
   }
 
+  /** Visits the configuration in which the required operation with this index is placed too. */
   #place(configuration: Configuration, index: number, value: number, latestCall: number): void {
     let { from } = configuration;
     const ahead = [...configuration.ahead, index].sort((one, other) => one - other);

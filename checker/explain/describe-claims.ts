@@ -8,7 +8,7 @@ import { fieldOf, show } from "../common/values.js";
 import type { Claim } from "./claims.js";
 import { withMoments, type Clock, type Moments } from "./moments.js";
 
-/** For these functions, an input of null is a value. For any other, including a user's own, it means no input. */
+/** For these functions, an input of null is a value, and is printed. For any other function it means "no input". */
 const functionsWithInput: readonly string[] = ["put", "append", "add", "remove", "contains", "enqueue", "echo"];
 
 /** The function and its input, such as `put 9`, `cas 1→2` or `get`. */
@@ -21,11 +21,16 @@ function describeCall({ function: name, input }: Operation): string {
 /** Names an operation as the subject of a sentence, such as `put 9 by process 1 (n2)`. */
 export function subject(operation: Operation): string {
   const { function: name, input, node } = operation;
+  // Each dequeue of a drain (one request that empties a queue) has a process of its own. Its input names the real one.
   const process = (name === "dequeue" ? drainPlaceOf(input)?.client : undefined) ?? operation.process;
-  return `${describeCall(operation)} by process ${process}${node === null ? "" : ` (${node})`}`;
+  const onNode = node === null ? "" : ` (${node})`;
+  return `${describeCall(operation)} by process ${process}${onNode}`;
 }
 
-/** What an answer said: `returned 7`, `answered "mismatch", having seen 5`, `was answered`. */
+/**
+ * What an answer said: `returned 7`, `answered "mismatch", having seen 5`, `was answered`.
+ * `moment` is empty, or a text such as ` at 1.203 s` with its leading space.
+ */
 function describeAnswer({ function: name, output }: Operation, moment: string): string {
   const previous = fieldOf(output, "previous");
   if (previous !== undefined) return `said${moment} that it replaced ${show(previous)}`;
@@ -68,8 +73,8 @@ export function line(operation: Operation, moments: Moments): string {
 }
 
 /**
- * Builds a sentence from claims. `operations` must include all that the claims name.
- * `named` holds the Operation.index of those, in order of appearance.
+ * Builds a message from claims. `operations` must include all that the claims name. The result also has `named`, the
+ * `Operation.index` of each operation that the message mentions, in order of appearance.
  */
 export function describeClaims(claims: readonly Claim[], operations: Sequence<Operation>, clock: Clock = "times") {
   const byIndex = finderIn(operations);
@@ -83,17 +88,20 @@ export function describeClaims(claims: readonly Claim[], operations: Sequence<Op
 /** Finds an operation by its `Operation.index`. */
 export type OperationFinder = Pick<Map<number, Operation>, "get">;
 
-/** An array may be in any order. Any other sequence must be sorted by index, because it gets a binary search. */
+/**
+ * Returns a finder for these operations. An array may be in any order. Any other sequence must be sorted by index,
+ * because it gets a binary search.
+ */
 export function finderIn(operations: Sequence<Operation>): OperationFinder {
   if (Array.isArray(operations)) return new Map(operations.map((operation: Operation) => [operation.index, operation]));
-  // In a packed history, the index of an operation is its position.
+  // In a `History`, an operation's index is its position, so a view of one needs no search.
   if (operations instanceof SequenceView && operations.all instanceof History)
     return { get: (index) => operations.all.at(index) };
   const indexAt = (position: number): number => itemAt(operations, position).index;
   return { get: (index) => operations.at(countWhile(operations.length, (position) => indexAt(position) < index)) };
 }
 
-/** Writes the clauses of one message. Its private methods take an `Operation.index` and return a phrase. */
+/** Writes the clauses of one message. Most of its private methods take an `Operation.index`, and return a phrase. */
 class ClaimWriter {
   /** The operations that the message has mentioned so far. */
   readonly named = new Set<number>();
@@ -120,11 +128,12 @@ class ClaimWriter {
     return describeAnswered(this.at(index), this.moments);
   }
 
-  #began(index: number): string {
+  #beforeItBegan(index: number): string {
     const operation = this.at(index);
     return `before the ${operation.function} began ${this.moments.at(operation, "call")}`;
   }
 
+  /** The clause for one claim, with the punctuation that joins it to the clause before. */
   say(claim: Claim): string {
     switch (claim.says) {
       case "answer":
@@ -148,13 +157,13 @@ class ClaimWriter {
       case "sent again":
         return `: it was sent ${claim.attempts} times, and an earlier attempt took effect`;
       case "saw itself":
-        return `, but ${this.#sinceWhen(claim.since)}${show(claim.value)} can only have come of that operation itself: ${this.#twice(claim.operation)}`;
+        return `, but ${this.#sinceWhen(claim.since)}${show(claim.value)} can only have come of that operation itself: ${this.#howItTookEffect(claim.operation)}`;
       case "came of":
         return `, which only ${this.#indeterminate(claim.operation)} can have led to`;
       case "replaced":
-        return `, but ${this.#subject(claim.by)} had replaced ${show(claim.value)} ${this.#byReturn(claim.by)}, ${this.#began(claim.before)}`;
+        return `, but ${this.#subject(claim.by)} had replaced ${show(claim.value)} ${this.#byReturn(claim.by)}, ${this.#beforeItBegan(claim.before)}`;
       case "left behind":
-        return `, but ${this.#hadEnded(claim.by)} ${this.#byReturn(claim.by)}, ${this.#began(claim.before)}, and nothing since then can have led to ${show(claim.value)}`;
+        return `, but ${this.#hadEnded(claim.by)} ${this.#byReturn(claim.by)}, ${this.#beforeItBegan(claim.before)}, and nothing since then can have led to ${show(claim.value)}`;
       case "still there":
         return claim.since === null
           ? `, but ${show(claim.value)} was there at first, and nothing can have taken it away`
@@ -171,8 +180,11 @@ class ClaimWriter {
         return `; ${show(claim.value)} was not seen again`;
       case "never acknowledged":
         return `; ${this.#subject(claim.operation)}, which wrote ${show(claim.value)}, was never acknowledged`;
-      case "may have come again":
-        return `: ${this.#subject(claim.operation)}, begun ${this.moments.at(this.at(claim.operation), "call")}, may have taken effect again, because ${whyAgain(this.at(claim.operation), claim.attempts)}`;
+      case "may have come again": {
+        const write = this.at(claim.operation);
+        const begun = this.moments.at(write, "call");
+        return `: ${subject(write)}, begun ${begun}, may have taken effect again, because ${whyAgain(write, claim.attempts)}`;
+      }
       case "held twice":
         return `, ${this.#holders(claim)}: the lock was held twice`;
       case "no process held it": {
@@ -180,7 +192,7 @@ class ClaimWriter {
         return `, though no process can have held the lock: ${counted(claim.released, "release")} had been answered by then, and ${counted(claim.acquired, "acquire")} begun${afterFirst}`;
       }
       case "left in":
-        return `, but ${this.#answer(claim.since)}, ${this.#began(claim.operation)}, and no dequeue that may have taken ${show(claim.value)} had begun by then`;
+        return `, but ${this.#answer(claim.since)}, ${this.#beforeItBegan(claim.operation)}, and no dequeue that may have taken ${show(claim.value)} had begun by then`;
       case "never delivered":
         return `, but ${this.#answer(claim.since)}, and no dequeue returned that message${otherLosses(claim)}`;
       case "taken again": {
@@ -190,9 +202,9 @@ class ClaimWriter {
       case "holds twice":
         return `, which holds ${show(claim.value)} twice`;
       case "lacks":
-        return `, which lacks ${show(claim.value)}, but ${this.#answer(claim.since)}, ${this.#began(claim.operation)}`;
+        return `, which lacks ${show(claim.value)}, but ${this.#answer(claim.since)}, ${this.#beforeItBegan(claim.operation)}`;
       case "shown again":
-        return `; ${this.#subject(claim.operation)} ${this.moments.at(this.at(claim.operation), "return")} shows it again`;
+        return `; ${this.#subjectAtReturn(claim.operation)} shows it again`;
       case "not shown again":
         return "; no later operation shows it";
       case "too little":
@@ -201,8 +213,11 @@ class ClaimWriter {
         return `, but at most ${claim.most} can have been there: every addition that may have happened counted, and every acknowledged subtraction`;
       case "no place":
         return ", which no order of the operations on this key explains together with the other answers";
-      case "forked reads":
-        return `, which holds ${show(claim.holds)} but not ${show(claim.lacks)}, while ${this.#subject(claim.other)} ${this.moments.at(this.at(claim.other), "return")} holds ${show(claim.lacks)} but not ${show(claim.holds)}`;
+      case "forked reads": {
+        const holds = show(claim.holds);
+        const lacks = show(claim.lacks);
+        return `, which holds ${holds} but not ${lacks}, while ${this.#subjectAtReturn(claim.other)} holds ${lacks} but not ${holds}`;
+      }
       case "skips":
         return `, which holds ${show(this.at(claim.later).input)} but not ${show(this.at(claim.since).input)}, though ${this.#answeredBeforeCall(claim)}`;
       case "behind": {
@@ -210,7 +225,7 @@ class ClaimWriter {
           claim.added === 0
             ? ""
             : `and the additions that began after that and were acknowledged by then add ${claim.added}, `;
-        return `, but ${this.#answer(claim.since)}, ${additions}${this.#began(claim.operation)}`;
+        return `, but ${this.#answer(claim.since)}, ${additions}${this.#beforeItBegan(claim.operation)}`;
       }
       case "overtook":
         return `, but ${this.#answeredBeforeCall(claim)}`;
@@ -239,6 +254,12 @@ class ClaimWriter {
     return `${this.#answer(since)}, before ${this.#subject(later)} began ${this.moments.at(this.at(later), "call")}`;
   }
 
+  /** Gives a phrase such as `get by process 3 at 1.203 s`. */
+  #subjectAtReturn(index: number): string {
+    return `${this.#subject(index)} ${this.moments.at(this.at(index), "return")}`;
+  }
+
+  /** Gives a phrase such as `by 1.203 s`. */
   #byReturn(index: number): string {
     return this.moments.by(this.at(index), "return");
   }
@@ -247,6 +268,7 @@ class ClaimWriter {
     return `${this.#subject(index)}, which is indeterminate,`;
   }
 
+  /** Says that a write failed, or what it answered if it was refused. */
   #denial(index: number): string {
     const operation = this.at(index);
     if (operation.outcome !== "fail") return this.#answer(index);
@@ -268,7 +290,7 @@ class ClaimWriter {
     return index === undefined ? "" : `${this.#hadEnded(index)} ${this.#byReturn(index)}, and since then `;
   }
 
-  #twice(index: number): string {
+  #howItTookEffect(index: number): string {
     const status = fieldOf(this.at(index).output, "status") ?? "ok";
     return status === "ok" ? "it took effect more than once" : "it took effect all the same";
   }
@@ -283,9 +305,10 @@ class ClaimWriter {
   #holders(claim: Extract<Claim, { readonly says: "held twice" }>): string {
     const { other, acquired, released, heldAtFirst } = claim;
     if (released === 0 && other !== null) return `though ${this.#answer(other)} and no release had begun by then`;
-    const releases = `${released === 0 ? "" : "only "}${counted(released, "release")}`;
+    const releases = released === 0 ? "no release" : `only ${counted(released, "release")}`;
     const acquires = acquired === 1 ? "" : `the last of ${acquired} acquires, `;
-    return `${acquires}though ${heldAtFirst ? "the lock was held at first and " : ""}${releases} had begun by then`;
+    const atFirst = heldAtFirst ? "the lock was held at first and " : "";
+    return `${acquires}though ${atFirst}${releases} had begun by then`;
   }
 
   #takers({ other, taken }: Extract<Claim, { readonly says: "taken again" }>): string {
@@ -294,16 +317,16 @@ class ClaimWriter {
     return `as ${subject(operation)} did ${this.moments.at(operation, "return")}`;
   }
 
+  /** Names the other operation of the claim "same replaced". */
   #rival(index: number, shownBy: number | null): string {
-    const operation = this.at(index);
     if (shownBy !== null) return `${this.#indeterminate(index)} took effect too, because ${this.#answer(shownBy)}`;
-    return `so did ${this.#subject(index)} ${this.moments.at(operation, "return")}`;
+    return `so did ${this.#subjectAtReturn(index)}`;
   }
 }
 
 /** Gives "no release", "1 release" or "2 releases". */
 function counted(count: number, name: string): string {
-  return `${count === 0 ? "no" : count} ${name}${count < 2 ? "" : "s"}`;
+  return count === 0 ? `no ${name}` : plural(count, name);
 }
 
 function noOrder(others: number): string {

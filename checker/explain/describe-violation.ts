@@ -12,8 +12,8 @@ import { line, describeClaims } from "./describe-claims.js";
 export type UndescribedViolation = Omit<Violation, "message"> & { readonly claims: readonly Claim[] };
 
 /**
- * Adds the sentence to a violation, and lists named operations outside the core as `related`.
- * `operations` must include all that the claims name, in their original form.
+ * Adds the message to a violation. Operations that the message names, but that are not among the violation's own, are
+ * listed as `related`. `operations` must include all that the claims name, as the clients sent them.
  */
 export function describeViolation(
   violation: UndescribedViolation,
@@ -31,7 +31,8 @@ export function describeViolation(
 }
 
 /**
- * Builds a violation in which the last operation of `core` has a wrong answer. `kind` goes into the fingerprint.
+ * Builds a violation of the class `name`, in which the last operation of `core` has a wrong answer. `core` is the few
+ * operations that show the violation. `kind` goes into the fingerprint, the text that is equal for repeats of one bug.
  * `named` must include every operation that `reasons` mention.
  */
 export function wrongAnswer(
@@ -45,9 +46,13 @@ export function wrongAnswer(
   return describeViolation({ ...violationAt(name, kind, core, ""), claims: [...answer, ...reasons] }, named);
 }
 
-/** Turns the finding of a direct check (engines/direct/) into a violation without a message. */
+/**
+ * Turns the finding of a direct check (engines/direct/) into a violation without a message.
+ * `checker` and `shape` go into its fingerprint, and `operations` are those of its key.
+ */
 export function undescribed(checker: string, shape: string, found: Found, operations: Sequence<Operation>) {
   const answer = found.operations.slice(-1).map(({ index }): Claim => ({ says: "answer", operation: index }));
+  // `denial` adds a piece of advice to the claim "denied" if the operation failed with a time-out.
   const reasons = found.claims.flatMap((claim) => {
     if (claim.says !== "denied") return claim;
     const denied = find(operations, ({ index }) => index === claim.operation);
@@ -81,7 +86,7 @@ function withoutSeconds(violation: Violation, operations: Sequence<Operation>, c
   return { ...violation, message: lines.length === 0 ? plain : `${plain} See ${lines.join("; ")}.` };
 }
 
-/** Rewrites a result's sentences with lines or events, if the history has no times. */
+/** If the history has no times, rewrites the messages of a result so that they give line or event numbers instead. */
 export function byClock<Result extends CheckerResult>(
   result: Result,
   operations: Sequence<Operation>,
@@ -98,6 +103,7 @@ export function byClock<Result extends CheckerResult>(
     return described;
   });
 
+  // The result of each key repeats the message of its violation as its `reason`.
   const { keys } = result;
   if (keys === undefined) return { ...result, violations };
   const reworded = keys.map((key) => ({ ...key, reason: key.reason && (rewritten.get(key.reason) ?? key.reason) }));

@@ -2,8 +2,11 @@
 //
 // The core is a small set of answers that no order explains, even if every other operation is treated as indeterminate.
 // The core is found by dropping answers for as long as the general search still fails. The class is found by
-// experiment: if the core becomes consistent when its last read may begin earlier, that is a stale read, and likewise
-// for a failed write that took effect, or a write that took effect twice.
+// experiment. If the core becomes consistent when its last operation is a read that may begin earlier, that is a stale
+// read. If it does when a failed write may take effect, that is a read of a failed write. If it does when writes may
+// take effect twice, that is a resurrected write.
+//
+// The certificate of such a core has the context "open-ended" (see verifier/verifier-core.ts).
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import type { Model } from "../common/model.js";
@@ -15,7 +18,7 @@ import type { ExplainInput } from "./explain-register.js";
 import type { UndescribedViolation } from "./describe-violation.js";
 import { minimise, type Core } from "./minimise.js";
 
-/** Leaves out the operations that cannot matter: those that failed, and reads without an answer. */
+/** Leaves out the operations that cannot matter: those that failed, and indeterminate reads. */
 const relevantOperations = <State>(model: Model<State>, { operations }: ExplainInput): readonly Operation[] =>
   operations.filter(
     (operation) => operation.outcome === "ok" || (operation.outcome === "info" && !model.isRead(operation)),
@@ -44,7 +47,7 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
   const members = core === null ? kept : core.positions.flatMap((position) => kept[position] ?? []);
   const operations = members.map(({ index }) => index);
 
-  // An inconsistent core has at least one answered operation.
+  // The operation that returned last is blamed. There is one, because indeterminate operations alone are consistent.
   const last = members.reduce((latest, operation) =>
     (operation.returnNs ?? -Infinity) > (latest.returnNs ?? -Infinity) ? operation : latest,
   );
@@ -73,7 +76,7 @@ interface Classification {
   readonly claims: readonly Claim[];
 }
 
-/** Classifies a violation of a lock by counting, if possible. */
+/** Classifies a violation of a lock by counting acquires and releases, if possible. `last` is the blamed operation. */
 function classifyLock(last: Operation, { operations, initial }: ExplainInput): Classification | null {
   const answer: Claim = { says: "answer", operation: last.index };
   const held = heldTwice(last, operations, initial);
@@ -83,7 +86,7 @@ function classifyLock(last: Operation, { operations, initial }: ExplainInput): C
   return free === null ? null : { name: "wrong answer", claims: [answer, free] };
 }
 
-/** Classifies a violation by the assumption that would make its core consistent. */
+/** Classifies a violation by the assumption that would make its core (`members`) consistent. `last` is blamed. */
 function classifyByChecks<State>(
   model: Model<State>,
   input: ExplainInput,
@@ -110,16 +113,17 @@ function classifyByChecks<State>(
     { says: "no order", operations: members.map(({ index }) => index) },
   ];
 
-  const earlier = kept.map((operation) =>
+  const withEarlyLast = kept.map((operation) =>
     operation === last ? { ...operation, callNs: Number.MIN_SAFE_INTEGER } : operation,
   );
-  if (model.isRead(last) && explains(earlier)) return { name: "stale read", claims };
+  if (model.isRead(last) && explains(withEarlyLast)) return { name: "stale read", claims };
 
   const denied = input.operations
     .filter(({ outcome, callNs }) => outcome === "fail" && callNs <= (last.returnNs ?? Infinity))
     .slice(-maxDenied)
     .find((operation) => explains([...kept, ...withoutAnswer(model, operation)]));
   if (denied !== undefined) {
+    // Only the advice about a time-out is wanted, and not the first claim, which is about a value.
     const [, ...advice] = denial(null, last.index, denied);
     return {
       name: "read of a failed write",
@@ -132,7 +136,8 @@ function classifyByChecks<State>(
     ...kept,
     ...kept.flatMap((operation) => (operation.function === "dequeue" ? [] : withoutAnswer(model, operation))),
   ];
-  // A plainly wrong answer can look like a repetition, but then the other answers refute it.
+  // A plainly wrong answer can look like a repetition within the core. So the repetitions must also be compatible with
+  // all other answers of the key.
   if (explains(withRepeats) && judgeCore(model, initial, withRepeats, isAnswered, deadlineMs) !== "inconsistent")
     return { name: "resurrected write", claims: [...claims, { says: "unless again" }] };
   return { name: "wrong answer", claims };
@@ -163,7 +168,7 @@ function releasedWhileFree(last: Operation, operations: readonly Operation[], in
   return { says: "no process held it", operation: last.index, acquired, released, heldAtFirst };
 }
 
-/** Whether an acquire that ended before `last` began has answered a token that is at least as great. */
+/** Whether the fencing token of `last` is no greater than that of an acquire that had ended before `last` began. */
 function hasOldToken(last: Operation, operations: readonly Operation[]): boolean {
   const token = numberIn(last.output, "token") ?? Infinity;
   return answeredBy(last.callNs - 1, "acquire", operations).some(
@@ -173,6 +178,7 @@ function hasOldToken(last: Operation, operations: readonly Operation[]): boolean
 
 const isHeld = (initial: JsonValue): boolean => initial !== null && initial !== false;
 
+/** The operations with the function `name` that had succeeded by a time. */
 function answeredBy(timeNs: number, name: string, operations: readonly Operation[]): readonly Operation[] {
   return operations.filter(
     (operation) =>
@@ -180,6 +186,7 @@ function answeredBy(timeNs: number, name: string, operations: readonly Operation
   );
 }
 
+/** How many operations with the function `name` had begun by a time, without those that failed. */
 function begunBy(timeNs: number, name: string, operations: readonly Operation[]): number {
   return operations.filter(
     (operation) => operation.function === name && operation.outcome !== "fail" && operation.callNs <= timeNs,
@@ -199,7 +206,7 @@ export function coreOfModel<State>(
   named: readonly number[] = [],
 ): Core | null {
   const deadlineMs = performance.now() + timeMs;
-  const positions = operations.flatMap(({ returnNs }, position) => (returnNs === null ? [] : [position]));
+  const positions = [...operations.keys()].filter((position) => operations[position]?.returnNs !== null);
   const isCore = (items: readonly number[]): boolean => {
     const inside = new Set(items.map((position) => operations[position]));
     return judgeCore(model, initial, operations, (operation) => inside.has(operation), deadlineMs) === "inconsistent";
@@ -213,6 +220,7 @@ export function coreOfModel<State>(
   const unnamed = seed.length > 0 && isCore(seed) ? [] : positions.filter((position) => !seed.includes(position));
   if (!isCore([...seed, ...unnamed])) return null;
 
+  // First find the fewest further operations that the named ones need, and then drop the named ones that are spare.
   const grown = minimise(unnamed, (subset) => isCore([...seed, ...subset]), deadlineMs);
   const needed = minimise(optional, (subset) => isCore([...subset, ...culprit, ...grown.items]), deadlineMs);
 
@@ -221,7 +229,7 @@ export function coreOfModel<State>(
   return { positions: [...rest, ...culprit].sort((left, right) => left - right), context: "open-ended", minimal };
 }
 
-/** Judges a core, treating all other operations as unknown. Gives `unknown` beyond its budget. */
+/** Judges the operations that are `isInside` the core, while all others count as indeterminate. */
 function judgeCore<State>(
   model: Model<State>,
   initial: State,
@@ -232,7 +240,7 @@ function judgeCore<State>(
   const weaker = operations.flatMap((operation) =>
     isInside(operation) ? [operation] : withoutAnswer(model, operation),
   );
-  // Until the deadline only the count limits a search, so a busy machine gives the same result.
+  // The limit that normally ends this search is a count and not a time, so a busy machine gives the same result.
   const budget = new Budget({ configurations: 20_000, timeMs: Math.max(200, deadlineMs - performance.now()) });
   const answer = withinBudget(() => searchWingGong(model, initial, weaker, budget));
   if (answer === null) return "unknown";
@@ -240,10 +248,10 @@ function judgeCore<State>(
 }
 
 /**
- * A list with an indeterminate copy of the operation. The list is empty for a read, which is void without its answer.
+ * A list with an indeterminate copy of the operation. It is empty for a read, which means nothing without its answer.
  */
 export function withoutAnswer<State>(model: Model<State>, operation: Operation): readonly Operation[] {
-  // Without its answer, even an operation that changed nothing may have been a write.
+  // Ask the model about the copy: a refused cas is a read, but without its answer it may have been a write.
   const blind: Operation = { ...operation, outcome: "info", output: null, returnNs: null };
   return model.isRead(blind) ? [] : [blind];
 }

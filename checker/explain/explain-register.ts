@@ -4,7 +4,8 @@
 // 2. minimise.ts finds the "core": a few operations that contradict each other.
 // 3. classify.ts names the anomaly, and log-evidence.ts refines that if the system has shown its replicated log.
 //
-// The steps run on the writes and comparisons alone first, and then on all operations if that gives no clear class.
+// The steps first run without the gets, because a system may serve gets from a stale replica, so that a mistake in its
+// order of writes is clearer without them. If that gives no clear class, they run on all operations.
 import { itemAt, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
@@ -28,11 +29,13 @@ export interface ExplainInput {
   readonly operations: readonly Operation[];
   /** How often the client sent an operation, or null if that is unknown. */
   readonly attemptsOf: (operation: Operation) => number | null;
-  /** When leaders changed, as far as that is known; only for the class. */
+  /** The times at which the leader changed, as far as they are known. Used only to choose the class. */
   readonly leaderChangesNs: readonly number[];
-  /** When the system had settled, so that reads show its state. Null if unknown. */
+  /** The time from which the system had recovered from all faults, so that reads show its state. Null if unknown. */
   readonly settledNs: number | null;
-  /** The key's commands in the decided log. Null if unknown. Used only for the class. */
+  /**
+   * The key's commands in the system's replicated log (see log-evidence.ts), or null. Used only to choose the class.
+   */
   readonly log: readonly LoggedCommand[] | null;
   /** The time limit for the explanation. */
   readonly timeMs: number;
@@ -52,7 +55,8 @@ export function explainRegister(
   const facts = new RegisterFacts(normal.operations, input.operations);
   const wrongWrites = withoutReads(normal, input.operations, budgetForOneSearch(time));
   const ofWrites = wrongWrites === null ? null : explainPart(input, facts, wrongWrites, time);
-  // A comparison that saw an old value looks like a stale read, but the reads may show that it is a dirty read.
+  // Without the gets, a cas that saw an old value looks like a stale read. The gets may reveal a dirty read instead, so
+  // such a vague class is checked against all operations.
   if (ofWrites !== null && ofWrites.class !== "stale read" && ofWrites.class !== "wrong answer") return ofWrites;
 
   const ofAll = explainPart(input, facts, { focus: normal, known: inconsistencyOf(normal, found) }, time);
@@ -64,9 +68,10 @@ function budgetForOneSearch({ leftMs }: Budget): Budget {
   return new Budget({ timeMs: Math.max(50, leftMs / 4), configurations: configurationsPerSearch });
 }
 
-/** An inconsistent subset of the operations, and what is known about the conflict. */
+/** A subset of the key's operations that has no linearization. */
 interface Part {
   readonly focus: NormalisedRegister;
+  /** What the engine has found out about the conflict in `focus`. */
   readonly known: Inconsistency;
 }
 
@@ -74,12 +79,13 @@ interface Part {
 function explainPart(input: ExplainInput, allFacts: RegisterFacts, { focus, known }: Part, time: Budget) {
   const { operations, log } = input;
   const first = firstContradiction(focus, known, () => budgetForOneSearch(time));
-  // A search of a long history may not end again. The operations around the place where it got stuck may be enough.
+  // On a long history, those searches may run out of budget. Then try the operation at which the engine got stuck, and
+  // accept it below only if it is part of a core.
   const last =
     first?.operation ?? focus.operations.find(({ position, required }) => required && position === known.stuck);
   if (last === undefined) return null;
 
-  // The searches may have used up the time, but only a small core can be read and verified.
+  // Finding the core gets some time even if the searches have used it all, because only a small core is readable.
   const coreMs = Math.max(200, time.leftMs, input.timeMs / 4);
   const smallCore = coreOfRegister(focus, last.return, coreMs, (first?.inconsistency ?? known).conflict);
   if (first === null && smallCore?.positions.includes(last.position) !== true) return null;
@@ -120,20 +126,20 @@ function wasRightEarlier(witness: RegisterOperation, core: Core, operations: rea
   return !isInconsistentCore(members, new WriteIndex(earlier), context, configurationsPerSearch);
 }
 
-/**
- * Looks for a violation among writes and comparisons only. Null if there is none.
- * Reads may bypass the log, so errors in the log itself are clearer without them.
- */
+/** Looks for a violation among the puts and cas alone. Returns null if it finds none. */
 function withoutReads(normal: NormalisedRegister, originals: readonly Operation[], budget: Budget): Part | null {
   const operations = normal.operations.filter(({ position }) => originals[position]?.function !== "get");
-  // Blind writes are consistent in any order.
+  // Puts that report nothing are consistent in any order.
   if (operations.every(({ kind }) => kind === "write")) return null;
   const focus = { ...normal, operations };
   const known = findInconsistency(focus, budget);
   return known === null ? null : { focus, known };
 }
 
-/** Breaks a tie between equal returns in favour of a core operation that read the value. */
+/**
+ * Chooses the witness among the operations that returned at the same time as `first`. It prefers a read of the core,
+ * and then a cas of the core.
+ */
 function witnessOf(first: RegisterOperation, core: Core, operations: readonly RegisterOperation[]): RegisterOperation {
   const together = operations.filter(
     (operation) =>
@@ -165,9 +171,9 @@ function violationOf(
 }
 
 /**
- * Builds the fingerprint `class/checker/shape`, which is equal for repeats of one bug.
- * The shape omits accidents, such as which operation first noticed a lost write. It includes the
- * function of a stale read, because that distinguishes bugs.
+ * Builds the fingerprint `class/checker/shape`, which is equal for repeats of one bug. `culprit` is the function of the
+ * blamed operation. It is mostly left out, because it is chance which operation first notices a lost write. A stale
+ * read keeps it, because a stale get and a stale cas point to different bugs.
  */
 function fingerprintOf(name: ViolationClass, culprit: string): string {
   if (name === "stale read") return `${name}/linearizability/${culprit}`;
@@ -184,7 +190,7 @@ const classesAboutValues: ReadonlySet<ViolationClass> = new Set([
 
 /** The positions of all operations that did not fail. */
 function unfailedPositions(operations: readonly Operation[]): readonly number[] {
-  return operations.flatMap(({ outcome }, position) => (outcome === "fail" ? [] : [position]));
+  return [...operations.keys()].filter((position) => operations[position]?.outcome !== "fail");
 }
 
 /** Explains an answer that no state can give, such as a cas that reports a mismatch with the value that it expected. */

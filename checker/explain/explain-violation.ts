@@ -54,10 +54,13 @@ export function explainViolation(
   return withDetails(describeViolation(violation, asked), { ...input, model, asked, normal });
 }
 
-/** A set or queue with more operations gets no core and no details, because its states are too large for a search. */
+/** A set, counter or queue with more operations than this gets no core and no details, which would need a search. */
 const maxSearched = 200;
 
-/** Explains what a direct check (engines/direct/) has found. Only the first finding gets the details. */
+/**
+ * Explains what a direct check (engines/direct/) has found in the `operations` of a key. `known` is the rest of the
+ * input. Only the first finding gets the details.
+ */
 export function explainFound(
   model: AnyModel,
   known: Omit<ViolationInput, "operations">,
@@ -71,7 +74,7 @@ export function explainFound(
     if (operations.length > maxSearched || rank > 0) return describeViolation(blamed, operations);
 
     const input = { ...known, operations: toArray(operations) };
-    // Without a simple reason, the checks of the general explanation may find a class.
+    // A finding of the kind "order" has no simple reason. The experiments of explain-model.ts may still find its class.
     const general = found.kind === "order" ? model.open((opened) => explainModel(opened, input)) : null;
     const best =
       general?.certificate?.minimal === true ? general : model.open((opened) => withCore(opened, input, blamed));
@@ -79,7 +82,7 @@ export function explainFound(
   });
 }
 
-/** With less time for explaining, the details are skipped. */
+/** If the time limit for explaining is below this, the details are skipped. */
 const minTimeMs = 1_000;
 /** The legend describes at most this many operations. */
 const maxLegend = 200;
@@ -90,7 +93,7 @@ interface DetailsInput extends ViolatedKey {
   readonly judgeWeaker: WeakerModelsJudge;
 }
 
-/** Adds `explanation` to a violation, if there is time and the violation has a culprit. */
+/** Adds `explanation` to a violation, if there is time, and if the violation blames an operation (its `culprit`). */
 export function withDetails(violation: Violation, input: DetailsInput): Violation {
   const { model, initial, operations, asked, timeMs, normal } = input;
   const { culprit, timeNs } = violation;
@@ -123,9 +126,9 @@ function staleness(violation: Violation, culprit: number, { operations, normal }
 }
 
 /**
- * A lower bound of the staleness, in the history's unit of time. Null if none is certain.
- * Take the operations that wrote or saw another value, and were called after all writes of this
- * value ended. The value was gone when the first of them returned.
+ * How long at least the value that the read `culprit` returned had been gone when that read began, in the history's
+ * unit of time. Null if nothing is certain. Take the operations that wrote or saw another value, and were called after
+ * all writes of this value had ended. The value was gone when the first of them returned.
  */
 export function stalenessOf(culprit: RegisterOperation, operations: readonly RegisterOperation[]): number | null {
   if (culprit.kind !== "read") return null;

@@ -1,8 +1,9 @@
 // Prints the explanation of a violation as text. An operation appears as its index in brackets, such as `[17]`.
 import type { GuaranteeFinding, Violation, WeakerModels } from "../common/verdict.js";
 
-/** How many operations of a violation are listed: as bare indices, and with a line for each. */
+/** A violation without an explanation lists at most this many operations, by their indices. */
 const maxIndices = 20;
+/** A violation with an explanation lists at most this many operations, each on a line. */
 const maxDescribed = 50;
 
 /** Formats a violation and its explanation as lines of plain text, without a final newline. */
@@ -31,6 +32,7 @@ export function formatExplanation(violation: Violation): string {
   if (operations.length > maxDescribed) lines.push(`  and ${operations.length - maxDescribed} more`);
   if (related.length > 0) lines.push("Also named above:", ...related.map(listOperation));
 
+  // Each partial linearization (see partials.ts) shows how far the history can be ordered without one operation.
   for (const { order, before, state, notPlaced } of explanation.partials) {
     const earlier = before === 0 ? "" : `${before} earlier, `;
     lines.push("", `In order, leaving ${state}: ${earlier}${bracketed(order)}`);
@@ -62,6 +64,7 @@ function formatGuarantee({ guarantee, holds, given, witness }: GuaranteeFinding)
   return `  ${guarantee}: does not hold${together}${shownBy(witness)}`;
 }
 
+/** Names the operations that show that a model does not hold, if they are known. */
 function shownBy(witness: readonly number[]): string {
   return witness.length === 0 ? "" : `, as ${bracketed(witness)} show`;
 }

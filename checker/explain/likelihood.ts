@@ -11,8 +11,11 @@ import { wouldWrite } from "./register-facts.js";
 
 export interface SeenLater {
   /**
-   * What later operations show: nothing, another value (so the read was stale), that the old value is "the state"
-   * (a write found it), or that "reads" through other nodes return it too.
+   * What the later operations show:
+   * - `nothing`: none of them tells.
+   * - `another value`: one of them saw another value, so only the read was stale.
+   * - `the state`: a write or cas found the old value, so the register really holds it.
+   * - `reads`: the reads through other nodes returned the old value too.
    */
   readonly shows: "nothing" | "another value" | "the state" | "reads";
   /** Another operation that saw the old value: a write (`the state`) or a read on another node. */
@@ -20,9 +23,10 @@ export interface SeenLater {
 }
 
 /**
- * Checks whether later operations also see the old value that a read returned.
- * A write that observed the value decides. Otherwise all reads through other nodes must agree.
- * Operations after a newer write of the seen value do not count.
+ * Checks whether later operations also see the old `value` that `read` returned. It goes through them in order of call.
+ * The first write or cas that reports what it found settles the question, because writes do not go to a stale replica.
+ * Until then, all reads through other nodes must have returned the old value. The scan ends at an operation whose value
+ * may have been written after `read` began, because such a value says nothing about the state at that read.
  */
 export function seenLater(
   read: RegisterOperation,
@@ -51,36 +55,42 @@ export function seenLater(
 
 const anotherValue: SeenLater = { shows: "another value", by: null };
 
-/** A delayed attempt arrives within this time after its operation ends, or never. */
+/** An attempt of a request is assumed to reach the system at most this long after the operation has returned. */
 const lateAttemptNs = 1_000_000_000;
-/** Near a leader change, only a write that began this recently is likely to be a repetition. */
+/**
+ * Near a change of leader, a lost write is the likelier cause. A write still counts as repeated there if it began at
+ * most this long before the operation that saw its value again.
+ */
 const shortlyBeforeNs = 800_000_000;
-/** A leader change within this window around a wrong answer explains a loss. */
+/** A change of leader is near an operation if it is at most this long before its call, or after its effect. */
 const changeBeforeNs = 1_500_000_000;
 const changeAfterNs = 500_000_000;
 
 /**
- * Finds the write whose repetition restored a value. Null if a lost write is more likely.
- * Writes get lost at leader changes, but can repeat at any time.
+ * Finds the write that probably took effect a second time, and so restored the old `value` that `observer` saw. Returns
+ * null if it is more likely that the newer write was lost. Only a write that is indeterminate, or was sent several
+ * times, can repeat. It can do so at any time, whereas writes typically get lost when the leader changes.
  */
-export function repeatedWrite(seenBy: RegisterOperation, value: number, evidence: Evidence): Operation | null {
+export function repeatedWrite(observer: RegisterOperation, value: number, evidence: Evidence): Operation | null {
   const { facts, operations, leaderChangesNs, attemptsOf } = evidence;
-  const until = Math.min(seenBy.return, facts.doneBy(seenBy));
-  const latest = facts.writersOf(value, until).findLast((write) => write !== seenBy);
+  const until = Math.min(observer.return, facts.doneBy(observer));
+  const latest = facts.writersOf(value, until).findLast((write) => write !== observer);
   const writer = latest === undefined ? null : (operations[latest.position] ?? null);
-  const suspect = writer?.outcome === "info" ? writer : (sentAgain(seenBy.call, until, value, evidence) ?? writer);
+  const suspect = writer?.outcome === "info" ? writer : (sentAgain(observer.call, until, value, evidence) ?? writer);
   if (suspect === null) return null;
   const canRepeat = suspect.outcome === "info" || (attemptsOf(suspect) ?? 1) > 1;
   if (!canRepeat) return null;
 
-  const changed = leaderChangesNs.some((time) => time >= seenBy.call - changeBeforeNs && time <= until + changeAfterNs);
-  return changed && seenBy.call - suspect.callNs > shortlyBeforeNs ? null : suspect;
+  const hasLeaderChanged = leaderChangesNs.some(
+    (time) => time >= observer.call - changeBeforeNs && time <= until + changeAfterNs,
+  );
+  return hasLeaderChanged && observer.call - suspect.callNs > shortlyBeforeNs ? null : suspect;
 }
 
 /**
- * Finds a retried write of the value that was answered shortly before the value reappeared.
- * That write need not be the latest writer. A cas that finally answered "mismatch" may have succeeded in an
- * earlier attempt.
+ * Finds a write of the value that was sent several times, and that overlaps the interval from `callNs` to `untilNs` or
+ * returned shortly before it. This need not be a known writer of the value: a cas that finally answered "mismatch" may
+ * have succeeded in an earlier attempt.
  */
 function sentAgain(callNs: number, untilNs: number, value: number, evidence: Evidence): Operation | undefined {
   const { operations, values, attemptsOf } = evidence;

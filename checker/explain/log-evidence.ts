@@ -2,7 +2,7 @@
 // This file uses that log to find the cause of a violation on one key:
 // - An acknowledged write that is missing from the log was lost.
 // - If the answers fit only when a repeated request applies again, then it did.
-// - If the log explains every write and comparison, the reads are at fault.
+// - If the log explains the answer of every put and cas, the reads are at fault.
 //
 // A missing write is a violation by itself. Otherwise the log only classifies a violation that the
 // answers prove.
@@ -18,14 +18,14 @@ export type LogEvidence =
   | { readonly kind: "lost"; readonly operation: Operation | null }
   /** The answers fit the log better if repeated requests apply again. */
   | { readonly kind: "repeated" }
-  /** The log explains all writes and comparisons. `reads`: whether it contains the reads too. */
+  /** The log explains the answers of all puts and cas. `reads` says whether it contains, and explains, the gets too. */
   | { readonly kind: "obeyed"; readonly reads: boolean }
-  /** None of these. */
+  /** The log supports none of the above. */
   | { readonly kind: "silent" };
 
 /**
- * Refines a class with the log's evidence, and returns the additional claims.
- * An answer that no repetition or loss can explain keeps its class.
+ * Refines a class with the log's evidence, and returns the additional claims. `culprit` is the operation with the wrong
+ * answer. A value from nowhere, or that of a failed write, keeps its class, because no repetition or loss explains it.
  */
 export function classifyWithLog(
   classified: Classified,
@@ -63,15 +63,15 @@ export function logEvidenceOf(
   }
 
   const gets = operations.filter((operation) => operation.function === "get" && operation.outcome === "ok");
-  const reads = countRequests(log.filter((command) => command.function === "get")) >= gets.length;
+  const hasReads = countRequests(log.filter((command) => command.function === "get")) >= gets.length;
   const answered = operations.filter(
-    (operation) => operation.outcome === "ok" && (reads || operation.function !== "get"),
+    (operation) => operation.outcome === "ok" && (hasReads || operation.function !== "get"),
   );
 
-  const once = countUnexplained(answered, replay(log, initial, false));
-  const again = countUnexplained(answered, replay(log, initial, true));
-  if (again < once) return { kind: "repeated" };
-  return once === 0 ? { kind: "obeyed", reads } : { kind: "silent" };
+  const unexplainedOnce = countUnexplained(answered, replay(log, initial, false));
+  const unexplainedWithRepeats = countUnexplained(answered, replay(log, initial, true));
+  if (unexplainedWithRepeats < unexplainedOnce) return { kind: "repeated" };
+  return unexplainedOnce === 0 ? { kind: "obeyed", reads: hasReads } : { kind: "silent" };
 }
 
 /** Acknowledged writes with equal arguments, some of them missing from the log. */
@@ -100,10 +100,12 @@ export function missingWrites(
 }
 
 /**
- * The time up to which the log must contain every acknowledged write.
- * That time is the latest call that the log certainly contains. Later writes may be known only to a leader
- * that answered and died without a successor. If the log has n equal requests, one of them was
- * called no earlier than the n-th in the history.
+ * The time up to which the log must contain every acknowledged write. That time is the latest call of an operation that
+ * the log certainly contains. A write that was acknowledged later may be missing without being lost, because the only
+ * leader that knew of its commit may have died.
+ *
+ * Equal requests cannot be told apart. But if the log has n of them, then one of those was called no earlier than the
+ * n-th such request of the history.
  */
 export function completeUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
   const sent = groupBy(operations, requestOf);
@@ -133,7 +135,7 @@ function requestOf({ function: name, input }: Pick<Operation, "function" | "inpu
   return `${name} ${canonical(input)}`;
 }
 
-/** For each request (see `requestOf`): how often its commands found the register in each state. */
+/** For each request (see `requestOf`), how often its commands found each value, by canonical JSON, in the register. */
 type Answers = ReadonlyMap<string, ReadonlyMap<string, number>>;
 
 /** Replays a log. With `appliesRepeats`, a request that is logged twice takes effect twice. */
@@ -162,6 +164,7 @@ function replay(log: readonly LoggedCommand[], initial: JsonValue, appliesRepeat
 function countUnexplained(operations: readonly Operation[], answers: Answers): number {
   let count = 0;
   for (const [text, group] of groupBy(operations, requestOf)) {
+    // How often each value was found by this request in the log, and is not matched with an answer yet.
     const left = new Map(answers.get(text));
     for (const operation of group) {
       const value = valueObserved(operation);

@@ -2,7 +2,9 @@
 //
 // The search starts from a small inconsistent set, which is an engine's conflict or the last operations before the
 // violation. It then removes operations for as long as the rest is inconsistent, as delta debugging does.
-// core-search.ts tests each candidate, and defines the two contexts "own-window" and "any-time".
+// core-search.ts tests each candidate. Its "context" says what the writes outside the core may do: happen within their
+// own intervals ("own-window"), or at any time ("any-time"). A core under "any-time" is self-contained, because it must
+// include the writes of the values that it reads.
 import { observedValue, type RegisterOperation, type NormalisedRegister } from "../engines/register/normalise.js";
 import type { ViolationCertificate } from "../common/verdict.js";
 import { timeLeftMs } from "../common/deadline.js";
@@ -22,8 +24,8 @@ const readableSize = 8;
 const configurationsPerTest = 60_000;
 
 /**
- * Removes items greedily, in halves first, while the rest is still a core.
- * Stops when no single item can go, or at the deadline. `isCore` must be monotone.
+ * Removes items while the rest is still a core: first in chunks of half the list, and then in ever smaller chunks.
+ * Stops when no single item can go, or at the deadline. `isCore` must also hold for every superset of a core.
  */
 export function minimise<Item>(
   items: readonly Item[],
@@ -68,25 +70,28 @@ export function coreOfRegister(
     coreFromConflict(hint, all, isOwnWindowCore) ??
     coreAmongLatest(operations, violatedAt, deadlineMs, isOwnWindowCore);
   if (start === null) return null;
-  const narrow = minimise(start, isOwnWindowCore, deadlineMs);
+  const smallest = minimise(start, isOwnWindowCore, deadlineMs);
 
   // A core that includes the writes of the values that it reads is easier to follow, if it stays small.
   const isAnyTimeCore = (items: readonly RegisterOperation[]): boolean =>
     isInconsistentCore(items, all, "any-time", configurationsPerTest);
-  const withWrites = [...new Set([...narrow.items, ...writesSeenBy(narrow.items, all)])];
-  if (narrow.minimal && withWrites.length <= 5 * readableSize && isAnyTimeCore(withWrites)) {
-    const whole = minimise(withWrites, isAnyTimeCore, deadlineMs);
-    const isReadable = whole.items.length <= Math.min(readableSize, narrow.items.length + 2);
-    if (whole.minimal && isReadable && whole.items.every(({ call }) => call <= violatedAt))
-      return coreOf(whole.items, "any-time", true);
+  const withWrites = [...new Set([...smallest.items, ...writesSeenBy(smallest.items, all)])];
+  if (smallest.minimal && withWrites.length <= 5 * readableSize && isAnyTimeCore(withWrites)) {
+    const selfContained = minimise(withWrites, isAnyTimeCore, deadlineMs);
+    const isReadable = selfContained.items.length <= Math.min(readableSize, smallest.items.length + 2);
+    if (selfContained.minimal && isReadable && selfContained.items.every(({ call }) => call <= violatedAt))
+      return coreOf(selfContained.items, "any-time", true);
   }
-  return coreOf(narrow.items, "own-window", narrow.minimal);
+  return coreOf(smallest.items, "own-window", smallest.minimal);
 }
 
-/** How far back a chain of comparisons is followed from an operation of a conflict. */
+/** A conflict is grown at most this many times. Each time follows a chain of cas one step backwards. */
 const maxChainLength = 64;
 
-/** Grows a conflict by the writes and comparisons that link it, until it is a core. Null if it never becomes one. */
+/**
+ * Starts from the conflict that an engine has named, and adds the writes of the values that it sees, until it is a
+ * core. Returns null if it never becomes one.
+ */
 function coreFromConflict(
   hint: readonly number[],
   writeIndex: WriteIndex,
@@ -103,7 +108,7 @@ function coreFromConflict(
   return null;
 }
 
-/** Looks at the last few operations first: most violations are local in time. */
+/** Looks for a core among the last 4, 8, 16, … operations before the violation, because most violations are local. */
 function coreAmongLatest(
   all: readonly RegisterOperation[],
   violatedAt: number,
@@ -113,7 +118,8 @@ function coreAmongLatest(
   const operations = all.filter(({ call }) => call <= violatedAt);
   const answered = operations.filter((operation) => operation.required && operation.return <= violatedAt);
   answered.sort((left, right) => right.return - left.return || right.call - left.call);
-  // The core may need unreturned operations too, to limit them to one effect.
+  // Outside the core, a write may take effect any number of times. So the core may also need the writes that had not
+  // returned yet, to limit each of them to one effect.
   const unknown = operations.filter((operation) => !operation.required || operation.return > violatedAt);
   unknown.sort((left, right) => right.call - left.call);
 
@@ -127,7 +133,7 @@ function coreAmongLatest(
   return null;
 }
 
-/** Every write of a value that the core looks at. */
+/** Every write of a value that an operation of the core reads or expects. */
 function writesSeenBy(core: readonly RegisterOperation[], writeIndex: WriteIndex): readonly RegisterOperation[] {
   const observed = new Set(core.flatMap((operation) => observedValue(operation) ?? []));
   return [...observed].flatMap((value) => writeIndex.writersOf(value));

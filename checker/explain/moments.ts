@@ -5,6 +5,7 @@ import type { Operation, Reading } from "../../history/index.js";
 /** What the times of a history are: real "times", or the numbers of "lines" or "events". */
 export type Clock = Reading["clock"];
 
+/** One of the two ends of an operation's interval. */
 export type End = "call" | "return";
 
 /** Describes the moments in one text. */
@@ -17,7 +18,10 @@ export interface Moments {
   span(operation: Operation): string;
 }
 
-/** Builds text that names moments. Calls `write` twice: the first call collects the moments. */
+/**
+ * Builds a text that mentions moments. With real times it calls `write` twice, because the number of digits depends on
+ * all times in the text, and the first call only collects them.
+ */
 export function withMoments<Text>(write: (moments: Moments) => Text, clock: Clock = "times"): Text {
   if (clock === "lines") return write(momentsOf("on", (line) => `line ${line}`));
   if (clock === "events") return write(momentsOf("at", (event) => `event ${event}`));
@@ -50,6 +54,7 @@ export const withoutMoments = (text: string): string => text.replaceAll(/ at \d+
 const minDigits = 3;
 const maxDigits = 9;
 
+/** The fewest decimal places with which different times also look different. */
 function digitsFor(timesNs: readonly number[]): number {
   const different = new Set(timesNs);
   for (let digits = minDigits; digits < maxDigits; digits++)

@@ -23,8 +23,9 @@ export interface ViolatedKey {
 }
 
 export interface PartialsInput extends ViolatedKey {
-  /** The operations that contradict each other, each given by its `Operation.index`, as is `culprit`. */
+  /** The operations that contradict each other, each given by its `Operation.index`. */
   readonly core: readonly number[];
+  /** The `Operation.index` of the operation whose answer is blamed. */
   readonly culprit: number;
   /** When the violation became certain. */
   readonly timeNs: number;
@@ -35,9 +36,9 @@ const maxPartials = 4;
 const maxStateText = 80;
 /** The most operations listed for one order. */
 const maxListed = 16;
-/** The most operations judged in total. The first order is always judged. */
+/** Once this many operations were judged in all, no further order is searched from the start of the history. */
 const maxJudged = 15_000;
-/** How many operations before the core may be reordered. */
+/** The tail begins this many operations before the earliest place of any operation of the core. */
 const reorderMargin = 64;
 
 /** An order that starts in state `begin`, after `before` other operations. */
@@ -64,7 +65,8 @@ export function partialLinearizations(input: PartialsInput): readonly PartialLin
 class Partials<State> {
   /** The history as it was known at the time of the violation. */
   readonly #known: readonly Operation[];
-  readonly #deadline: number;
+  readonly #deadlineMs: number;
+  /** How many operations all searches so far were given. */
   #judged = 0;
 
   constructor(
@@ -72,7 +74,7 @@ class Partials<State> {
     private readonly input: PartialsInput,
   ) {
     this.#known = knownAt(input.operations, input.timeNs);
-    this.#deadline = performance.now() + input.timeMs;
+    this.#deadlineMs = performance.now() + input.timeMs;
   }
 
   all(): readonly PartialLinearization[] {
@@ -81,7 +83,7 @@ class Partials<State> {
     let tail: Tail<State> | null = null;
 
     for (const suspect of new Set([culprit, ...core])) {
-      if (found.length >= maxPartials || performance.now() > this.#deadline) break;
+      if (found.length >= maxPartials || performance.now() > this.#deadlineMs) break;
       const omitted = this.#known.find(({ index }) => index === suspect);
       if (omitted === undefined) continue;
       const order: Order<State> | null =
@@ -95,6 +97,7 @@ class Partials<State> {
     return found.sort((one, other) => length(other) - length(one));
   }
 
+  /** Searches an order of the whole history without `omitted`. */
   #reorderAll(omitted: Operation): Order<State> | null {
     if (omitted.index !== this.input.culprit && this.#judged + this.#known.length > maxJudged) return null;
     const operations = this.#known.filter((operation) => operation !== omitted);
@@ -102,7 +105,10 @@ class Partials<State> {
     return order === null ? null : { begin: this.model.initial(this.input.initial), before: 0, order };
   }
 
-  /** Takes the tail of an order, so that nothing before it overlaps the core. */
+  /**
+   * Cuts the tail off an order, so that nothing before the tail overlaps the core. Null for a model that is no
+   * register.
+   */
   #tailOf(order: readonly Operation[]): Tail<State> | null {
     const { model, input } = this;
     if (!input.model.register) return null;
@@ -119,22 +125,23 @@ class Partials<State> {
     return { begin, before, available: new Set(this.#known.filter((operation) => !used.has(operation))) };
   }
 
-  /** Reorders only the tail, with the culprit and without `left`. */
+  /** Searches an order of only the tail, with the culprit and without `omitted`. */
   #reorderTail({ begin, before, available }: Tail<State>, omitted: Operation): Order<State> | null {
     const operations = this.#known.filter((operation) => operation !== omitted && available.has(operation));
+    // A register's state is its value, and `identify` gives the JSON of that.
     const found = this.#orderOf(operations, JSON.parse(this.model.identify(begin)) as JsonValue);
     return found === null ? null : { begin, before, order: found };
   }
 
   #orderOf(operations: readonly Operation[], initial: JsonValue): readonly Operation[] | null {
     this.#judged += operations.length;
-    const budget = new Budget({ timeMs: Math.max(1, this.#deadline - performance.now()), configurations: 100_000 });
+    const budget = new Budget({ timeMs: Math.max(1, this.#deadlineMs - performance.now()), configurations: 100_000 });
     const answer = withinBudget(() => judgeOperations(operations, this.input.model, initial, budget).answer);
     return answer?.valid === true ? Array.from(answer.order).flatMap((position) => operations[position] ?? []) : null;
   }
 }
 
-/** The operations called by a given time. Those still open then become unknown. */
+/** The operations that were called by a time. Those that had not returned by then become indeterminate. */
 function knownAt(operations: readonly Operation[], timeNs: number): readonly Operation[] {
   const asKnown = (operation: Operation): Operation =>
     (operation.returnNs ?? Infinity) <= timeNs
@@ -184,6 +191,7 @@ function reasonAgainst<State>(
   describe: (state: State) => string,
   asked: readonly Operation[],
 ): string {
+  // The states in which `omitted` is illegal, and the later operations that it makes illegal where it does fit.
   const statesFound = new Set<string>();
   const blocked = new Set<string>();
   const first = earliestSlot(order, omitted);
@@ -217,7 +225,7 @@ function latestSlot(order: readonly Operation[], { returnNs }: Operation): numbe
   return behind === -1 ? order.length : behind;
 }
 
-/** Finds the first answered operation that becomes illegal. Unknown operations are optional. */
+/** Replays `order`, and returns its first illegal operation. An indeterminate one is skipped if it is illegal. */
 function firstIllegal<State>(model: Model<State>, begin: State, order: readonly Operation[]): Operation | null {
   let state = begin;
   for (const operation of order) {

@@ -1,6 +1,7 @@
 // Finds the earliest return after which the history of a register has no linearization. That moment is when the
 // violation became certain. A prefix of a consistent history is consistent, so the moment can be found by a binary
-// search over prefixes. The engine's answer usually points close to it, so the search gallops outwards from there.
+// search over prefixes. The engine's answer usually points close to it, so the search starts there, and takes growing
+// steps outwards ("galloping"). A "position" is an index into the key's list of operations.
 import { countWhile } from "../../common/index.js";
 import { withinBudget, type Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
@@ -19,8 +20,8 @@ export interface Inconsistency {
 }
 
 /**
- * The operations called by a given time. Those still open then become optional.
- * The final result of an operation still counts: a comparison that failed later cannot have written.
+ * The history as it was at a given time. A write that had not returned by then becomes indeterminate, and such a read
+ * is dropped. So is a cas that was refused later, because it cannot have written.
  */
 function knownAt(operations: readonly RegisterOperation[], time: number): RegisterOperation[] {
   const known: RegisterOperation[] = [];
@@ -69,6 +70,7 @@ function withoutSearch({ operations, values }: NormalisedRegister, budget: Budge
   });
 }
 
+/** Describes a conflict of these operations. The one that returned last counts as stuck. */
 function inconsistencyAmong(members: readonly RegisterOperation[]): Inconsistency {
   const answered = members.filter(({ required }) => required);
   const last = answered.toSorted((one, other) => other.return - one.return)[0];
@@ -85,13 +87,17 @@ export function inconsistencyOf(
   return inconsistencyAmong(operations.filter(({ position }) => positions.has(position)));
 }
 
-/** Finds the operation whose return made the history inconsistent. Null if the budget runs out. */
+/**
+ * Finds the operation whose return made the history inconsistent. Returns null if the budget runs out.
+ * `known` is what is known about the whole history, and `newBudget` gives the budget for each search.
+ */
 export function firstContradiction(
   normal: NormalisedRegister,
   known: Inconsistency,
   newBudget: () => Budget,
 ): { readonly operation: RegisterOperation; readonly inconsistency: Inconsistency } | null {
-  // A conflict is certain when its last operation returns. Usually nothing was wrong before.
+  // If the engine names a conflict, the history is inconsistent once the last of its operations has returned. If it is
+  // consistent just before that, this return is the one sought. Otherwise go on with the earlier inconsistency.
   let inconsistency = known;
   while (inconsistency.conflict.length > 0) {
     const stuck = normal.operations.find(({ position }) => position === inconsistency.stuck);
@@ -113,8 +119,10 @@ function knownBefore(normal: NormalisedRegister, time: number): NormalisedRegist
   return { ...normal, operations: knownAt(normal.operations, latest) };
 }
 
-/** A galloping search over the returns. It starts at the operation with the position `near`, which is usually right. */
-function firstByGalloping(normal: NormalisedRegister, near: number, newBudget: () => Budget) {
+/**
+ * Searches the returns by galloping. It starts at the operation at `startPosition`, which is usually the one sought.
+ */
+function firstByGalloping(normal: NormalisedRegister, startPosition: number, newBudget: () => Budget) {
   const returns = normal.operations
     .filter(({ required }) => required)
     .sort((left, right) => left.return - right.return);
@@ -128,7 +136,7 @@ function firstByGalloping(normal: NormalisedRegister, near: number, newBudget: (
   };
 
   const last = returns.length - 1;
-  const found = returns.findIndex(({ position }) => position === near);
+  const found = returns.findIndex(({ position }) => position === startPosition);
   let high = found === -1 ? last : found;
   let step = 1;
   let low = 0;

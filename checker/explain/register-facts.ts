@@ -17,22 +17,23 @@ interface ValueUses {
 
 /** Proof that an operation took effect. */
 export interface Effect {
+  /** The time by which the operation had taken effect. */
   readonly byNs: number;
-  /** The answered operation itself, or an answered one that saw its effect. */
+  /** The operation whose answer proves it: the operation itself, or one that saw its effect. */
   readonly shownBy: RegisterOperation;
 }
 
-/** The value that an operation has written or seen. */
+/** The register's value just after an operation: the one that it wrote or read. Null for the kind `not`. */
 export const valueAfter = (operation: RegisterOperation): number | null =>
   isWrite(operation) ? operation.value : observedValue(operation);
 
-/** Text of the value that an operation writes or would have written, or null. */
+/** The canonical JSON of the value that a put or cas writes, or would have written. Null for other functions. */
 export function wouldWrite({ function: name, input }: Operation): string | null {
   if (name === "put") return canonical(input);
   return name === "cas" ? canonical(fieldOf(input, "new") ?? null) : null;
 }
 
-/** The longest chain of indeterminate operations that is followed. */
+/** `effectOf` recurses through at most this many operations, each of which saw the value of the one before. */
 const maxChainDepth = 500;
 
 export class RegisterFacts {
@@ -84,7 +85,7 @@ export class RegisterFacts {
     return this.#usesOf(value).observers;
   }
 
-  /** The value's only possible writer by then. Null for several writers or the initial value. */
+  /** The value's writer, if exactly one had begun by `until`. Otherwise null, and always null for the initial value. */
   onlyWriterOf(value: number, until: number): RegisterOperation | null {
     const [first, second] = this.#usesOf(value).writers;
     if (value === 0 || first === undefined || first.call > until) return null;
@@ -92,8 +93,8 @@ export class RegisterFacts {
   }
 
   /**
-   * Proves by when an operation took effect, or returns null.
-   * The proof is its return, or a read of a value that only it can have caused.
+   * Finds the earliest time by which an operation certainly took effect, or returns null if it may never have. The
+   * proof is its own return, or the effect of an operation that saw a value which only this one can have written.
    */
   effectOf(operation: RegisterOperation, depth = 0): Effect | null {
     const known = this.#effects.get(operation);
@@ -126,36 +127,38 @@ export class RegisterFacts {
     return kind === "cas" && this.originals[position]?.function === "cas";
   }
 
-  /** Whether any order of the operations begun by then, except `without`, can leave the value. */
+  /** Whether some order of the operations begun by `until`, except `without`, can leave the value in the register. */
   canBeLeft(value: number, until: number, without: RegisterOperation | null = null): boolean {
     const mayHappen = (write: RegisterOperation): boolean => write !== without && write.call <= until;
-    return this.#leads(0, value, mayHappen, (write) => this.isConditional(write));
+    return this.#canLeadTo(0, value, mayHappen, (write) => this.isConditional(write));
   }
 
   /**
-   * Whether this operation, and nothing else, can have led to the value.
-   * Here a put that reports the previous value counts as a cas.
+   * Whether `operation` is a put that reports `value` as previous, although only its own write can have led to that
+   * value. For this question, every put that reports a previous value is taken to write only when that value is there.
    */
   comesOfItself(operation: RegisterOperation, value: number, until: number): boolean {
     if (!isWrite(operation) || this.isConditional(operation)) return false;
     const isOtherWrite = (write: RegisterOperation): boolean => write !== operation && write.call <= until;
     const isConditional = ({ kind }: RegisterOperation): boolean => kind === "cas";
     return (
-      !this.#leads(0, value, isOtherWrite, isConditional) &&
-      this.#leads(operation.value, value, isOtherWrite, isConditional)
+      !this.#canLeadTo(0, value, isOtherWrite, isConditional) &&
+      this.#canLeadTo(operation.value, value, isOtherWrite, isConditional)
     );
   }
 
-  /** Whether operations begun by then, except `without`, can restore the value after `after`. */
+  /** Whether the operations begun by `until`, except `without`, can lead to the value after the operation `after`. */
   canFollow(value: number, after: RegisterOperation, until: number, without: RegisterOperation | null = null): boolean {
     const state = valueAfter(after);
     if (state === null) return true;
     const mayCome = (write: RegisterOperation): boolean =>
       write !== after && write !== without && write.call <= until && !this.isBefore(write, after);
-    return this.#leads(state, value, mayCome, (write) => this.isConditional(write));
+    return this.#canLeadTo(state, value, mayCome, (write) => this.isConditional(write));
   }
 
-  /** Whether an operation begun by then can replace the value after `since` (null: the start). */
+  /**
+   * Whether an operation begun by `until` can replace the value after the operation `since`, or at all if that is null.
+   */
   canLeave(value: number, since: RegisterOperation | null, until: number): boolean {
     return this.normal.some(
       (operation) =>
@@ -176,8 +179,11 @@ export class RegisterFacts {
     return this.doneBy(earlier) < later.call;
   }
 
-  /** Whether writes lead from `state` to `value`. Searches backwards. */
-  #leads(
+  /**
+   * Whether the writes that `mayHappen` can lead from the value `state` to `value`. The search runs backwards: a write
+   * that `isConditional` makes its expected value a further target, which the loop then visits too.
+   */
+  #canLeadTo(
     state: number,
     value: number,
     mayHappen: (operation: RegisterOperation) => boolean,

@@ -21,15 +21,19 @@ interface Part {
   /** A growing buffer, whose first `size` entries are all operations of the part. */
   all: Int32Array;
   size: number;
-  /** The operations after the cut, which the next check judges. */
+  /** The indices of the operations after the cut, which the next check judges. */
   rest: number[];
   /** The indeterminate operations that took effect before the cut. */
   spent: number[];
   /** The model's state at the cut. Null before the first cut. */
   cut: { readonly state: unknown } | null;
-  /** Why the last check gave no answer, and the `size` at which the next one is due. */
+  /**
+   * Set if the last check could not decide: the reason, and the `size` that the part must reach before the next try.
+   */
   stuck: { readonly reason: UnknownReason; readonly untilSize: number } | null;
-  /** A long part without a cut is judged again only at this `size`. */
+  /**
+   * A long set or queue gets no cut, so each check of it is slow. It is judged again only when it reaches this `size`.
+   */
   restsUntilSize: number;
   /** Whether the last check saw an open operation. */
   hasOpen: boolean;
@@ -38,12 +42,15 @@ interface Part {
 /** A search gets this many configurations, and some more for each operation. */
 const minConfigurations = 10_000;
 const configurationsPerOperation = 20;
-/** The caller's time limit is granted once more for each so many operations, up to `maxTimeFactor` times in all. */
+/**
+ * A search gets the caller's time limit, and as much again for every so many operations, up to `maxTimeFactor` times.
+ */
 const operationsPerTimeLimit = 2_000;
 const maxTimeFactor = 12;
-/** A check of so many operations of one part would delay a run. */
+/** Judging a part with more operations than this from its start would delay the run, so it is avoided if possible. */
 const longPartSize = 20_000;
 
+/** Whether an operation has no completion yet, not even an `info`. */
 const isOpen = ({ returnEvent }: Operation): boolean => returnEvent === null;
 
 export class GrowingHistory {
@@ -53,7 +60,10 @@ export class GrowingHistory {
   /** How many operations of the history have been assigned to their parts. */
   #taken = 0;
 
-  /** `margin` operations stay behind each cut, because later reads may still decide their order. */
+  /**
+   * The last `margin` operations of a linearization are never cut off, because later reads may still decide their
+   * order.
+   */
   constructor(
     private readonly model: AnyModel,
     private readonly initial: JsonValue,
@@ -61,27 +71,27 @@ export class GrowingHistory {
   ) {}
 
   /**
-   * Judges all operations so far, in order of call. Since the last check, open operations may have
-   * ended and new ones may have come. `limits` has the time and memory of a short search.
-   * A violation only names its key: the check of the finished history explains and verifies it.
+   * Judges all operations so far, which must be in order of call. Since the last check, open operations may have ended
+   * and new ones may have come. `limits` gives the time and memory for one short search.
+   * A violation only names its key, because the check of the finished history explains and verifies it.
    */
   check(operations: Sequence<Operation>, limits: BudgetLimits = {}): CheckerResult {
     for (let next = operations.at(this.#taken); next !== undefined; next = operations.at(this.#taken)) {
-      this.#take(next, this.#taken);
+      this.#addToPart(next, this.#taken);
       this.#taken += 1;
     }
 
     const unknown: UnknownReason[] = [];
     for (const part of this.#due) {
       const isWaiting = part.size < (part.stuck?.untilSize ?? part.restsUntilSize);
-      if (!isWaiting && !this.#holds(part, operations, limits)) return violated(part, operations);
+      if (!isWaiting && !this.#judgePart(part, operations, limits)) return violated(part, operations);
       if (part.stuck !== null) unknown.push(part.stuck.reason);
       else if (!isWaiting && !part.hasOpen) this.#due.delete(part);
     }
     return resultOf("linearizability", [], undefined, unknown);
   }
 
-  #take(operation: Operation, index: number): void {
+  #addToPart(operation: Operation, index: number): void {
     const key = this.model.partition?.(operation) ?? operation.key;
     const part = this.#parts.get(key) ?? this.#parts.set(key, emptyPart(key));
     if (part.size === part.all.length) part.all = withMoreCapacity(part.all);
@@ -90,8 +100,10 @@ export class GrowingHistory {
     this.#due.add(part);
   }
 
-  /** Returns false only if the whole part has no linearization. */
-  #holds(part: Part, history: Sequence<Operation>, limits: BudgetLimits): boolean {
+  /**
+   * Judges the operations after the cut, and then moves the cut. Returns false if the whole part has no linearization.
+   */
+  #judgePart(part: Part, history: Sequence<Operation>, limits: BudgetLimits): boolean {
     const operations = pick(history, part.rest);
     part.hasOpen = operations.some(isOpen);
     const refused = refusedOperation(operations, this.model);
@@ -99,16 +111,8 @@ export class GrowingHistory {
 
     if (order === "none") {
       if (part.cut === null) return false;
-      if (part.size > longPartSize && part.spent.length > 0) {
-        // A cut may have used an unknown write too early. Using it twice can only hide a violation,
-        // which the check of the finished history then finds.
-        part.rest = [...part.spent.splice(0), ...part.rest].sort((left, right) => left - right);
-        return this.#holds(part, history, limits);
-      }
-      part.rest = allOf(part);
-      part.spent = [];
-      part.cut = null;
-      return this.#holds(part, history, limits);
+      loosenCut(part);
+      return this.#judgePart(part, history, limits);
     }
 
     if (order === null) {
@@ -118,8 +122,8 @@ export class GrowingHistory {
     } else {
       part.stuck = null;
       // The state of a set or a queue is as large as its history, so a cut would save nothing.
-      if ((this.model.collection ?? "counter") === "counter")
-        this.model.open((opened) => this.#moveCut(part, opened, operations, order));
+      const hasSmallState = this.model.collection === undefined || this.model.collection === "counter";
+      if (hasSmallState) this.model.open((opened) => this.#moveCut(part, opened, operations, order));
       else if (part.size > operationsPerTimeLimit) part.restsUntilSize = 1.25 * part.size;
     }
     return true;
@@ -142,7 +146,7 @@ export class GrowingHistory {
 
   /** Moves the cut along the linearization `order`, as far as open operations and the margin allow. */
   #moveCut<State>(part: Part, model: Model<State>, operations: readonly Operation[], order: readonly number[]): void {
-    // An open operation may still show any state since its call.
+    // An open operation may still return any state since its call, so the cut must stay before the first such call.
     const untilNs = operations.find(isOpen)?.callNs ?? Infinity;
     const ordered = pick(operations, order);
     const firstLate = ordered.findIndex(({ callNs, returnNs }) => (returnNs ?? callNs) >= untilNs);
@@ -156,6 +160,7 @@ export class GrowingHistory {
       state = after.state;
     }
 
+    // Failed operations and reads that ended as `info` constrain nothing, so they are dropped as well.
     const matters = (operation: Operation | undefined): boolean => {
       if (operation === undefined || operation.outcome === "fail" || beforeCut.has(operation)) return false;
       return operation.outcome === "ok" || isOpen(operation) || !model.isRead(operation);
@@ -164,6 +169,21 @@ export class GrowingHistory {
     part.rest = part.rest.filter((_, position) => matters(operations[position]));
     if (beforeCut.size > 0) part.cut = { state };
   }
+}
+
+/** Gives a part more freedom, after the operations behind its cut have turned out to have no linearization. */
+function loosenCut(part: Part): void {
+  if (part.size > longPartSize && part.spent.length > 0) {
+    // The cut may have used an indeterminate write that a later read needs. Instead of starting over, offer those
+    // writes again. A write may then count twice. That can only hide a violation, which the check of the finished
+    // history still finds.
+    part.rest = [...part.spent, ...part.rest].sort((left, right) => left - right);
+  } else {
+    // The cut may have fixed a wrong order, so the part is judged again from its start.
+    part.rest = allOf(part);
+    part.cut = null;
+  }
+  part.spent = [];
 }
 
 function emptyPart(key: JsonValue): Part {

@@ -1,6 +1,7 @@
-// Checks linearizability (Herlihy and Wing, 1990). A history is linearizable iff each of its keys is, so the keys are
-// judged one by one, the smallest first. An engine (checker/engines/) looks for a linearization of a key, and
-// checker/explain/ describes a violation. The independent verifier (checker/verifier/) checks either answer.
+// Checks linearizability (Herlihy and Wing, 1990). A history is linearizable exactly if each of its keys is, so the
+// keys are judged one by one, the smallest first. An engine (checker/engines/) looks for a linearization of a key, and
+// checker/explain/ describes a violation and reduces it to its "core", the few operations that contradict each other.
+// The independent verifier (checker/verifier/) checks the linearization or the core.
 import { toArray, SequenceView, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -36,7 +37,7 @@ import {
 } from "../common/verdict.js";
 import { runToCompletion, show } from "../common/values.js";
 
-/** What a run knows beside the answers. It is used only to classify a violation. */
+/** What a run knows apart from its operations. It is used only to classify a violation. */
 type Circumstances = Pick<ExplainInput, "attemptsOf" | "leaderChangesNs" | "settledNs">;
 
 export interface LinearizabilityOptions extends Partial<Circumstances> {
@@ -44,13 +45,13 @@ export interface LinearizabilityOptions extends Partial<Circumstances> {
   readonly initial: JsonValue;
   readonly budget?: WatchedLimits | undefined;
   /**
-   * Default: the first of `EngineName` that applies to each key.
-   * A requested engine that cannot judge a key leaves it unknown.
+   * The engine for all keys. If it cannot judge a key, that key is unknown.
+   * Default: for each key, the first engine that applies.
    */
   readonly engine?: EngineName | undefined;
-  /** A key's commands in the decided log, in order. Used only to classify a violation. */
+  /** Gives a key's commands in the system's replicated log, in order. Used only to classify a violation. */
   readonly logOnKey?: ((key: JsonValue) => readonly LoggedCommand[] | null) | undefined;
-  /** Time for explaining one key's violation. Default 5,000. */
+  /** The milliseconds for explaining one key's violation. Default 5,000. */
   readonly explainMs?: number | undefined;
   /** How many violated keys are explained in full; the others only get their core. Default 20. */
   readonly explainKeys?: number;
@@ -75,7 +76,7 @@ export function checkLinearizability(
   );
 }
 
-/** Yields the result of each key, with the number of all keys. */
+/** Judges the keys, and yields the result of each, together with the number of all keys. Returns the joined result. */
 export function* judgeKeyByKey(
   operations: Sequence<Operation>,
   model: AnyModel,
@@ -83,12 +84,12 @@ export function* judgeKeyByKey(
 ): Generator<readonly [result: LinearizabilityResult, keys: number], LinearizabilityResult> {
   let toExplain = options.explainKeys ?? 20;
 
-  const quick = withOneKey(operations, model, options.initial, (key, prepared) =>
+  const ofOnlyKey = withOneKey(operations, model, options.initial, (key, prepared) =>
     judgeKey(key, model, options, new Budget(options.budget), toExplain > 0, prepared),
   );
-  if (quick !== null) {
-    yield [quick, 1];
-    return unknownUnlessObserved(quick, operations, model, options.initial, [{ key: null, operations }]);
+  if (ofOnlyKey !== null) {
+    yield [ofOnlyKey, 1];
+    return unknownUnlessObserved(ofOnlyKey, operations, model, options.initial, [{ key: null, operations }]);
   }
 
   const malformed = refusedOperation(operations, model);
@@ -105,7 +106,7 @@ export function* judgeKeyByKey(
   }
 
   const judgedAll = joined(keys.flatMap((key) => judged.get(key) ?? []));
-  const whole = judgedAll.valid === true ? withProved(judgedAll) : judgedAll;
+  const whole = judgedAll.valid === true ? withWeakerProofNoted(judgedAll) : judgedAll;
   return unknownUnlessObserved(whole, operations, model, options.initial, keys);
 }
 
@@ -122,8 +123,11 @@ export function joined(results: readonly LinearizabilityResult[]): Linearizabili
   };
 }
 
-/** Adds a note if, for some keys, a direct check proved only a property weaker than linearizability. */
-function withProved(result: LinearizabilityResult): LinearizabilityResult {
+/**
+ * Adds a note to a valid result if some keys have no linearization to show. For those, the check of a set, counter or
+ * queue (engines/direct/) has proved only a weaker property, and the search has not ended.
+ */
+function withWeakerProofNoted(result: LinearizabilityResult): LinearizabilityResult {
   const partly = result.keys.filter(({ linearization }) => linearization === null);
   if (partly.length === 0) return result;
   const proved = [...new Set(partly.map(({ reason }) => reason))].join("; or that ");
@@ -156,11 +160,15 @@ export function unknownResult(reason: UnknownReason): LinearizabilityResult {
   return { ...resultOf("linearizability", [], undefined, [reason]), keys: [] };
 }
 
-export const malformedResult = ({ message }: Error) => unknownResult({ code: "malformed", message: message });
+export const malformedResult = ({ message }: Error) => unknownResult({ code: "malformed", message });
 
-/** A key up to this length is unpacked into objects, which take a few megabytes. */
+/** The operations of a key are copied from the history's columns into objects, unless it has more than this many. */
 const maxUnpackedOperations = 30_000;
 
+/**
+ * Judges one key, and has the answer verified. Without `explain`, a violation gets only a short time for its
+ * explanation. `prepared` holds the key's columns if one-key.ts has already built them.
+ */
 function judgeKey(
   packed: KeySequence,
   originalModel: AnyModel,
@@ -169,7 +177,8 @@ function judgeKey(
   explain: boolean,
   prepared: OneKey | null = null,
 ): LinearizabilityResult {
-  // The engines of registers and collections work without an object for each operation. They read each several times.
+  // Engines read each operation several times, which is fastest from objects. But those take much memory, and the
+  // engines of registers and collections can do without them.
   const staysPacked =
     (originalModel.register || originalModel.collection !== undefined) &&
     packed.operations.length > maxUnpackedOperations;
@@ -191,8 +200,8 @@ function judgeKey(
     const onEngine = (used: EngineName): void => {
       engine = used;
     };
-    const asked = options.engine ?? null;
-    const { answer } = judgeOperations(operations, model, options.initial, keyBudget, asked, onEngine, prepared);
+    const requested = options.engine ?? null;
+    const { answer } = judgeOperations(operations, model, options.initial, keyBudget, requested, onEngine, prepared);
     if (answer.valid) {
       const order = indicesOf(answer.order, history === untranslated ? packed.operations : operations, prepared);
       linearizationCheck(model, options.initial)(history, order);
@@ -200,17 +209,17 @@ function judgeKey(
       return result(order, null);
     }
 
-    // The verifier needs time after the explanation.
+    // The explanation gets at most half of the time that is left, because the verifier still has to follow.
     const timeMs = Math.min(timeLeftMs() / 2, explain ? (options.explainMs ?? 5_000) : 300);
     const original = history === untranslated ? null : toArray(untranslated.operations);
-    const loosely = explainLoosely(untranslated, model, options, timeMs);
-    return result(null, loosely ?? explainKey(history, original, model, options, answer, timeMs));
+    const asRegister = explainLoosely(untranslated, model, options, timeMs);
+    return result(null, asRegister ?? explainKey(history, original, model, options, answer, timeMs));
   } catch (error) {
     return result(null, error instanceof PartlyProved ? error : whyUnknown(error, history, keyBudget));
   }
 }
 
-/** Operation.index of the operations at these positions. */
+/** Translates positions in the list `operations` into the `Operation.index` of the operations there. */
 export function indicesOf(
   positions: readonly number[] | Int32Array,
   operations: Sequence<Operation>,
@@ -220,7 +229,7 @@ export function indicesOf(
   const known = prepared?.indices ?? (operations instanceof SequenceView ? operations.places : null);
 
   const indices: number[] = [];
-  // A list that grows by `push` keeps half as much again in reserve.
+  // Set the length in advance, because an array that grows by `push` reserves up to half as much memory again.
   indices.length = positions.length;
   for (let step = 0; step < positions.length; step++) {
     const position = positions[step] ?? operations.length;
@@ -263,7 +272,9 @@ function whyUnknown(error: unknown, { key, operations }: KeySequence, budget: Bu
 
 type Order = readonly number[] | Int32Array | Float64Array;
 
-/** Prepares the verifier for any number of keys. The result throws CertificateMismatch. */
+/**
+ * Returns a function that has the verifier check a key's linearization, and throws CertificateMismatch if it is wrong.
+ */
 export function linearizationCheck(model: AnyModel, initial: JsonValue): (history: KeySequence, order: Order) => void {
   const checkAgainst =
     <State>(specification: Specification<State>) =>
@@ -276,6 +287,7 @@ export function linearizationCheck(model: AnyModel, initial: JsonValue): (histor
     };
 
   const { collection } = model;
+  // The specification of a set or queue changes its state in place, so each key needs a new one.
   if (collection !== undefined && collection !== "counter")
     return (history, order) => checkAgainst(specifications[collection](initial))(history, order);
   return model.register

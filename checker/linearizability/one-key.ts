@@ -14,8 +14,9 @@ export interface OneKey extends Prepared {
 }
 
 /**
- * Calls `judge` with the columns of a one-key history. They are in scratch memory, so `judge` must not keep them.
- * Returns null for any other or malformed history, which `refusedOperation` then checks.
+ * Calls `judge` with the columns of a register's history that has only one key. They are in scratch memory, so `judge`
+ * must not keep them. Returns null if the history has another model or several keys, is not in order of call, or is
+ * malformed. The caller then takes the ordinary path, which also reports what is malformed.
  */
 export function withOneKey<Result>(
   operations: Sequence<Operation>,
@@ -59,6 +60,7 @@ function validateIntoColumns<State>(
     latestCall = callNs;
     greatestIndex = index;
 
+    // `take` returns an error if the operation's process could not have called it, such as while another one was open.
     if (clients.take(operation) !== null) return null;
 
     if (indices === null && index !== position) {

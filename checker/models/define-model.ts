@@ -74,6 +74,7 @@ export interface DefinedModel<State, Functions extends FunctionTable<Functions>>
 /** The function table of an untyped model. */
 export type AnyFunctions = Readonly<Record<string, { readonly input: JsonValue; readonly output: JsonValue }>>;
 
+/** The names of the fields of `ModelDefinition`. */
 const fields =
   "name initial step nondeterministic partition identify equal hash validate isRead observes describe".split(" ");
 
@@ -118,7 +119,7 @@ export function defineModel<State, Functions extends FunctionTable<Functions> = 
   };
 }
 
-/** Types an operation, and drops its output if the outcome is indeterminate. */
+/** Casts an operation to the types of the definition, and drops its output if its outcome is indeterminate. */
 function typed<Functions extends FunctionTable<Functions>>(operation: Operation): OperationOf<Functions> {
   const plain = operation.outcome === "info" && operation.output !== null ? { ...operation, output: null } : operation;
   // `validate` checks the content of files. After that, the author's types are trusted.
@@ -169,7 +170,8 @@ function powersetOf<State, Functions extends FunctionTable<Functions>>(
         .map((state) => JSON.stringify(identify(state)))
         .sort()
         .join(" "),
-    // An answered read narrows the set of states, so taking it at once could lose a choice.
+    // The search takes a read as soon as it is legal. But a read with an answer narrows the set of possible states, so
+    // its place in the order matters. Only an indeterminate read is therefore declared as one.
     isRead: (operation) => operation.outcome === "info" && (definition.isRead?.(typed<Functions>(operation)) ?? false),
     describe: (states) => states.map((state) => describe(definition, state)).join(" or "),
   };
@@ -205,7 +207,7 @@ function identifierOf<State>(definition: OfStates<State>): (state: State) => str
   return definition.identify?.bind(definition) ?? ((state) => textOf(state, definition.name));
 }
 
-/** Numbers states as they come: equal ones get the same number. */
+/** Returns a function that gives each new state the next number, as a text. Equal states get the same number. */
 function numberingOf<State>(equal: (left: State, right: State) => boolean, hash?: (state: State) => number | string) {
   const buckets = new Map<number | string, { readonly state: State; readonly text: string }[]>();
   let count = 0;

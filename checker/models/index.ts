@@ -47,7 +47,7 @@ export function modelNamed(name: string): AnyModel | null {
 /** Looks up a model by name, or returns the given model. Throws for an unknown name. */
 export function resolveModel(model: string | AnyModel): AnyModel {
   const known = typeof model === "string" ? modelNamed(model) : model;
-  // JavaScript may pass anything, such as a definition that has not been through `defineModel`.
+  // A caller in plain JavaScript may pass anything, such as a definition that has not been through `defineModel`.
   if (typeof known?.open === "function") return known;
   const described = typeof model === "string" ? `model "${model}"` : "a model that does not come from defineModel()";
   throw new Error(`${described} is not one of ${modelNames.join(", ")}`);

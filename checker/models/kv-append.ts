@@ -21,8 +21,8 @@ export const kvAppend = anyModel<string>(
       if (name === "put") return { state: text };
       if (name === "append") return { state: state + text };
       if (outcome === "info") return { state };
-      // The answer becomes the state, though the two are equal. V8 stores the result of `+` as a tree of its parts, and
-      // the flat string of the answer compares faster.
+      // The output equals the state, but it is returned in its place for speed. V8 stores the result of `+` as a tree
+      // of its parts, and the output is a flat string, which later reads can be compared with faster.
       return output === state ? { state: output } : "illegal";
     },
     identify: (state) => state,

@@ -54,7 +54,8 @@ const model: Model<JsonValue> = {
 
 /**
  * Translates the operations into those of a register, by the table above. Returns null if one has no equivalent.
- * With `loosely`, such an answer is weakened instead, which is good enough to explain a violation.
+ * With `loosely`, such a delete loses the part of its answer that has no equivalent. The result may then be
+ * linearizable although the original is not, so it serves only to explain a violation.
  */
 function asRegister(operations: readonly Operation[], loosely = false): readonly Operation[] | null {
   const translated: Operation[] = [];
@@ -62,6 +63,7 @@ function asRegister(operations: readonly Operation[], loosely = false): readonly
     const { function: name, output, outcome } = operation;
     const status = name === "delete" && outcome === "ok" ? fieldOf(output, "status") : undefined;
     const previous = status === undefined ? undefined : fieldOf(output, "previous");
+    // A delete that reports both a status and the previous value has no equivalent either.
     if (!loosely && (status === "ok" || previous !== undefined)) return null;
 
     if (name !== "delete") translated.push(operation);

@@ -1,6 +1,7 @@
 // The model of a lock with `acquire` and `release`. An operation's input names the owner, and only the owner can
-// release the lock. An input of null is anonymous: such a lock can be released by anyone, and such a release frees any
-// lock. An acquire may answer a fencing token, which must be greater than the one before.
+// release the lock. An input of null is anonymous. Anyone can release a lock that was acquired anonymously, and an
+// anonymous release frees a lock of any owner. An acquire may answer a fencing token, which must be greater than the
+// one before.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 import { canonical, fieldOf, numberIn } from "../common/values.js";
@@ -17,7 +18,7 @@ const anonymous = canonical(null);
 /** Says what is wrong with the shape of an operation, or returns null. */
 function validate({ function: name, output, outcome }: Operation): string | null {
   if (name !== "acquire" && name !== "release") return `function "${name}" is not one of acquire, release`;
-  // An acquire that finds the lock taken has the outcome fail.
+  // There is no answer for "the lock is taken", because such an acquire must be recorded with the outcome `fail`.
   if (outcome !== "ok" || output === null || output === true) return null;
   if (name === "release") return "release answers null or true";
   const isToken = Number.isSafeInteger(fieldOf(output, "token")) && Object.keys(output).length === 1;

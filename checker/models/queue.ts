@@ -29,8 +29,8 @@ type State = {
 const describe = ({ elements }: State): string => JSON.stringify(elements);
 
 /**
- * The state after an answered dequeue that leaves `elements`. Illegal if it belongs to a drain and comes out of turn.
- * `rank`, if given, replaces the place that the input names.
+ * The state after a dequeue with the outcome `ok` that leaves `elements`. The step is illegal if the dequeue belongs to
+ * a drain that has already passed its place. `rank`, if given, is used instead of the place that the input names.
  */
 function afterDequeue(elements: State["elements"], { drains }: State, input: JsonValue, rank?: number) {
   const inDrain = drainPlaceOf(input);
@@ -84,7 +84,8 @@ export const unorderedQueue: AnyModel = {
         return rests.length === 0 ? { state } : { states: rests.map((rest) => ({ elements: rest, drains })) };
       }
 
-      // A drain may list its elements in any order, but it finds the queue empty last.
+      // A drain may list its elements in any order, so they all get the rank 0. The dequeue that finds the queue empty
+      // gets the rank 1, and so must come last.
       if (operation.output === null) return elements.length === 0 ? afterDequeue(elements, state, input, 1) : "illegal";
       const index = elements.indexOf(canonical(operation.output));
       return index === -1 ? "illegal" : afterDequeue(elements.toSpliced(index, 1), state, input, 0);

@@ -33,7 +33,8 @@ function stepCas(state: JsonValue, { input, output, outcome }: Operation): Step 
   const expected = fieldOf(input, "expected") ?? null;
   const replacement = fieldOf(input, "new") ?? null;
   const matches = canonical(state) === canonical(expected);
-  // An indeterminate cas whose comparison fails is the same as one that never happened, so it need not be placed here.
+  // An indeterminate cas whose comparison fails is the same as one that never happened. The search may leave it out
+  // anyway, so calling it illegal loses nothing.
   if (outcome === "info") return matches ? { state: replacement } : "illegal";
 
   const observed = fieldOf(output, "observed");

@@ -1,6 +1,7 @@
 // The bank test. Transfers move money between accounts and keep the total, so each read of all accounts must show that
-// total. Each key is a bank of its own. There are two kinds of read: `balances`, whose input says how the bank began,
-// and the `get` of Jepsen's files, whose total must come from the initial value or from the reads themselves.
+// total. Each key is a bank of its own. There are two kinds of read. The input of `balances` is `{accounts, opening}`,
+// the number of accounts and the balance with which each began. The `get` of Jepsen's files has no such input, so its
+// total must come from the initial value, or else from the reads themselves.
 //
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
 import { fieldsIn, find, some, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
@@ -18,7 +19,7 @@ interface Opening {
   readonly total: number;
   /** The names of the accounts, or null if they are not known. */
   readonly accounts: ReadonlySet<string> | null;
-  /** The read that gives the total, if nothing else does. */
+  /** The read from which the total is taken, if neither the input nor the initial value states it. */
   readonly shownBy?: Operation;
 }
 
@@ -47,7 +48,8 @@ function typicalRead(reads: Sequence<Operation>, transferNs: number): Operation 
 }
 
 /**
- * Finds out how a bank began: from the input of a `balances`, else from the initial value, else from the read itself.
+ * Finds out how a bank began: from the input of `first` if that is a `balances`, else from the initial value, else from
+ * the balances that `first` returned. `first` is the result of `typicalRead`.
  */
 function openingOf(first: Operation, initial: JsonValue): Opening {
   const { function: name, input, output } = first;
@@ -79,19 +81,22 @@ function mistakeIn(output: JsonValue, { total, accounts }: Opening, mayOverdraw:
   return debt === undefined ? null : { name: "negative balance", description: `account ${debt[0]} holds ${debt[1]}` };
 }
 
-/** Whether an answered transfer changed any balance. */
+/** Whether a transfer with the outcome `ok` changed any balance. A refused transfer answers false. */
 function movesMoney({ input, output }: Operation): boolean {
   const { from, to, amount } = Object.fromEntries(fieldsIn(input) ?? []);
   return output !== false && amount !== 0 && (from === undefined || canonical(from) !== canonical(to ?? null));
 }
 
-/** Judges one bank, and reports the first read with each class of mistake. The list is empty if it has no read. */
+/**
+ * Judges one bank, and reports the first read with each class of mistake. Returns null if the bank has no read.
+ * `mayOverdraw` allows negative balances.
+ */
 function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded, mayOverdraw: boolean) {
   const reads = successfulOperations(operations, "balances", "get");
   const transfer = find(operations, (operation) => operation.function === "transfer" && operation.outcome !== "fail");
   const transferNs = transfer?.callNs ?? Infinity;
   const first = typicalRead(reads, transferNs);
-  if (first === undefined) return [];
+  if (first === undefined) return null;
   const opening = openingOf(first, initial);
 
   let wrong = 0;
@@ -113,20 +118,31 @@ function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded
     );
   }
 
-  // A valid result needs a total that is certain, and a read that could have shown a broken transfer.
+  // Without a stated total or a read before the first transfer, all reads may agree on a total that is already wrong.
   const isGuessed = opening.shownBy !== undefined && !some(reads, (read) => endNs(read) < transferNs);
-  const isAcknowledged = some(successfulOperations(operations, "transfer"), movesMoney);
-  const mayShowTransfer = ({ function: name, input, output }: Operation): boolean =>
-    name === "balances"
-      ? balancesIn(output).some(([, balance]) => balance !== fieldOf(input, "opening"))
-      : balancesIn(output).length > 0 && (isAcknowledged || canonical(output) !== canonical(first.output));
-  const isObserved = some(reads, (read) => endNs(read) >= transferNs && mayShowTransfer(read));
-  return [{ violations, reads: reads.length, wrong, total: opening.total, isGuessed, isObserved }];
+  const isObserved = showsTransfer(operations, reads, first, transferNs);
+  return { violations, reads: reads.length, wrong, total: opening.total, isGuessed, isObserved };
+}
+
+/** Whether some read could have revealed a broken transfer, which a valid result needs. `first` is the typical read. */
+function showsTransfer(
+  operations: Sequence<Operation>,
+  reads: Sequence<Operation>,
+  first: Operation,
+  transferNs: number,
+): boolean {
+  const hasMovedMoney = some(successfulOperations(operations, "transfer"), movesMoney);
+  const mayShowTransfer = ({ function: name, input, output }: Operation): boolean => {
+    const balances = balancesIn(output);
+    if (name === "balances") return balances.some(([, balance]) => balance !== fieldOf(input, "opening"));
+    return balances.length > 0 && (hasMovedMoney || canonical(output) !== canonical(first.output));
+  };
+  return some(reads, (read) => endNs(read) >= transferNs && mayShowTransfer(read));
 }
 
 function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const keys = keysIn(sequencesOf(run).operations);
-  const banks = keys.flatMap((key) => judgeBank(key.operations, run, mayOverdraw));
+  const banks = keys.map((key) => judgeBank(key.operations, run, mayOverdraw)).filter((bank) => bank !== null);
   const count = (field: "reads" | "wrong"): number => banks.reduce((sum, bank) => sum + bank[field], 0);
   const reads = count("reads");
   const wrong = count("wrong");

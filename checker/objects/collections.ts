@@ -24,7 +24,8 @@ function nativeModel(
     return { ...named, function: "get", output: named.output ?? emptyValueOf(model) };
   };
 
-  // The initial value and the logs of a run belong to its registers, so they are left out.
+  // The run's initial value and its replicated logs describe its registers, and not these objects, so they are left
+  // out.
   const check: Checker["check"] = (run) => {
     const { operations } = sequencesOf(run);
     if (!(operations instanceof History))
@@ -37,7 +38,9 @@ function nativeModel(
   return shapedModel({ name: `native-${model}`, question, check }, rules);
 }
 
-/** The check of linearizability ends at the first mistake of a key. This checker counts all lost elements. */
+/**
+ * The check of linearizability reports only the first mistakes of a key. This checker also counts all lost elements.
+ */
 const everyElement: Checker = { name: "set", check: (run) => checkSet(sequencesOf(run).operations, null) };
 
 export const nativeSet = nativeModel(

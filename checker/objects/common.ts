@@ -30,6 +30,9 @@ export const describeWith = (
   write: (at: (operation: Operation, end?: End) => string) => string,
 ): string => withMoments((moments) => write((operation, end = "return") => moments.at(operation, end)), clock);
 
-/** The reasons for an unknown verdict: none if the history shows what a test needs, and otherwise this message. */
+/**
+ * Gives the reasons for an unknown verdict. The list is empty if `isShown`, that is, if the history has put a guarantee
+ * to the test. Otherwise it has one reason with this message.
+ */
 export const unknownUnless = (isShown: boolean, message: string): UnknownReason[] =>
   isShown ? [] : [{ code: "nothing-to-judge", message }];

@@ -30,45 +30,53 @@ const certainShareOfTtl = 0.9;
 interface TokenUse {
   readonly operation: Operation;
   readonly token: number;
-  /** No greater token may be answered before this time. For a grant, it is the earliest end of its lease. */
+  /**
+   * No greater token may be answered before this time. For a grant or a renewal, it is the earliest moment at which the
+   * lease can have ended. For a write, it is the call.
+   */
   readonly untilNs: number;
 }
 
 const ttlMsOf = ({ input }: Operation): number => numberIn(input, "ttl_ms") ?? 0;
 
 /**
- * Pairs each use with one of a greater token that was answered before its `untilNs`, and for which `counts` is true.
+ * Finds the uses for which a greater token was answered before their `untilNs`. Returns each as a pair with that use of
+ * the greater token. Only uses for which `counts` is true can be the greater one.
  */
-function overtaken(uses: readonly TokenUse[], counts: (greater: TokenUse) => boolean = () => true) {
+function afterGreaterToken(uses: readonly TokenUse[], counts: (greater: TokenUse) => boolean = () => true) {
   const pairs: (readonly [greater: TokenUse, smaller: TokenUse])[] = [];
   const falling = uses.toSorted((one, other) => other.token - one.token);
-  let first: TokenUse | null = null;
+  let earliestGreater: TokenUse | null = null;
   for (const same of groupBy(falling, ({ token }) => token).values()) {
-    for (const use of same) if (first !== null && endNs(first.operation) < use.untilNs) pairs.push([first, use]);
+    for (const use of same)
+      if (earliestGreater !== null && endNs(earliestGreater.operation) < use.untilNs)
+        pairs.push([earliestGreater, use]);
     for (const use of same.filter(counts))
-      if (first === null || endNs(use.operation) < endNs(first.operation)) first = use;
+      if (earliestGreater === null || endNs(use.operation) < endNs(earliestGreater.operation)) earliestGreater = use;
   }
   return pairs.reverse();
 }
 
-/** Pairs each grant with an earlier one whose lease certainly overlaps its own. */
+/** Finds the grants whose leases certainly overlap that of an earlier grant, and returns each with that earlier one. */
 function overlapping(grants: readonly TokenUse[]) {
   const pairs: (readonly [earlier: TokenUse, later: TokenUse])[] = [];
   let longest: TokenUse | undefined;
   for (const grant of grants.toSorted((one, other) => endNs(one.operation) - endNs(other.operation))) {
-    if (longest !== undefined && overlap([longest, grant])) pairs.push([longest, grant]);
+    if (longest !== undefined && leasesOverlap([longest, grant])) pairs.push([longest, grant]);
     if (longest === undefined || grant.untilNs > longest.untilNs) longest = grant;
   }
   return pairs;
 }
 
 /** Whether each of two grants was answered before the lease of the other can have ended. */
-const overlap = ([first, second]: readonly [TokenUse, TokenUse]): boolean =>
+const leasesOverlap = ([first, second]: readonly [TokenUse, TokenUse]): boolean =>
   endNs(first.operation) < second.untilNs && endNs(second.operation) < first.untilNs;
 
-/** A holder that asks again may get the lease that it has. */
-const isRenewal = ([first, second]: readonly [TokenUse, TokenUse]): boolean =>
-  first.token === second.token && first.operation.process === second.operation.process && overlap([first, second]);
+/** Whether two grants are one lease: a holder that acquires the lock again may get the token that it already has. */
+const isSameLease = ([first, second]: readonly [TokenUse, TokenUse]): boolean =>
+  first.token === second.token &&
+  first.operation.process === second.operation.process &&
+  leasesOverlap([first, second]);
 
 /** Says which guarantee two conflicting grants break. */
 function grantViolation(pair: readonly [TokenUse, TokenUse], clock?: Clock): Violation {
@@ -77,14 +85,19 @@ function grantViolation(pair: readonly [TokenUse, TokenUse], clock?: Clock): Vio
     const both = pair
       .map(({ operation, token }) => `${clientOf(operation)} got the lock with token ${token} ${at(operation)}`)
       .join(", and ");
-    if (overlap(pair))
+    if (leasesOverlap(pair))
       return `Mutual exclusion broke: ${both}, though neither lease can have ended before the other began.`;
     const why = first.token === second.token ? "" : ", though its lease cannot have ended before the other began";
     return `Fencing tokens did not rise: ${both}${why}.`;
   });
 
   const operations = [first.operation, second.operation];
-  return violationAt(overlap(pair) ? "lock held twice" : "token not rising", [name, "grants"], operations, message);
+  return violationAt(
+    leasesOverlap(pair) ? "lock held twice" : "token not rising",
+    [name, "grants"],
+    operations,
+    message,
+  );
 }
 
 function fencingViolation([newer, old]: readonly [TokenUse, TokenUse], clock?: Clock): Violation {
@@ -96,12 +109,16 @@ function fencingViolation([newer, old]: readonly [TokenUse, TokenUse], clock?: C
   return violationAt("stale token accepted", [name, "writes"], [newer.operation, old.operation], message);
 }
 
-/** Finds the first answer that shows the end of a lease while one of its renewals still held. */
+/**
+ * Finds the leases that ended although a renewal still held. The end shows as a refused renewal of the same token, or
+ * as the grant of a greater token.
+ */
 function endedEarly(operations: Sequence<Operation>, renewals: readonly TokenUse[], clock?: Clock): Violation[] {
   const endsLease = (token: number, { function: called, input, output }: Operation): boolean =>
     called === "lease-renew" ? output === false && numberIn(input, "token") === token : Number(output ?? token) > token;
+  // The grants, which answer a token, and the refused renewals, which answer false.
   const changes = toArray(successfulOperations(operations, "lease-acquire", "lease-renew"))
-    .filter(({ output }) => (output ?? true) !== true)
+    .filter(({ output }) => output !== null && output !== true)
     .sort((one, other) => endNs(one) - endNs(other));
 
   return [...groupBy(renewals, ({ token }) => token)].flatMap(([token, ofToken]) => {
@@ -122,16 +139,36 @@ function endedEarly(operations: Sequence<Operation>, renewals: readonly TokenUse
 
 const isAccepted = ({ operation }: TokenUse): boolean => operation.output === true;
 
-/** Judges one lock. From `steadyUntilNs` on, a clock may be wrong, so any lease may end at any time. */
-function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock?: Clock) {
+/** The leases of one lock. */
+interface Leases {
+  /** The acquires that got the lock, in order of token. */
+  readonly grants: readonly TokenUse[];
+  /** The successful renewals whose leases certainly lasted for some time. */
+  readonly renewals: readonly TokenUse[];
+  /** How many acquires did not get the lock. */
+  readonly refused: number;
+  /** How many grants were followed by the next one before any release of their token had begun. */
+  readonly expired: number;
+}
+
+/** Each grant, paired with the one that has the next token. */
+const neighboursIn = (grants: readonly TokenUse[]) =>
+  grants.slice(1).map((next, index) => [grants[index] ?? next, next] as const);
+
+/**
+ * Works out how long each lease certainly lasted. From `steadyUntilNs` on, a clock may be wrong, so none is certain.
+ */
+function leasesOf(operations: Sequence<Operation>, steadyUntilNs: number): Leases {
   const released = selectOperations(operations, (called, outcome) => called === "lease-release" && outcome !== "fail");
   const releases = groupBy(released, ({ input }) => input);
-  // A release that was over before the call belongs to an earlier holder of the same token.
+  // When the release of a lease began. A release that was over before the lease was requested belongs to an earlier
+  // holder of the same token.
   const releasedNs = ({ token, operation }: Omit<TokenUse, "untilNs">): number =>
     releases.get(token)?.find((release) => endNs(release) >= operation.callNs)?.callNs ?? Infinity;
+
   const leaseOf = (operation: Operation, token: number): TokenUse => {
     const { callNs } = operation;
-    // The lease may begin as soon as the request is sent.
+    // The lease may begin as soon as the request is sent, so its time to live counts from the call.
     const expiresNs = Math.min(callNs + certainShareOfTtl * ttlMsOf(operation) * 1e6, steadyUntilNs);
     return { operation, token, untilNs: Math.max(callNs, Math.min(releasedNs({ token, operation }), expiresNs)) };
   };
@@ -144,34 +181,52 @@ function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock
   const renewals = toArray(successfulOperations(operations, "lease-renew"))
     .filter(({ output }) => output === true)
     .map((operation) => leaseOf(operation, numberIn(operation.input, "token") ?? 0))
-    // After a clock fault, a lease may even end and come back.
+    // After a clock fault, a lease may seem to end and then be renewed. Such a renewal promises nothing, and is left
+    // out.
     .filter(({ operation, untilNs }) => untilNs > operation.callNs);
-  const neighbours = grants.slice(1).map((next, index) => [grants[index] ?? next, next] as const);
 
+  const expired = neighboursIn(grants).filter(([grant, next]) => endNs(next.operation) < releasedNs(grant)).length;
+  return { grants, renewals, refused: attempts.length - grants.length, expired };
+}
+
+/** The violations of mutual exclusion and of rising tokens. `grants` are in order of token. */
+function judgeGrants(grants: readonly TokenUse[], clock?: Clock): Violation[] {
+  const heldTwice = overlapping(grants).filter((pair) => !isSameLease(pair));
+
+  const sameToken = neighboursIn(grants).filter((pair) => pair[0].token === pair[1].token && !isSameLease(pair));
+  const notRising = [...sameToken, ...afterGreaterToken(grants)];
+  // A pair whose leases overlap would only repeat that the lock was held twice.
+  const misordered = notRising.filter((pair) => heldTwice.length === 0 || !leasesOverlap(pair));
+
+  const shown = [...heldTwice.slice(0, maxShown), ...misordered.slice(0, maxShown)];
+  return shown.map((pair) => grantViolation(pair, clock));
+}
+
+/** Judges the writes that began after a greater token had been accepted. `fenced` counts those that were refused. */
+function judgeFencing(operations: Sequence<Operation>, clock?: Clock) {
   const writes = toArray(successfulOperations(operations, "fenced-write")).map((operation): TokenUse => ({
     operation,
     token: Number(operation.input),
     untilNs: operation.callNs,
   }));
-  const late = overtaken(writes, isAccepted);
+  const late = afterGreaterToken(writes, isAccepted);
   const unfenced = late.filter(([, old]) => isAccepted(old));
 
-  const repeated = neighbours.filter((pair) => pair[0].token === pair[1].token && !isRenewal(pair));
-  const conflicts = [...repeated, ...overtaken(grants)];
-  const heldTwice = overlapping(grants).filter((pair) => !isRenewal(pair));
-  const misordered = conflicts.filter((pair) => heldTwice.length === 0 || !overlap(pair));
+  const violations = unfenced.slice(0, maxShown).map((pair) => fencingViolation(pair, clock));
+  return { violations, fenced: late.length - unfenced.length };
+}
 
-  return {
-    violations: [
-      ...[...heldTwice.slice(0, maxShown), ...misordered.slice(0, maxShown)].map((pair) => grantViolation(pair, clock)),
-      ...endedEarly(operations, renewals, clock).slice(0, maxShown),
-      ...unfenced.slice(0, maxShown).map((pair) => fencingViolation(pair, clock)),
-    ],
-    granted: grants.length,
-    refused: attempts.length - grants.length,
-    expired: neighbours.filter(([grant, next]) => endNs(next.operation) < releasedNs(grant)).length,
-    fenced: late.length - unfenced.length,
-  };
+/** Judges one lock. From `steadyUntilNs` on, a clock may be wrong, so any lease may end at any time. */
+function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock?: Clock) {
+  const { grants, renewals, refused, expired } = leasesOf(operations, steadyUntilNs);
+  const fencing = judgeFencing(operations, clock);
+
+  const violations = [
+    ...judgeGrants(grants, clock),
+    ...endedEarly(operations, renewals, clock).slice(0, maxShown),
+    ...fencing.violations,
+  ];
+  return { violations, granted: grants.length, refused, expired, fenced: fencing.fenced };
 }
 
 const unjudged = "mutual exclusion was not judged, because a clock fault may end a lease at any time";
@@ -180,10 +235,10 @@ const partlyJudged = "mutual exclusion was judged only until the first clock fau
 const assumedSteady =
   "the file's times were taken for nanoseconds, and its nemesis for complete: a clock that jumped unrecorded may end a lease early";
 
-/** No request over a network is answered faster, so a shorter duration shows that the times are not in nanoseconds. */
 /** Matches the name of a fault of Jepsen that is known to leave the clocks alone, unless it also says "clock". */
 const faultWithoutClock = /partition|kill|pause|resume|crash/;
 
+/** No request over a network is answered faster, so a shorter duration shows that the times are not in nanoseconds. */
 const minLatencyNs = 20_000;
 
 /**
@@ -193,10 +248,8 @@ const minLatencyNs = 20_000;
 function firstClockFault(run: Recorded, isForeign: boolean) {
   const { faults, clock = "times" } = run;
   const { operations, others } = sequencesOf(run);
-  if (
-    clock !== "times" ||
-    (isForeign && some(operations, (operation) => endNs(operation) - operation.callNs < minLatencyNs))
-  )
+  const isImpossiblyFast = (operation: Operation): boolean => endNs(operation) - operation.callNs < minLatencyNs;
+  if (clock !== "times" || (isForeign && some(operations, isImpossiblyFast)))
     return { fromNs: -Infinity, advice: "the length of a lease needs a :time in nanoseconds on each event" };
 
   const movedNs = faults
@@ -208,7 +261,8 @@ function firstClockFault(run: Recorded, isForeign: boolean) {
       advice: "the history must show a refused client before the first clock fault, or the system must tolerate it",
     };
 
-  // Jepsen calls many faults just `start`, so only some names rule a clock out.
+  // Jepsen calls many faults just `start`. So every fault counts as a clock fault, unless its name shows that it is
+  // none.
   for (const event of isForeign ? others : []) {
     if (event.type !== "runner" || event.what !== "nemesis") continue;
     const fault = event.detail.function;

@@ -20,18 +20,42 @@ import { endNs, maxShown, unknownUnless } from "./common.js";
 
 const name = "set-full";
 
-/** Jepsen orders events by their places in the history, so no two are simultaneous. */
+/**
+ * Jepsen orders events by their places in the history, so no two are simultaneous. Using those as times does the same.
+ */
 const withEventIndicesAsTimes = (operation: Operation): Operation => ({
   ...operation,
   callNs: operation.callEvent,
   returnNs: operation.outcome === "info" ? null : operation.returnEvent,
 });
 
+/** What became of one element. */
+interface Fate {
+  /** Whether no read shows the element, but that proves nothing, because the last read got no answer. */
+  readonly mayBeLate: boolean;
+  /** The finding that the element is lost or was read stale, if it is. */
+  readonly mistake: Found | null;
+  /** Whether the last read that can show the element does show it. */
+  readonly isStable: boolean;
+}
+
+/** `reads` are the key's `ok` gets in order of call. `isCutShort` says that its last get had another outcome. */
+function fateOf(element: Element, reads: readonly Operation[], isCutShort: boolean): Fate {
+  const lastShown = element.shownBy.at(-1);
+  const absence = missed(element, reads);
+  const mayBeLate = isCutShort && lastShown === undefined && (absence !== null || element.isInitial);
+
+  const addedNs = (element.begun ?? element.denied)?.callNs ?? -Infinity;
+  const isStable = lastShown !== undefined && lastShown === reads.findLast((read) => endNs(read) > addedNs);
+  return { mayBeLate, mistake: mayBeLate ? null : absence, isStable };
+}
+
 function check(run: Recorded): CheckerResult {
   const { operations } = sequencesOf(run);
   const counts = { attempted: 0, stable: 0, lost: 0, never_read: 0, stale: 0, duplicated: 0, phantom: 0 };
   const violations: Violation[] = [];
   let mayBeLateCount = 0;
+  // A valid result needs at least one element that a client added and the last read shows.
   let addedAndStable = 0;
 
   for (const { operations: ofKey } of keysIn(operations)) {
@@ -41,23 +65,20 @@ function check(run: Recorded): CheckerResult {
     const lost: Found[] = [];
     let unshown: Element | undefined;
     const found = trackElements(retimed, run.initial, (element, reads) => {
+      // Remember the first element of the initial value that no read shows, because `missed` cannot report it.
       if (isUnshown(element)) unshown ??= element;
       const add = element.begun ?? element.denied;
       if (add === null && !element.isInitial) return;
 
-      const shown = element.shownBy.at(-1);
-      const absence = missed(element, reads);
-      const mayBeLate = isCutShort && shown === undefined && (absence !== null || element.isInitial);
-      const mistake = mayBeLate ? null : absence;
-      mayBeLateCount += Number(mayBeLate);
+      const { mayBeLate, mistake, isStable } = fateOf(element, reads, isCutShort);
+      if (mayBeLate) mayBeLateCount += 1;
+      if (add !== null) counts.attempted += 1;
+      if (isStable && element.begun !== null) addedAndStable += 1;
 
-      const isStable =
-        shown !== undefined && shown === reads.findLast((read) => endNs(read) > (add?.callNs ?? -Infinity));
-      counts.attempted += Number(add !== null);
       if (mistake?.kind === "lost") counts.lost += 1;
       else if (isStable) counts.stable += 1;
       else counts.never_read += 1;
-      addedAndStable += Number(isStable && element.begun !== null);
+
       if (mistake?.kind === "lost" && lost.length < maxShown) lost.push(mistake);
       if (mistake?.kind === "stale") counts.stale += 1;
     });
@@ -77,6 +98,7 @@ function check(run: Recorded): CheckerResult {
     );
   }
 
+  /** A warning about mistakes that this checker only counts. */
   const allowed = (count: number, description: string): string[] =>
     count === 0 ? [] : [`elements that ${description}: ${count}; set-full allows that, and --model set does not`];
   const unknown = unknownUnless(

@@ -29,6 +29,7 @@ interface Message {
   readonly taken: readonly Operation[];
 }
 
+/** Groups the operations by message. The value null, of dequeues that returned nothing, yields an empty `Message`. */
 function* messagesIn(operations: Sequence<Operation>): Generator<Message> {
   const mentions = new MentionsByValue(operations.length);
   for (let position = 0; position < operations.length; position++) {
@@ -73,8 +74,9 @@ function unexpectedMessage(dequeue: Operation, clock?: Clock): Violation {
 }
 
 /**
- * The call of the last operation that found the queue empty for good: the end of a drain, or a last dequeue.
- * A message that was acknowledged later may still be in the queue.
+ * The time at which the queue was last found empty for good: the call of the dequeue that ends a drain (a request that
+ * empties the queue, whose dequeues have an input), or of the very last dequeue if it found nothing. -Infinity if there
+ * is none. A message that was acknowledged later may still be in the queue.
  */
 function emptiedNs(operations: Sequence<Operation>): number {
   const last = findLast(operations, (operation) => !isEnqueue(operation))?.index;
@@ -84,6 +86,7 @@ function emptiedNs(operations: Sequence<Operation>): number {
 
 function check(run: Recorded): CheckerResult {
   const { clock } = run;
+  // The counts are those of Jepsen. A message is "recovered" if it came out although its enqueue was not acknowledged.
   const counts = { attempted: 0, acknowledged: 0, ok: 0, lost: 0, unexpected: 0, duplicated: 0, recovered: 0 };
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
@@ -110,11 +113,11 @@ function check(run: Recorded): CheckerResult {
     const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to indeterminate dequeues (${unknownDequeues})`;
 
     const emptyNs = emptiedNs(ofKey);
-    const gone = missing
+    const certainlyGone = missing
       .map((message) => ({ ...message, acknowledged: message.acknowledged.filter((add) => endNs(add) < emptyNs) }))
       .filter(({ acknowledged, taken }) => acknowledged.length > taken.length);
-    if (countMissing(gone) > unknownDequeues)
-      violations.push(...gone.slice(0, maxShown).flatMap((message) => lossOf(message, clock)));
+    if (countMissing(certainlyGone) > unknownDequeues)
+      violations.push(...certainlyGone.slice(0, maxShown).flatMap((message) => lossOf(message, clock)));
     else if (lost > unknownDequeues) unknown.push(unknownReason("final-reads-missing", notDrained));
     else if (lost > 0) unknown.push(unknownReason("unknown-outcomes", explanation));
     violations.push(...unexpected.map((dequeue) => unexpectedMessage(dequeue, clock)));

@@ -12,9 +12,9 @@ import { withWarnings, type CheckerResult, type UnknownReason } from "../common/
 import { probedRoles, type Role } from "./probe.js";
 
 /**
- * Turns a valid result into unknown, unless an answer could have contradicted the model. Every
- * check of a model ends here, with or without a search. A valid result names the keys that it says
- * nothing about.
+ * Turns a valid result into unknown, unless an answer could have contradicted the model. If the result stays valid, it
+ * gets a warning that names the keys which were written but never read afterwards. `keys` must be in the order of
+ * `result.keys`.
  */
 export function unknownUnlessObserved<Judged extends CheckerResult>(
   result: Judged,
@@ -28,21 +28,23 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   const evidence = keys.map(({ key, operations: ofKey }, index) =>
     model.open((opened) => {
       const roles = rolesOf(opened, ofKey, initial, result.keys?.[index]?.linearization);
-      return evidenceOf(key, roles, provesWriteIn(opened, initial));
+      return observationsOf(key, roles, provesWriteIn(opened, initial));
     }),
   );
   const written = evidence.filter(({ isWritten }) => isWritten);
   const unread = written.filter(({ isWriteRead }) => !isWriteRead);
   const isRead = evidence.some((ofKey) => ofKey.isRead);
 
+  // There are reads, but no operation that shows that a write took effect.
   if (isRead && !evidence.some(({ isProved }) => isProved))
     return unobserved(result, some(operations, isAcknowledgedPut) ? onlyInitial(initial) : noWriteReason);
+  // There is no read, or none after a write on a model that starts without data.
   if (!isRead || (unread.length === written.length && model.open((opened) => beginsEmpty(opened, initial))))
     return unobserved(result, describeMissingObservation(operations, isRead, model));
 
   if (unread.length === 0) return result;
   const names = unread.slice(0, 3).map(({ key }) => show(key));
-  const named = `${names.join(", ")}${unread.length > 3 ? ", …" : ""}`;
+  const named = (unread.length > 3 ? [...names, "…"] : names).join(", ");
   const were = unread.length === 1 ? "was" : "were";
   const warning = `${unread.length} of ${written.length} written keys ${were} never read after a write, so a loss there cannot show: ${named}`;
   return withWarnings(result, [warning]);
@@ -56,8 +58,9 @@ const onlyInitial = (initial: JsonValue) => ({
 });
 
 /**
- * An answered operation proves a write if it changes the initial state, or cannot happen in it. Without
- * one, a system that drops every write gives the same answers.
+ * Returns a test of whether an operation with the outcome `ok` proves that some write took effect. It does if it
+ * changes the initial state, or is illegal in that state. Without such an operation, a system that drops every write
+ * would give the same answers.
  */
 function provesWriteIn<State>(model: Model<State>, initial: JsonValue): (operation: Operation) => boolean {
   const first = model.initial(initial);
@@ -65,11 +68,12 @@ function provesWriteIn<State>(model: Model<State>, initial: JsonValue): (operati
   return (operation) => {
     try {
       const after = model.step(first, operation);
-      // The end of a drain changes only the model's note of its progress.
+      // A dequeue that finds nothing proves no write, although it changes the state if it ends a drain
+      // (models/queue.ts).
       const tookNothing = operation.function === "dequeue" && operation.output === null;
       return after === "illegal" || (!tookNothing && model.identify(after.state) !== initialIdentity);
     } catch {
-      // A user's model does not expect this operation in this state.
+      // A user's model threw, because it does not expect this operation in the initial state. That counts as illegal.
       return true;
     }
   };
@@ -86,7 +90,7 @@ function beginsEmpty<State>(model: Model<State>, initial: JsonValue): boolean {
   try {
     return model.identify(model.initial(initial)) === model.identify(model.initial(null));
   } catch {
-    // A user's model may need an initial value.
+    // A user's model may throw without an initial value. It then certainly starts with data.
     return false;
   }
 }
@@ -110,7 +114,7 @@ function* rolesOf<State>(
 }
 
 /** What the operations on one key have changed and seen. */
-function evidenceOf(key: JsonValue, roles: Iterable<Role>, provesWrite: (operation: Operation) => boolean) {
+function observationsOf(key: JsonValue, roles: Iterable<Role>, provesWrite: (operation: Operation) => boolean) {
   let isWritten = false;
   let firstWriteNs = Infinity;
   let lastReadNs = -Infinity;
@@ -119,15 +123,18 @@ function evidenceOf(key: JsonValue, roles: Iterable<Role>, provesWrite: (operati
     if (operation.outcome === "ok" && operation.callNs < firstWriteNs && provesWrite(operation))
       firstWriteNs = operation.callNs;
     if (observes) lastReadNs = Math.max(lastReadNs, operation.returnNs ?? -Infinity);
+    // Once a read follows a write, the rest of the key adds nothing.
     if (lastReadNs >= firstWriteNs) break;
   }
   return {
     key,
+    /** Whether some operation may have written. */
     isWritten: isWritten || firstWriteNs < Infinity,
-    /** A write was acknowledged, or an answer showed an indeterminate one. */
+    /** Whether some operation proves a write: an acknowledged write, or an answer that shows an indeterminate one. */
     isProved: firstWriteNs < Infinity,
+    /** Whether some answer observed the state. */
     isRead: lastReadNs > -Infinity,
-    /** An observation ended after that operation had begun. */
+    /** Whether such an observation ended after an operation that proves a write had begun. */
     isWriteRead: lastReadNs >= firstWriteNs,
   };
 }
@@ -142,10 +149,11 @@ function describeMissingObservation(operations: Sequence<Operation>, isRead: boo
   const failed = unanswered.filter(({ outcome }) => outcome === "fail").length;
   const why = unanswered.length === 0 ? "" : ` (${failed} failed, ${unanswered.length - failed} indeterminate)`;
 
-  const [read, write] = some(operations, (operation) => operation.function === "enqueue")
-    ? ["dequeue", "an enqueue"]
-    : ["read", "a write"];
-  const missing = `no ${read} was answered${isRead ? ` after ${write} to its key had begun` : ""}`;
+  const isQueue = some(operations, (operation) => operation.function === "enqueue");
+  const read = isQueue ? "dequeue" : "read";
+  const write = isQueue ? "an enqueue" : "a write";
+  const afterWrite = isRead ? ` after ${write} to its key had begun` : "";
+  const missing = `no ${read} was answered${afterWrite}`;
   const cause = unanswered.length === 0 ? "" : "find out why they got no answer, and ";
   return {
     message: `${missing}${why}, so no answer could show a lost write`,

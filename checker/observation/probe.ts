@@ -13,7 +13,7 @@ export interface Role {
   readonly observes: boolean;
 }
 
-/** An operation is tried in this many of the first states. */
+/** Each operation is also tried in the first states of the linearization, up to this many. */
 const statesKept = 8;
 /** An operation is also applied this many times in a row, because a semaphore refuses only after some acquires. */
 const repeats = 16;
@@ -38,7 +38,8 @@ export function* probedRoles<State>(
     if (operation === undefined || after === "illegal") continue;
 
     const writes = model.identify(after.state) !== model.identify(state);
-    // A write that answers null has told nothing, even if the model allows it to tell more.
+    // A write that answered null has reported nothing, so no other answers are tried for it, even if the model would
+    // check them.
     const answers = writes && operation.output === null ? [] : otherAnswers(operation.output);
     const before = state;
     const observes =
@@ -53,6 +54,9 @@ export function* probedRoles<State>(
   }
 }
 
+/**
+ * Whether the model rejects the operation when it is applied this many `times` in a row, starting in the state `from`.
+ */
 function isRejected<State>(model: Model<State>, from: State, operation: Operation, times: number): boolean {
   try {
     for (let state = from, left = times; left > 0; left--) {
@@ -62,11 +66,13 @@ function isRejected<State>(model: Model<State>, from: State, operation: Operatio
     }
     return false;
   } catch {
-    // The model has looked at an answer or a state that it does not expect.
+    // The model threw at an answer or a state that it does not expect. So it does look at them, which counts as
+    // rejecting.
     return true;
   }
 }
 
+/** Answers that differ from this one, but mostly have its shape. */
 function otherAnswers(output: JsonValue): readonly JsonValue[] {
   if (output === null) return [unlikelyAnswer, hugeOffset];
   const emptied = Array.isArray(output) ? [[], [...output, ...output, unlikelyAnswer]] : [];

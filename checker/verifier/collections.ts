@@ -16,8 +16,9 @@ const specificationFrom = (isLegal: (operation: Operation) => boolean): Specific
 });
 
 export function setSpecification(initial: JsonValue): Specification<true> {
-  // For each element: 0 if it is absent, or else the last step that added or showed it. Non-negative integers are kept
-  // in an array, which is much faster than a Map.
+  // The operations are numbered as "steps", from 2 on, and 1 stands for the initial value. Each element is stored with
+  // 0 if it is absent, or else with the last step that added or showed it. That lets a get notice an element that it
+  // lists twice. Non-negative integers are kept in an array, which is much faster than a Map.
   const byInteger = [] as number[];
   const byKey = new Map<string | number, number>();
   let size = 0;
@@ -45,13 +46,14 @@ export function setSpecification(initial: JsonValue): Specification<true> {
     if (called === "get")
       return outcome !== "ok" || (items(output).length === size && items(output).every(isNewlyShown));
     const wasPresent = mark(input, called === "remove" ? 0 : currentStep) > 0;
+    // `mark` was used to look the element up, and has stored it, so undo that for a `contains` that missed.
     if (called === "contains" && !wasPresent) mark(input, 0);
     return outcome !== "ok" || output === null || output === (called === "add" ? !wasPresent : wasPresent);
   });
 }
 
 /**
- * Returns a test of whether the answered dequeues of each drain come in their order.
+ * Returns a test of whether the dequeues of each drain come in their order, in which `placeOf` gives each its rank.
  * A drain is one request that empties the queue, recorded as several dequeues with the input `{drain, place}`.
  */
 function drainOrder(placeOf: (dequeue: Operation) => number): (dequeue: Operation) => boolean {
@@ -82,7 +84,10 @@ export function queueSpecification(initial: JsonValue): Specification<true> {
 
 /** An indeterminate dequeue may have taken any element. Which one is left open until the queue is next found empty. */
 export function unorderedQueueSpecification(initial: JsonValue): Specification<true> {
-  /** What happened since the queue was last empty: 1 for a copy that is inside, -1 for an indeterminate dequeue. */
+  /**
+   * What happened since the queue was last empty, in order: 1 for an enqueued copy that is still inside, 0 for one that
+   * a dequeue has returned, and -1 for an indeterminate dequeue.
+   */
   let changes: number[] = [];
   /** For each value, the indices of its copies in `changes`. */
   const copies = new Map<string | number, number[]>();
@@ -93,6 +98,7 @@ export function unorderedQueueSpecification(initial: JsonValue): Specification<t
   };
 
   for (const item of items(initial)) put(item);
+  // The elements of a drain may come in any order, but the dequeue that finds nothing must be last.
   const isInTurn = drainOrder(({ output }) => Number(output === null));
 
   return specificationFrom((operation) => {
@@ -100,6 +106,7 @@ export function unorderedQueueSpecification(initial: JsonValue): Specification<t
     if (called === "enqueue") put(input);
     else if (outcome !== "ok") changes.push(-1);
     else if (output === null) {
+      // The queue can be empty only if each copy that is inside has an indeterminate dequeue of its own after it.
       const left = changes.reduce((size, change) => Math.max(0, size + change), 0);
       changes = [];
       copies.clear();

@@ -1,8 +1,8 @@
 // Verifies the "core" of a violation: the few operations that are claimed to contradict each other, whatever the other
 // operations did. It tries all orders of the core, and lets the others help as far as the claim's context allows.
 //
-// An order respects real time iff no operation returns before the latest call among those placed so far. So a branch of
-// the search needs only the used operations, the model's state, and that latest call.
+// An order respects real time exactly if no operation returns before the latest call among those placed so far. So a
+// branch of the search needs only the operations that it has used, the model's state, and that latest call.
 import type { Operation } from "../../history/index.js";
 import { part, text, type Specification } from "./verifier.js";
 
@@ -16,7 +16,10 @@ export interface CoreClaim {
   readonly context: "own-window" | "any-time" | "open-ended";
 }
 
-/** Turns an operation outside the core into an indeterminate one, with the interval that the context gives it. */
+/**
+ * Turns an operation outside the core into an indeterminate one, with the interval that the context gives it.
+ * A put of a register that reports the previous value becomes a cas from that value.
+ */
 function asContextMove(operation: Operation, context: CoreClaim["context"]): Operation {
   const previous =
     operation.outcome === "ok" && context !== "open-ended" ? part(operation.output, "previous") : undefined;
@@ -26,7 +29,7 @@ function asContextMove(operation: Operation, context: CoreClaim["context"]): Ope
   return { ...operation, ...change, callNs, returnNs, outcome: "info", output: null };
 }
 
-/** The outside writes that the core can observe, directly or through a chain of comparisons. */
+/** The writes outside the core whose values the core can observe, directly or through a chain of cas. */
 function observableWrites(others: readonly Operation[], core: readonly Operation[]): readonly Operation[] {
   const writes = others.filter(
     ({ outcome, output }) => outcome === "info" || (part(output, "status") ?? "ok") === "ok",
@@ -35,18 +38,45 @@ function observableWrites(others: readonly Operation[], core: readonly Operation
   const observed = new Set(["null"]);
   for (const { input, output } of core) {
     const reported = [part(output, "observed"), part(output, "previous")];
-    // A failed cas that does not say what it found may have seen any write.
+    // A refused cas that does not say what it found may have seen any write.
     if (part(output, "status") === "mismatch" && reported[0] === undefined) return writes;
     for (const value of [...reported, output, part(input, "expected")]) observed.add(text(value));
   }
 
   const written = writes.map(({ function: name, input }) => text(name === "put" ? input : part(input, "new")));
+  // For each written value, the values that its writes expect.
   const needs = new Map(written.map((value): [string, string[]] => [value, []]));
   for (const [index, { input, output }] of writes.entries())
     needs.get(written[index] ?? "")?.push(text(part(input, "expected") ?? part(output, "previous")));
-  // The loop also visits what it adds.
+  // If a value is observed, so are those that its writes expect. The loop also visits the values that it adds.
   for (const value of observed) for (const needed of needs.get(value) ?? []) observed.add(needed);
   return writes.filter((_, index) => observed.has(written[index] ?? ""));
+}
+
+/** An operation that the search may place. */
+interface Move {
+  readonly move: Operation;
+  /** The index of the move. Those of the core come first, so for them it is also the index in the core. */
+  readonly id: number;
+  /** Whether the move can be used only once. */
+  readonly isOnce: boolean;
+  /** Moves of one kind have the same effect, so each branch tries only the earliest. */
+  readonly kind: string | number;
+}
+
+/** The operations of the core, and the others as the context allows them, in order of call. */
+function movesOf(core: readonly Operation[], others: readonly Operation[], context: CoreClaim["context"]): Move[] {
+  const helpers = context === "open-ended" ? others : observableWrites(others, core);
+  const operations = [...core, ...helpers.map((operation) => asContextMove(operation, context))];
+
+  const moves = operations.map((move, id): Move => {
+    const isOnce = id < core.length || context === "open-ended";
+    // Indeterminate writes of a register are interchangeable if they have the same input. Any other move is unique.
+    const isAlike = context !== "open-ended" && move.outcome === "info";
+    return { move, id, isOnce, kind: isAlike ? `${isOnce} ${move.function} ${text(move.input)}` : id };
+  });
+  // Subtracting two calls at -Infinity gives NaN, which `|| 0` turns into a tie.
+  return moves.sort((one, other) => one.move.callNs - other.move.callNs || 0);
 }
 
 /**
@@ -65,18 +95,10 @@ export function verifyCore<State>(
   const others = operations.filter(
     (operation) => !inside.has(operation.index) && operation.outcome !== "fail" && operation.function !== "get",
   );
-  const contextOperations = context === "open-ended" ? others : observableWrites(others, core);
-  const moves = [...core, ...contextOperations.map((operation) => asContextMove(operation, context))].map(
-    (move, id) => {
-      const isOnce = id < core.length || context === "open-ended";
-      // Among unanswered writes of a register that do the same, the earliest is as good as any other.
-      const isAlike = context !== "open-ended" && move.outcome === "info";
-      return { move, id, isOnce, kind: isAlike ? `${isOnce} ${move.function} ${text(move.input)}` : id };
-    },
-  );
-  // Two calls at -Infinity differ by NaN.
-  moves.sort((one, other) => one.move.callNs - other.move.callNs || 0);
+  const moves = movesOf(core, others, context);
 
+  // For each combination of used moves and state, the least `latestCall` with which a branch has reached it. A branch
+  // with a later one allows nothing more, and is dropped.
   const earliestCall = new Map<string, number>();
   const waiting: { key: string; state: State; used: readonly number[]; latestCall: number }[] = [];
   const visit = (state: State, used: readonly number[], latestCall: number) => {
@@ -95,6 +117,7 @@ export function verifyCore<State>(
 
     const isUsed = new Set(used);
     const tried = new Set<string | number>();
+    // The next move must not be later than the first return of the core that is not placed yet.
     const ends = core.map(({ returnNs }, index) => (isUsed.has(index) ? Infinity : (returnNs ?? Infinity)));
     const deadline = ends.reduce((min, end) => Math.min(min, end), Infinity);
     if (deadline === Infinity) return "consistent";

@@ -48,7 +48,7 @@ function stepRegister(state: JsonValue, { function: name, input, output, outcome
 
 export const registerSpecification = (initial: JsonValue) => ({ initial, step: stepRegister, text });
 
-/** This is a function because a template string in the loop would be built for every operation. */
+/** Names an operation in a message. It is called only on failure, so that a valid replay builds no strings. */
 const named = (index: number): string => `operation ${index}`;
 
 /**
@@ -65,7 +65,7 @@ export function verifyLinearization<State>(
   for (let position = 0; position < operations.length; position++) {
     const operation = operations.at(position);
     indices[position] = operation?.index ?? NaN;
-    if (operation?.outcome === "ok") marks[position] = required;
+    if (operation?.outcome === "ok") marks[position] = stillRequired;
   }
 
   const positionOf = finderIn(indices);
@@ -86,12 +86,13 @@ export function verifyLinearization<State>(
     state = after;
   }
 
-  const missing = indices[marks.indexOf(required)];
+  const missing = indices[marks.indexOf(stillRequired)];
   return missing === undefined ? null : `${named(missing)} is missing`;
 }
 
-/** The marks of an operation: it is answered and must still come, or it has come. */
-const required = 1;
+/** Marks an operation with the outcome `ok` that the order has not reached yet. */
+const stillRequired = 1;
+/** Marks an operation that the order has reached. */
 const placed = 2;
 
 /** How many neighbours of the last result `finderIn` looks at before it starts a binary search. */
@@ -103,21 +104,21 @@ const maxNeighbours = 32;
  */
 function finderIn(indices: Float64Array): (index: number) => number {
   let positions: Map<number, number> | null = null;
-  let near = 0;
+  let position = 0;
   return (index) => {
-    for (let tries = 0; tries < maxNeighbours && indices[near] !== index; tries++)
-      near += (indices[near] ?? Infinity) < index ? 1 : -1;
+    for (let tries = 0; tries < maxNeighbours && indices[position] !== index; tries++)
+      position += (indices[position] ?? Infinity) < index ? 1 : -1;
 
-    for (let low = 0, high = indices.length; low < high && indices[near] !== index;) {
-      near = (low + high) >> 1;
-      if ((indices[near] ?? Infinity) < index) low = near + 1;
-      else high = near;
+    for (let low = 0, high = indices.length; low < high && indices[position] !== index;) {
+      position = (low + high) >> 1;
+      if ((indices[position] ?? Infinity) < index) low = position + 1;
+      else high = position;
     }
 
-    if (indices[near] !== index) {
+    if (indices[position] !== index) {
       positions ??= new Map(Array.from(indices, (known, position) => [known, position]));
-      near = positions.get(index) ?? -1;
+      position = positions.get(index) ?? -1;
     }
-    return near;
+    return position;
   };
 }

@@ -17,6 +17,7 @@ export interface Found {
   readonly claims: readonly Claim[];
 }
 
+/** What a direct check says about one key. */
 export type DirectAnswer =
   /** `order` holds positions in the input. */
   | { readonly kind: "linearizable"; readonly order: readonly number[] | Int32Array }
@@ -67,10 +68,13 @@ export function compareTimes(one: number, other: number): number {
 export const byCall = (one: Step, other: Step): number => one.callNs - other.callNs;
 export const byEnd = (one: Step, other: Step): number => compareTimes(one.endNs, other.endNs);
 
-/** A counterexample lists at most so many operations. */
+/** A counterexample lists at most this many operations. */
 export const maxShown = 10;
 
-/** A finding for operations that have no order, but no simple reason for it. The last answer among them is blamed. */
+/**
+ * A finding for operations that cannot be linearized, where no simple rule explains why. It blames the operation that
+ * returned last. Missing entries of `involved` are skipped.
+ */
 export function findingWithoutReason(involved: readonly (Step | null | undefined)[]): Found {
   const byPosition = new Map<number, Operation>();
   for (const step of involved) if (step) byPosition.set(step.position, step.operation);
@@ -90,14 +94,14 @@ export function violationFrom(findings: readonly Found[]): DirectAnswer | null {
   const sorted = findings.toSorted((one, other) => compareTimes(endOf(one), endOf(other)));
   const found = [...groupBy(sorted, ({ name }) => name).values()].flatMap((ofClass) => ofClass.slice(0, 1));
 
-  // A finding without a reason adds nothing to one that has a reason.
+  // The kind "order" comes from `findingWithoutReason`. Such a finding is reported only if no other explains more.
   const explained = found.filter(({ kind }) => kind !== "order");
   return found.length === 0 ? null : { kind: "violation", found: explained.length > 0 ? explained : found };
 }
 
 /**
- * The finding that the operation `seen` returned a value before anything that can have put it there began.
- * `denied` is a write of that value that failed, and `lateWrite` one that began too late.
+ * The finding that the operation `seen` returned `value` before any write that can have put it there began.
+ * `denied` is a write of that value with the outcome `fail`, and `lateWrite` is one that began too late.
  */
 export function phantom(
   value: JsonValue,

@@ -11,7 +11,7 @@ import type { Found } from "./answer.js";
 export const showsTotal = ({ function: name, outcome, output }: Operation): boolean =>
   outcome === "ok" && typeof output === "number" && (name === "get" || name === "add");
 
-/** The answers on one key that are out of their bounds. */
+/** Yields a finding for each total that is out of its bounds. `start` is the counter's initial value. */
 export function* outOfBounds(operations: Sequence<Operation>, start: number): Generator<Found> {
   const bounds = new Bounds(operations, start);
   for (const answer of operations) {
@@ -29,11 +29,11 @@ export function* outOfBounds(operations: Sequence<Operation>, start: number): Ge
 
 /** The least and the greatest value that the counter can have had during an operation. */
 class Bounds {
-  /** Positive additions by their call, from which on they may have happened. */
+  /** The positive additions, each at the time of its call. From then on, it may have happened. */
   readonly #gains = new RunningSums();
-  /** Acknowledged positive additions by their return, from which on they have certainly happened. */
+  /** The acknowledged positive additions, each at the time of its return. From then on, it has certainly happened. */
   readonly #sureGains = new RunningSums();
-  /** Negative additions, by call and by return in the same way. */
+  /** The negative additions, which are kept like `#gains` and `#sureGains`. */
   readonly #losses = new RunningSums();
   readonly #sureLosses = new RunningSums();
 
@@ -52,7 +52,8 @@ class Bounds {
   /** The range of legal answers. Intervals are closed, so touching operations are concurrent. */
   around({ function: name, input, callNs, returnNs }: Operation): { readonly min: number; readonly max: number } {
     const end = returnNs ?? Infinity;
-    // An add's answer includes its own amount. The possible sums count it; the certain sums do not.
+    // The total that an add returns certainly includes its own amount. So far only one bound counts that amount,
+    // because the add may have happened by its end but had not returned before its call. The other bound gets it below.
     const ownAmount = name === "add" && typeof input === "number" ? input : 0;
     const min = this.start + this.#sureGains.before(callNs) + this.#losses.upTo(end);
     const max = this.start + this.#gains.upTo(end) + this.#sureLosses.before(callNs);
@@ -83,10 +84,12 @@ class RunningSums {
     });
   }
 
+  /** The sum of the amounts whose time is less than `limit`. */
   before(limit: number): number {
     return this.#sums[countWhile(this.#times.length, (index) => (this.#times[index] ?? Infinity) < limit) - 1] ?? 0;
   }
 
+  /** The sum of the amounts whose time is at most `limit`. */
   upTo(limit: number): number {
     return this.#sums[countWhile(this.#times.length, (index) => (this.#times[index] ?? Infinity) <= limit) - 1] ?? 0;
   }

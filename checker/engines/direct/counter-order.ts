@@ -1,7 +1,7 @@
 // Builds a linearization of a counter, from one answer to the next. An "answer" here is an operation that shows the
-// counter's total. Between two answers, the order needs additions whose sum is the difference of their totals. It takes
-// those that must end first. An indeterminate ("unknown") addition is the last resort, because it stays available for
-// ever and may be needed later.
+// counter's total. Between two answers, the order needs additions whose sum is the difference of their totals. It
+// prefers the acknowledged additions that return first. An indeterminate ("unknown") addition is the last resort,
+// because it stays available for ever and may be needed later.
 //
 // If all amounts are equal, this choice is never wrong: any other choice can be exchanged for it. With different
 // amounts it can be, so at a dead end the search takes back some of its last choices, for a limited amount of work.
@@ -17,17 +17,28 @@ export const totalBefore = (step: Step): number => Number(step.operation.output)
 
 /** A state of the search, just after an answer. */
 interface Point {
+  /** The counter's value. */
   readonly total: number;
-  /** The answers, and the acknowledged additions without a total, that have been called but are not placed yet. */
+  /** The answers that have been called but are not placed in the order yet. */
   readonly answers: readonly Step[];
+  /** The same for the acknowledged additions that show no total. They are in order of return. */
   readonly adds: readonly Step[];
   /** The indices of the first answer and the first addition that these lists have not taken in yet. */
   readonly nextAnswer: number;
   readonly nextAdd: number;
-  /** How many unknown additions of each amount are used up. */
+  /** How many unknown additions of each amount are used up. The amounts are in the order of `Moves.#unknown`. */
   readonly used: readonly number[];
   /** The operations that were placed since the previous point. */
   readonly placed: readonly Step[];
+}
+
+/** A point on the search's current path. */
+interface Visit {
+  readonly point: Point;
+  /** The successors of the point that have not been tried yet. */
+  readonly successors: Iterator<Point, void>;
+  /** The length of the order at this point. */
+  readonly length: number;
 }
 
 /** A partial decision on which acknowledged additions come before an answer. */
@@ -38,7 +49,7 @@ interface Choice {
   readonly missing: number;
   /** An addition that is called after this time cannot come before the answer. */
   readonly untilNs: number;
-  /** The amounts that were passed over. A later addition of such an amount would be no better. */
+  /** The amounts of the additions that were left out. One of the same amount that returns later would be no better. */
   readonly passed: readonly number[];
   /** The additions taken so far, as a linked list. */
   readonly taken: { readonly add: Step; readonly rest: Choice["taken"] } | null;
@@ -48,16 +59,17 @@ interface Choice {
 const maxTakenBack = 256;
 /** Work is counted in choices tried. The search gives up if this much of it brings no progress. */
 const workPerDeadEnd = 300_000;
-/** The limit for finding the additions before one answer. */
+/** The most work for finding the additions that go before one answer. */
 const workPerChoiceList = 4_000;
-/** The limit for the whole search grows by this much with each operation. */
+/** The limit on the work of the whole search grows by this much with each operation. */
 const workPerOperation = 60;
 /** Only the unknown additions of this many different amounts are considered. */
 const maxAmounts = 200;
 
 /**
- * Returns a linearization as positions, or the operations at which the attempt got stuck. `steps` are in order of call.
- * `sign` is that of all amounts, or 0 if they have both signs. `areEqual` says that all amounts are the same.
+ * Returns a linearization as positions, or the operations at which the attempt got stuck. `steps` are in order of call,
+ * and `start` is the initial total. `sign` is 1 if all amounts are positive, -1 if all are negative, and 0 otherwise.
+ * `areEqual` says that all amounts are the same.
  */
 export function orderOfCounter(
   steps: Sequence<Step>,
@@ -67,13 +79,13 @@ export function orderOfCounter(
 ): { readonly order: readonly number[] } | { readonly stuck: readonly Step[] } {
   const moves = new Moves(steps, sign, areEqual);
   const order: number[] = [];
-  const stack: { readonly ways: Iterator<Point, void>; readonly point: Point; readonly length: number }[] = [];
+  const path: Visit[] = [];
   const deadEnds = new DeadEnds();
   let point: Point | null = { total: start, answers: [], adds: [], nextAnswer: 0, nextAdd: 0, used: [], placed: [] };
   let furthest = { point, length: -1, work: 0 };
 
-  const allowed = 4 * workPerDeadEnd + workPerOperation * steps.length;
-  const hasWorkLeft = (): boolean => areEqual || moves.work < Math.min(allowed, furthest.work + workPerDeadEnd);
+  const maxWork = 4 * workPerDeadEnd + workPerOperation * steps.length;
+  const hasWorkLeft = (): boolean => areEqual || moves.work < Math.min(maxWork, furthest.work + workPerDeadEnd);
 
   while (hasWorkLeft()) {
     if (point !== null) {
@@ -81,27 +93,35 @@ export function orderOfCounter(
       const rest = moves.restAfter(point);
       if (rest !== null) return { order: order.concat(rest.map(({ position }) => position)) };
       if (order.length > furthest.length) furthest = { point, length: order.length, work: moves.work };
-      if (areEqual || stack.length === 2 * maxTakenBack) stack.splice(0, maxTakenBack);
-      stack.push({ ways: moves.from(point), point, length: order.length });
+
+      // Forget the oldest choices, to bound the memory. With equal amounts, no choice ever needs to be taken back.
+      if (areEqual || path.length === 2 * maxTakenBack) path.splice(0, maxTakenBack);
+      path.push({ successors: moves.successorsOf(point), point, length: order.length });
     }
 
-    const last = stack.at(-1);
+    // Go on with the next successor of the newest point. If it has no more, it is a dead end.
+    const last = path.at(-1);
     if (last === undefined) break;
     order.length = last.length;
-    const next = last.ways.next();
+    const next = last.successors.next();
     point = next.done === true ? null : next.value;
-    if (point === null) for (const dead of stack.splice(-1)) deadEnds.add(dead.point);
-    else if (deadEnds.has(point)) point = null;
+    if (point === null) {
+      path.pop();
+      deadEnds.add(last.point);
+    } else if (deadEnds.has(point)) point = null;
   }
 
-  return { stuck: [...furthest.point.placed, ...moves.candidates(moves.loaded(furthest.point).answers)] };
+  const { answers } = moves.withCalledOperations(furthest.point);
+  return { stuck: [...furthest.point.placed, ...moves.candidates(answers)] };
 }
 
 /**
  * Remembers the points from which no order goes on. An equal point that has used more unknown additions is dead too.
  */
 class DeadEnds {
+  /** For each key (see `#keyOf`), the `used` counts with which such a point was a dead end. */
   readonly #used = new Map<string, (readonly number[])[]>();
+  /** The greatest `nextAnswer` of any dead end. */
   #lastAnswer = -1;
 
   #keyOf({ answers, adds, nextAnswer, nextAdd, total }: Point): string {
@@ -109,6 +129,7 @@ class DeadEnds {
   }
 
   add(point: Point): void {
+    // The search will hardly return to dead ends that lie so far behind, so they are dropped to save memory.
     if (point.nextAnswer > this.#lastAnswer + maxTakenBack) this.#used.clear();
     this.#lastAnswer = Math.max(this.#lastAnswer, point.nextAnswer);
     addTo(this.#used, this.#keyOf(point), point.used);
@@ -125,8 +146,9 @@ class Moves {
   /** How many choices were tried so far. */
   work = 0;
   readonly #answers: Sequence<Step>;
+  /** The acknowledged additions that show no total. */
   readonly #adds: Sequence<Step>;
-  /** The unknown additions by amount, the greatest first. */
+  /** The unknown additions, grouped by amount. The amount with the greatest absolute value comes first. */
   readonly #unknown: readonly (readonly [amount: number, adds: readonly Step[]])[];
 
   constructor(
@@ -142,16 +164,19 @@ class Moves {
       .sort(([one], [other]) => Math.abs(other) - Math.abs(one));
   }
 
-  /** The remaining additions, if no answer remains. */
+  /** If all answers are placed, returns the remaining additions, which complete the order. Otherwise returns null. */
   restAfter({ answers, adds, nextAnswer, nextAdd }: Point): readonly Step[] | null {
     if (answers.length > 0 || nextAnswer < this.#answers.length) return null;
-    return [...adds, ...lazySequence(this.#adds.length - nextAdd, (index) => itemAt(this.#adds, nextAdd + index))].sort(
-      byCall,
-    );
+
+    const uncalled = lazySequence(this.#adds.length - nextAdd, (index) => itemAt(this.#adds, nextAdd + index));
+    return [...adds, ...uncalled].sort(byCall);
   }
 
-  /** The point's lists, extended by everything that is called before the first remaining answer ends (`untilNs`). */
-  loaded(point: Point) {
+  /**
+   * Extends the lists of a point by the operations that may come next in the order. Those are all that are called by
+   * `untilNs`, the earliest return of an answer that is not placed.
+   */
+  withCalledOperations(point: Point) {
     const answers = [...point.answers];
     const adds = [...point.adds];
     let { nextAnswer, nextAdd } = point;
@@ -169,7 +194,9 @@ class Moves {
     return { answers, adds, nextAnswer, nextAdd, untilNs };
   }
 
-  /** The answers that may come next. A counter that moves one way passes its totals in order. */
+  /**
+   * The answers that may come next. If the counter moves only one way, that is just the answer with the nearest total.
+   */
   candidates(answers: readonly Step[]): readonly Step[] {
     if (this.sign === 0) return answers.toSorted(byEnd);
     const isBefore = (one: Step, other: Step): boolean =>
@@ -177,29 +204,28 @@ class Moves {
     return [answers.reduce((first, answer) => (isBefore(answer, first) ? answer : first))];
   }
 
-  /** The points after one more answer, the most promising first. */
-  *from(point: Point): Generator<Point, void> {
-    const { answers, adds, nextAnswer, nextAdd, untilNs } = this.loaded(point);
+  /** Yields the points that follow when one more answer is placed, the most promising first. */
+  *successorsOf(point: Point): Generator<Point, void> {
+    const { answers, adds, nextAnswer, nextAdd, untilNs } = this.withCalledOperations(point);
     const candidates = this.candidates(answers);
-    // The first round yields the choices that need no unknown addition. With equal amounts, one round is enough.
-    for (const needsUnknown of this.areEqual ? [null] : [false, true])
+
+    // With equal amounts, one round yields all choices. Otherwise a first round yields the choices that need no unknown
+    // addition, and a second round the others.
+    const rounds = this.areEqual ? allAtOnce : unknownLast;
+    for (const round of rounds) {
       for (const answer of candidates) {
         const mustPrecede = adds.filter(({ endNs }) => endNs < answer.callNs);
         const mayPrecede = adds.slice(mustPrecede.length);
         const gap = mustPrecede.reduce((rest, add) => rest - amountOf(add), totalBefore(answer) - point.total);
+
         for (const choice of this.#choices(mayPrecede, gap, untilNs)) {
-          if (needsUnknown === (choice.missing === 0)) continue;
-          const used = choice.missing === 0 ? point.used : this.#fill(choice, point.used);
+          const needsUnknown = choice.missing !== 0;
+          if (round === (needsUnknown ? "without-unknown" : "with-unknown")) continue;
+          const used = needsUnknown ? this.#fill(choice, point.used) : point.used;
           if (used === null) continue;
 
-          const taken = new Set<Step>();
-          for (let link = choice.taken; link !== null; link = link.rest) taken.add(link.add);
-          const unknown =
-            used === point.used
-              ? []
-              : this.#unknown.flatMap(([, ofAmount], index) =>
-                  ofAmount.slice(point.used[index] ?? 0, used[index] ?? 0),
-                );
+          const taken = additionsOf(choice);
+          const unknown = this.#unknownUsedBetween(point.used, used);
           yield {
             total: Number(answer.operation.output),
             answers: answers.filter((open) => open !== answer),
@@ -211,10 +237,18 @@ class Moves {
           };
         }
       }
+    }
+  }
+
+  /** The unknown additions that the counts `after` have used up, but the counts `before` have not. */
+  #unknownUsedBetween(before: Point["used"], after: Point["used"]): readonly Step[] {
+    if (after === before) return [];
+    return this.#unknown.flatMap(([, ofAmount], index) => ofAmount.slice(before[index] ?? 0, after[index] ?? 0));
   }
 
   /**
-   * Yields subsets of `mayPrecede` that approach the sum `gap`. Of equal amounts, the one that ends first goes first.
+   * Yields subsets of `mayPrecede` whose sum is `gap`, or leaves a rest for unknown additions to fill. `mayPrecede` is
+   * in order of return, and taking an addition is tried before leaving it out.
    */
   *#choices(mayPrecede: readonly Step[], gap: number, untilNs: number): Generator<Choice> {
     const waiting: Choice[] = this.sign * gap < 0 ? [] : [{ next: 0, missing: gap, untilNs, passed: [], taken: null }];
@@ -229,10 +263,13 @@ class Moves {
         continue;
       }
 
+      // Leave the addition out. It then comes after the answer, and so does everything that is called after its return.
       const amount = amountOf(add);
       const isOffered = add.callNs <= limitNs && !passed.includes(amount);
       const without = isOffered ? [...passed, amount] : passed;
       waiting.push({ next, missing, untilNs: Math.min(limitNs, add.endNs), passed: without, taken });
+
+      // Or take it, unless a counter that moves one way would then overshoot.
       if (isOffered && this.sign * (missing - amount) >= 0)
         waiting.push({ next, missing: missing - amount, untilNs: limitNs, passed, taken: { add, rest: taken } });
     }
@@ -245,18 +282,22 @@ class Moves {
     const used = this.#unknown.map((_, index) => before[index] ?? 0);
     const lastWork = this.work + workPerChoiceList;
 
+    /** Whether the amounts from this index on can make up the sum `rest`. If so, `used` holds the counts. */
     const fits = (index: number, rest: number): boolean => {
       const [amount, adds] = this.#unknown[index] ?? [0, []];
       if (rest === 0 || amount === 0 || this.work++ > lastWork) return rest === 0;
+
+      // Count how many additions of this amount could help and were called in time.
       const first = used[index] ?? 0;
-      const useful = passed.includes(amount) ? 0 : Math.max(this.sign === 0 ? 1 : 0, Math.floor(rest / amount));
-      let max = 0;
-      while (max < useful && (adds[first + max]?.callNs ?? Infinity) <= untilNs) max += 1;
-      // An amount that leads away from the sum is tried last.
+      const usefulCount = passed.includes(amount) ? 0 : Math.max(this.sign === 0 ? 1 : 0, Math.floor(rest / amount));
+      let maxCount = 0;
+      while (maxCount < usefulCount && (adds[first + maxCount]?.callNs ?? Infinity) <= untilNs) maxCount += 1;
+
+      // Try the greatest count first. If even one addition overshoots or has the wrong sign, begin with none.
       const isAway = rest / amount < 1;
 
-      for (let tried = 0; tried <= max; tried++) {
-        const count = isAway ? tried : max - tried;
+      for (let tried = 0; tried <= maxCount; tried++) {
+        const count = isAway ? tried : maxCount - tried;
         used[index] = first + count;
         if (fits(index + 1, rest - count * amount)) return true;
       }
@@ -265,4 +306,14 @@ class Moves {
     };
     return fits(0, missing) ? used : null;
   }
+}
+
+/** Which choices each round of `Moves.successorsOf` yields. */
+const allAtOnce = ["all"] as const;
+const unknownLast = ["without-unknown", "with-unknown"] as const;
+
+function additionsOf({ taken }: Choice): ReadonlySet<Step> {
+  const additions = new Set<Step>();
+  for (let link = taken; link !== null; link = link.rest) additions.add(link.add);
+  return additions;
 }

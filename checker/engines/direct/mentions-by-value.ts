@@ -13,11 +13,12 @@ export class MentionsByValue {
   readonly #numbers: ValueNumbers;
   /** For each value number, the offset in `#links` just past its newest link, or 0 if its list is empty. */
   #last = new Int32Array(16);
-  /** A link is two cells: a mention, and the offset just past the previous link of the same list. */
+  /** A link is two array entries: a mention, and the offset just past the previous link of the same list. */
   #links = new Int32Array(16);
+  /** How many entries of `#links` are in use. */
   #used = 0;
 
-  /** `operations` is a size hint. */
+  /** `operations` is the number of operations on the key, which sizes the lookup table. */
   constructor(operations: number) {
     this.#numbers = new ValueNumbers(undefined, operations, { int32: (length) => new Int32Array(length) });
   }

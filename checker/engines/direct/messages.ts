@@ -9,6 +9,7 @@ import type { Claim } from "../../explain/claims.js";
 import { byCall, byEnd, maxShown, phantom, LazyStep, findingWithoutReason, type Found, type Step } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
 
+/** A value, with the operations that put it into the queue and took it out. */
 export interface Message {
   readonly value: JsonValue;
   /** The indices at which the value stands in the queue's initial list. */
@@ -23,10 +24,12 @@ export interface Message {
 export const copiesOf = ({ initially, puts }: Message): number => initially.length + puts.length;
 
 /**
- * `initial` is a list of elements, or null for none. To save memory, a `Message` is built each time that it is read.
+ * Groups the operations by message. `initial` is the queue's initial list, or null if it starts empty.
+ * To save memory, a `Message` is built anew each time that it is read from the result.
  */
 export function messagesOf(operations: Sequence<Operation>, initial: JsonValue): Sequence<Message> {
-  // A mention is one integer: ~index for the initial list, 2 · position for an enqueue, and one more for a dequeue.
+  // Each use of a value is encoded in one integer: ~index (which is negative) for an index into the initial list,
+  // 2 · position for an enqueue, and 2 · position + 1 for a dequeue. A position is an index into `operations`.
   const mentions = new MentionsByValue(operations.length);
   for (const [index, value] of arrayOrEmpty(initial).entries()) mentions.add(value, ~index);
   for (let position = 0; position < operations.length; position++) {
@@ -51,25 +54,26 @@ export function messagesOf(operations: Sequence<Operation>, initial: JsonValue):
   });
 }
 
-/** The values that came out too early or too often. `operations` are those of their key. */
+/** Yields a finding for each message that came out too early or too often. `operations` are all of the queue. */
 export function* wronglyTaken(messages: Iterable<Message>, operations: Sequence<Operation>): Generator<Found> {
   const failed = [...selectOperations(operations, (name, outcome) => name === "enqueue" && outcome === "fail")];
+  // The first failed enqueue of each value. The list is reversed, because a later entry of a Map replaces an earlier.
   const denied = new Map(failed.toReversed().map((enqueue) => [canonical(enqueue.input), enqueue]));
 
   for (const message of messages) {
     const { value, initially, puts, takes } = message;
     // The n-th dequeue is too early if it returned before the n-th copy can have been there.
-    const early = takes.findIndex(
+    const firstTooEarly = takes.findIndex(
       ({ endNs }, count) => count >= initially.length && endNs < (puts[count - initially.length]?.callNs ?? Infinity),
     );
-    if (early === -1) continue;
+    if (firstTooEarly === -1) continue;
 
     const first = itemAt(takes, 0).operation;
     const last = itemAt(takes, takes.length - 1).operation;
     const taken = takes.length;
     const put = copiesOf(message);
-    if (early === 0) yield phantom(value, first, denied.get(canonical(value)) ?? null, null);
-    else if (taken <= put) yield findingWithoutReason(takes.slice(0, early + 1));
+    if (firstTooEarly === 0) yield phantom(value, first, denied.get(canonical(value)) ?? null, null);
+    else if (taken <= put) yield findingWithoutReason(takes.slice(0, firstTooEarly + 1));
     else {
       const claim: Claim = { says: "taken again", value, operation: last.index, other: first.index, taken, put };
       const later = takes.slice(1).slice(1 - maxShown);

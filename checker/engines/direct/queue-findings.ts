@@ -5,6 +5,7 @@ import type { Claim } from "../../explain/claims.js";
 import { byEnd, maxShown, findingWithoutReason, type Found, type Step } from "./answer.js";
 import type { Stay } from "./queue-order.js";
 
+/** What queue.ts knows about the whole queue. */
 interface Queue {
   readonly stays: readonly Stay[];
   /** The indeterminate dequeues. */
@@ -15,7 +16,7 @@ interface Queue {
 const answeredDequeue = ({ take }: Stay): Operation | null =>
   take?.operation.outcome === "ok" ? take.operation : null;
 
-/** The enqueues that were answered before a time, of values that no dequeue returned. */
+/** The enqueues that were acknowledged before `timeNs`, and whose values no dequeue ever returned. */
 function missingBefore(timeNs: number, { stays }: Queue): readonly Operation[] {
   return stays
     .filter((stay) => answeredDequeue(stay) === null)
@@ -29,7 +30,10 @@ function missingBefore(timeNs: number, { stays }: Queue): readonly Operation[] {
 const unknownBy = (timeNs: number, { unknown }: Queue): number =>
   unknown.filter(({ callNs }) => callNs <= timeNs).length;
 
-/** Explains why the dequeue of `moment` found nothing, though some value was inside throughout its interval. */
+/**
+ * Explains why a dequeue cannot have found the queue empty: some value was inside throughout its interval.
+ * `moment` is the `Stay` that stands for that dequeue (see `Stay.isEmpty`).
+ */
 export function explainEmptyDequeue(moment: Stay | undefined, queue: Queue): readonly Found[] {
   if (moment?.take == null) return [];
   const { operation: empty, callNs, endNs } = moment.take;
@@ -58,6 +62,7 @@ export function explainEmptyDequeue(moment: Stay | undefined, queue: Queue): rea
     return [{ kind: "stale", name: "stale read", operations: [put, empty], claims }];
   }
 
+  // Neither rule applies, so just show the enqueues of the values that were inside during the dequeue.
   const inside = queue.stays.filter((stay) => stay.inByNs < Math.min(endNs, stay.outFromNs) && stay.outFromNs > callNs);
   const { operations, ...found } = findingWithoutReason(inside.flatMap(({ put }) => put ?? []).slice(0, maxShown - 1));
   return [{ ...found, operations: [...operations, empty] }];
@@ -78,6 +83,7 @@ export function explainOvertaking(ahead: Stay, behind: Stay, queue: Queue): Foun
   const overtook: Claim = { says: "overtook", operation, since, later: newer.operation.index };
   const found = { kind: "overtaken", name: "wrong answer", operations: [older.operation, newer.operation, wrong] };
 
+  // The older value never came out. That is wrong only if the indeterminate dequeues cannot have taken all such values.
   if (later === null) {
     const count = missingBefore(newer.callNs, queue).length;
     const unknown = unknownBy(endNs, queue);

@@ -3,7 +3,8 @@
 //
 //   inFromNs |-- enqueue --| inByNs        outFromNs |-- dequeue --| outByNs
 //
-// So between `inByNs` and `outFromNs` the value is certainly inside.
+// So between `inByNs` and `outFromNs` the value is certainly inside. A "position" is an index into the key's list of
+// operations.
 import { compareTimes, type Step } from "./answer.js";
 
 /** One value's time in a queue: the intervals in which it can enter and leave. */
@@ -16,9 +17,9 @@ export interface Stay {
   inByNs: number;
   outFromNs: number;
   outByNs: number;
-  /** A dequeue that finds nothing acts like a value that enters and leaves at one moment. */
+  /** Marks a dequeue that found the queue empty. It is treated as a value that enters and leaves at the same moment. */
   readonly isEmpty?: true;
-  /** If the dequeue is part of a drain (see queue.ts), its rank within that drain. */
+  /** If the dequeue is part of a drain (one request that empties the queue, see queue.ts), its rank in that drain. */
   turn?: number;
 }
 
@@ -37,12 +38,13 @@ export function linearizeFifo(
 
   const done = new Set<Stay>();
   const order: number[] = [];
+  /** The stays in the order in which they enter. Those before the index `oldest` have left again. */
   const inside: Stay[] = [];
   let nextIn = 0;
   let nextOut = 0;
   let oldest = 0;
 
-  /** Lets the oldest values leave as soon as they can. */
+  /** Lets the oldest values leave, as long as their dequeues have been called by `timeNs`. */
   const leaveBy = (timeNs: number): void => {
     for (let stay = inside[oldest]; stay?.take != null && stay.outFromNs <= timeNs; stay = inside[++oldest])
       order.push(stay.take.position);
@@ -77,6 +79,7 @@ export function linearizeUnordered(stays: readonly Stay[]): readonly number[] {
   // `rank` orders the moves of one moment: values leave (0), then the queue is found empty (1), then others enter (2).
   const moves: { readonly timeNs: number; readonly rank: number; readonly position: number }[] = [];
   for (const { put, take, inByNs, outFromNs, isEmpty } of stays) {
+    // If the two intervals overlap, the value need not wait inside: it enters and leaves at the same moment.
     const waits = inByNs < outFromNs;
     if (put !== null) moves.push({ timeNs: waits ? inByNs : outFromNs, rank: waits ? 2 : 0, position: put.position });
     if (take !== null) moves.push({ timeNs: outFromNs, rank: isEmpty === true ? 1 : 0, position: take.position });

@@ -1,11 +1,12 @@
 // Decides whether a queue with distinct values is linearizable, in O(n log n). By Henzinger, Sezgin and Vafeiadis
-// ("Aspect-oriented linearizability proofs", 2013), it is iff:
+// ("Aspect-oriented linearizability proofs", 2013), it is linearizable exactly if:
 // - no value comes out too early or twice (messages.ts);
 // - no value overtakes another, unless the queue is unordered (queue-order.ts);
 // - each dequeue that finds nothing has a moment at which no value must be inside.
 //
 // An indeterminate ("unknown") dequeue can only have taken a value that no other dequeue returned. The first such
-// dequeue is given the value that was acknowledged first, and so on, because no other choice frees the queue sooner.
+// dequeue is given the value whose enqueue returned first, and so on, because no other choice empties the queue sooner.
+// Each value thus gets a "stay", the pair of its enqueue and its dequeue (see queue-order.ts).
 //
 // If values repeat, it is a guess which enqueue a dequeue belongs to. A guess can prove linearizability, but it cannot
 // refute it, so a violation is then looked for only among the values that are enqueued once.
@@ -23,6 +24,7 @@ import { copiesOf, messagesOf, wronglyTaken, type Message } from "./messages.js"
 import { explainEmptyDequeue, explainOvertaking } from "./queue-findings.js";
 import { linearizeUnordered, linearizeFifo, type Stay } from "./queue-order.js";
 
+/** What is proved if the result is "undecided". */
 const weakerProperty =
   "no value comes out too early or too often, none is missing when the queue is last found empty, and the values that are enqueued once are linearizable";
 
@@ -41,25 +43,27 @@ export function judgeQueue(operations: Sequence<Operation>, initial: JsonValue, 
 
   const wrong = [...wronglyTaken(messages, operations)];
   const judge = (subset: Iterable<Message>) => judgeStays(staysOf(subset, unknown), empties, unknown, isOrdered);
-  const whole = wrong.length === 0 ? judge(messages) : null;
-  if (whole !== null && "order" in whole) return { kind: "linearizable", order: whole.order };
+  const ofAllMessages = wrong.length === 0 ? judge(messages) : null;
+  if (ofAllMessages !== null && "order" in ofAllMessages) return { kind: "linearizable", order: ofAllMessages.order };
 
-  // A linearizable history stays so if all operations on some values are removed. So a violation of a part counts.
+  // A linearizable history stays linearizable if all operations on some values are removed. So a violation among the
+  // values that need no guess is a violation of the whole history.
   const unambiguous = pickWhere(
     messages,
     (message) => copiesOf(message) === 1 && message.takes.length <= 1 && !isTakenEarly(message),
   );
-  const part = whole !== null && unambiguous.length === messages.length ? whole : judge(unambiguous);
-  const found = [...wrong, ...("found" in part ? part.found : [])];
-  const last = empties.toSorted(byCall).at(-1);
-  if (found.length === 0 && last !== undefined) found.push(...missingAt(last, toArray(messages), unknown));
+  const ofUnambiguous =
+    ofAllMessages !== null && unambiguous.length === messages.length ? ofAllMessages : judge(unambiguous);
+  const found = [...wrong, ...("found" in ofUnambiguous ? ofUnambiguous.found : [])];
+  const lastEmpty = empties.toSorted(byCall).at(-1);
+  if (found.length === 0 && lastEmpty !== undefined) found.push(...missingAt(lastEmpty, toArray(messages), unknown));
   return violationFrom(found) ?? { kind: "undecided", proved: weakerProperty };
 }
 
 const isTakenEarly = ({ puts: [put], takes: [take] }: Message): boolean =>
   put !== undefined && take !== undefined && take.endNs < put.callNs;
 
-/** A finding if more copies were inside at an empty dequeue than other dequeues can have taken. */
+/** Returns a finding if more values were inside when `empty` found nothing than unknown dequeues can have taken. */
 function missingAt(empty: Step, messages: readonly Message[], unknown: readonly Step[]): readonly Found[] {
   const left = messages.flatMap(({ puts, takes }) =>
     puts.filter(({ endNs }) => endNs < empty.callNs).slice(takes.filter(({ callNs }) => callNs <= empty.endNs).length),
@@ -73,13 +77,16 @@ function missingAt(empty: Step, messages: readonly Message[], unknown: readonly 
   return [{ kind: "left", name: isLost ? "lost write" : "wrong answer", operations, claims: [claim] }];
 }
 
-/** An invented time for the enqueue of an initial value. They follow each other, before any time of a history. */
+/**
+ * An invented time for the enqueue of the initial value at this index. Such times lie before any time of a history, and
+ * are 1024 apart because smaller steps would be lost to rounding at this magnitude.
+ */
 const initialNs = (index: number): number => -(2 ** 60) + 1024 * index;
 
 /** At most this many enqueues of one value are tried for a dequeue. */
 const maxTried = 32;
 
-/** Pairs enqueues with dequeues. An unknown enqueue that no dequeue needs did not happen. */
+/** Pairs enqueues with dequeues. An unknown enqueue that no dequeue needs is taken not to have happened. */
 function staysOf(messages: Iterable<Message>, unknown: readonly Step[]): readonly Stay[] {
   const stays: Stay[] = [];
   const add = (put: Step | null, take: Step | undefined, sinceNs = 0): void => {
@@ -92,19 +99,22 @@ function staysOf(messages: Iterable<Message>, unknown: readonly Step[]): readonl
 
   for (const { initially, puts, takes } of messages) {
     for (const [count, index] of initially.entries()) add(null, takes[count], initialNs(index));
-    // The last of the list is the enqueue that returned first. The indeterminate ones stand at its start.
+
+    // Each dequeue gets the acknowledged enqueue that returned first among those that had begun in time, or else an
+    // unknown one. `waiting` has the unknown enqueues first, and then the others from the last return to the first.
     const waiting = puts.length === 1 ? [...puts] : puts.toSorted(byEnd).reverse();
     for (const take of initially.length === 0 ? takes : takes.slice(initially.length)) {
       const isBegun = ({ callNs }: Step): boolean => callNs <= take.endNs;
       const unknownCount = countWhile(waiting.length, (index) => waiting[index]?.endNs === Infinity);
       const from = Math.max(unknownCount, waiting.length - maxTried);
-      const near = waiting.slice(from).findLastIndex(isBegun);
-      const [put = null] = waiting.splice(near === -1 ? Math.max(0, unknownCount - 1) : from + near, 1);
+      const lastBegun = waiting.slice(from).findLastIndex(isBegun);
+      const [put = null] = waiting.splice(lastBegun === -1 ? Math.max(0, unknownCount - 1) : from + lastBegun, 1);
       add(put, take);
     }
     for (const put of waiting) if (put.endNs < Infinity) add(put, undefined);
   }
 
+  // The unknown dequeues take the values that no other dequeue returned, the oldest value first.
   const undelivered = stays.filter(({ take }) => take === null).sort((one, other) => one.inByNs - other.inByNs);
   for (const [count, stay] of undelivered.entries()) {
     stay.take = unknown[count] ?? null;
@@ -120,12 +130,13 @@ function judgeStays(
   unknown: readonly Step[],
   isOrdered: boolean,
 ): { readonly order: readonly number[] } | { readonly found: readonly Found[] } {
-  const moments = empties.map((take): Stay => {
+  const emptyStays = empties.map((take): Stay => {
     const { callNs, endNs } = take;
     return { put: null, take, inFromNs: callNs, inByNs: endNs, outFromNs: callNs, outByNs: endNs, isEmpty: true };
   });
-  const all = [...stays, ...moments];
+  const all = [...stays, ...emptyStays];
 
+  // Only the dequeues of a drain have an input.
   const drained = all.filter(({ take }) => take !== null && take.endNs < Infinity && take.operation.input !== null);
   const drains = [...groupBy(drained, (stay) => drainPlaceOfStay(stay)?.drain).values()].map((ofDrain) =>
     turnsOf(ofDrain, isOrdered),
@@ -140,13 +151,14 @@ function judgeStays(
   const impossible = stays.find((stay) => stay.inFromNs > stay.inByNs || stay.outFromNs > stay.outByNs);
   if (impossible !== undefined) return { found: [findingWithoutReason([impossible.put, impossible.take])] };
 
-  const blocked = placeMoments(moments, stays);
+  const blocked = placeEmptyDequeues(emptyStays, stays);
   if (blocked.length > 0) {
-    // The last blocked dequeue tells best how many values are lost.
+    // The last dequeue without a moment tells best how many values are lost. If none is lost, the first is reported.
     const last = explainEmptyDequeue(blocked.at(-1), context);
     return { found: last[0]?.kind === "lost" ? last : explainEmptyDequeue(blocked[0], context) };
   }
 
+  // Placing the empty dequeues has narrowed their intervals, which the other turns of their drains must follow.
   for (const turns of drains) followTurns(turns, isOrdered);
   if (!isOrdered) return { order: linearizeUnordered(all) };
   const ordered = linearizeFifo(all);
@@ -161,9 +173,12 @@ function narrow(stay: Stay): void {
   stay.outFromNs = Math.max(stay.outFromNs, stay.inFromNs);
 }
 
-/** The dequeues of one drain, in groups that follow each other. */
+/** The dequeues of one drain, grouped by turn, in order of turn. */
 type Turns = readonly (readonly Stay[])[];
 
+/**
+ * Sets the `turn` of a drain's dequeues. The one that finds nothing is last, and in an unordered queue all others tie.
+ */
 function turnsOf(stays: readonly Stay[], isOrdered: boolean): Turns {
   for (const stay of stays) {
     if (stay.isEmpty === true) stay.turn = Infinity;
@@ -173,7 +188,7 @@ function turnsOf(stays: readonly Stay[], isOrdered: boolean): Turns {
   return [...groupBy(sorted, ({ turn }) => turn).values()];
 }
 
-/** Finds two values that a drain lists against the order of their enqueues. The older one comes first. */
+/** Finds two values that a drain returned in the opposite order of their enqueues. */
 function findSwap(turns: Turns): readonly [older: Stay, newer: Stay] | null {
   let newest: Stay | undefined;
   for (const turn of turns) {
@@ -186,6 +201,7 @@ function findSwap(turns: Turns): readonly [older: Stay, newer: Stay] | null {
 
 /** Narrows the intervals, so that no bound of a turn is earlier than that of the turn before. */
 function followTurns(turns: Turns, isOrdered: boolean): void {
+  /** Goes through the turns of `list`, and limits each stay's `field` by the maximum or minimum of the turns before. */
   const propagate = (field: "inFromNs" | "inByNs" | "outFromNs" | "outByNs", pick: Math["max"], list: Turns): void => {
     let bound: number | null = null;
     for (const turn of list) {
@@ -201,26 +217,29 @@ function followTurns(turns: Turns, isOrdered: boolean): void {
   for (const turn of turns) for (const stay of turn) narrow(stay);
 }
 
-/** Gives each empty dequeue the first moment at which no value must be inside. Returns those without one. */
-function placeMoments(moments: readonly Stay[], stays: readonly Stay[]): readonly Stay[] {
+/**
+ * Narrows the interval of each dequeue that found nothing to the first moment at which no value must be inside.
+ * Returns the dequeues that have no such moment.
+ */
+function placeEmptyDequeues(emptyStays: readonly Stay[], stays: readonly Stay[]): readonly Stay[] {
   const inside = stays.filter(({ inByNs, outFromNs }) => inByNs < outFromNs);
   inside.sort((one, other) => one.inByNs - other.inByNs);
 
   const blocked: Stay[] = [];
   let next = 0;
   let freeNs = -Infinity;
-  for (const moment of moments.toSorted((one, other) => one.outFromNs - other.outFromNs)) {
-    freeNs = Math.max(freeNs, moment.outFromNs);
+  for (const empty of emptyStays.toSorted((one, other) => one.outFromNs - other.outFromNs)) {
+    freeNs = Math.max(freeNs, empty.outFromNs);
     for (let stay = inside[next]; stay !== undefined && stay.inByNs < freeNs; stay = inside[++next])
       freeNs = Math.max(freeNs, stay.outFromNs);
-    if (freeNs > moment.outByNs) {
-      blocked.push(moment);
+    if (freeNs > empty.outByNs) {
+      blocked.push(empty);
       continue;
     }
-    moment.inFromNs = freeNs;
-    moment.inByNs = freeNs;
-    moment.outFromNs = freeNs;
-    moment.outByNs = freeNs;
+    empty.inFromNs = freeNs;
+    empty.inByNs = freeNs;
+    empty.outFromNs = freeNs;
+    empty.outByNs = freeNs;
   }
   return blocked;
 }

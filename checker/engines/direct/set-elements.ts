@@ -15,14 +15,15 @@ import { MentionsByValue } from "./mentions-by-value.js";
 export interface Element {
   readonly value: JsonValue;
   readonly isInitial: boolean;
-  /** The first add that may have happened. */
+  /** The first add to be called, among those that did not fail. */
   begun: Operation | null;
   /** The first add that failed. */
   denied: Operation | null;
+  /** Whether an add of the element had the outcome `ok`. */
   isAcknowledged: boolean;
-  /** The first answer that proves that the element was in the set. */
+  /** The acknowledged add, or the get that shows the element, that returned first. */
   known: Operation | null;
-  /** The call of the first remove that may have happened. */
+  /** The time of the first call of a remove that did not fail, or Infinity. */
   removedNs: number;
   /** Each `contains` that found the element, in order of call. */
   readonly foundBy: Operation[];
@@ -34,14 +35,15 @@ const endOf = (operation: Operation | null): number => operation?.returnNs ?? In
 
 /**
  * Finds the mistakes on one key. `initial` is a list of elements, or null for none.
- * To save memory, no `Element` is kept. Each is passed to `visit`, together with the answered gets in order of call.
+ * To save memory, no `Element` is kept. Each is passed to `visit`, together with all `ok` gets in order of call.
  */
 export function trackElements(
   operations: Sequence<Operation>,
   initial: JsonValue,
   visit?: (element: Element, reads: readonly Operation[]) => void,
 ): readonly Found[] {
-  // A mention is the position of an operation, or ~index for the get at that index of `reads`.
+  // Each use of an element is noted as one integer: the index of an operation in `operations`, or, for a get that shows
+  // the element, ~index (which is negative) of that get in `reads`.
   const mentions = new MentionsByValue(operations.length);
   const reads: Operation[] = [];
   for (let position = 0; position < operations.length; position++) {
@@ -57,6 +59,7 @@ export function trackElements(
   for (const [index, read] of reads.entries())
     for (const value of arrayOrEmpty(read.output)) {
       const isRepeated = !mentions.add(value, ~index);
+      // Each read is reported at most once.
       if (!isRepeated || found.at(-1)?.operations[0] === read) continue;
       const claims: readonly Claim[] = [{ says: "holds twice", operation: read.index, value }];
       found.push({ kind: "duplicated", name: "resurrected write", operations: [read], claims });
@@ -108,36 +111,37 @@ function tooEarly({ value, isInitial, begun, denied, shownBy, foundBy }: Element
   return early === undefined ? null : phantom(value, early, denied, begun);
 }
 
-/** A finding if an element is lost or stale. `reads` are the answered gets, in order of call. */
+/** Returns a finding if an element is lost or stale. `reads` are all `ok` gets, in order of call. */
 export function missed(element: Element, reads: readonly Operation[]): Found | null {
   const { value, begun, isAcknowledged, known, removedNs, foundBy, shownBy } = element;
   if (known === null) return null;
 
   const beginsBeforeKnown = (list: readonly Operation[]) => (index: number) =>
     (list[index]?.callNs ?? Infinity) <= endOf(known);
-  const contained = foundBy.at(-1);
+  const lastContains = foundBy.at(-1);
   const lastShown =
-    (contained?.callNs ?? -Infinity) > (shownBy.at(-1)?.callNs ?? -Infinity) ? contained : shownBy.at(-1);
+    (lastContains?.callNs ?? -Infinity) > (shownBy.at(-1)?.callNs ?? -Infinity) ? lastContains : shownBy.at(-1);
   const lastShownNs = lastShown?.callNs ?? -Infinity;
 
-  // The first read that lacks the element before it is shown again, and the first after which it never is.
-  let stale: Operation | undefined;
-  let gone: Operation | undefined;
-  let shown = countWhile(shownBy.length, beginsBeforeKnown(shownBy));
-  for (let index = countWhile(reads.length, beginsBeforeKnown(reads)); gone === undefined; index++) {
+  // Go through the reads that began after the element was known and ended before any remove began. A read that lacks
+  // the element is stale if a later read shows it again. Otherwise the element is lost from that read on.
+  let firstStale: Operation | undefined;
+  let lostFrom: Operation | undefined;
+  let nextShown = countWhile(shownBy.length, beginsBeforeKnown(shownBy));
+  for (let index = countWhile(reads.length, beginsBeforeKnown(reads)); lostFrom === undefined; index++) {
     const read = reads[index];
     if (read === undefined || read.callNs >= removedNs) break;
-    if (read === shownBy[shown]) shown += 1;
+    if (read === shownBy[nextShown]) nextShown += 1;
     else if (endOf(read) >= removedNs) continue;
-    else if (read.callNs >= lastShownNs) gone = read;
-    else stale ??= read;
+    else if (read.callNs >= lastShownNs) lostFrom = read;
+    else firstStale ??= read;
   }
 
-  const first = gone ?? stale;
+  const first = lostFrom ?? firstStale;
   if (first === undefined) return null;
   const operations = [known, first];
   const lacks: Claim = { says: "lacks", operation: first.index, value, since: known.index };
-  if (gone === undefined) {
+  if (lostFrom === undefined) {
     const again: Claim = { says: "shown again", operation: lastShown?.index ?? first.index, value };
     return { kind: "stale", name: "stale read", operations, claims: [lacks, again] };
   }

@@ -10,6 +10,9 @@
 //
 // An element that a client removes is judged by itself, as a register that holds true or false. That is exact if the
 // whole set is never read, because linearizability is local. Otherwise it proves only a weaker property.
+//
+// The elements ("members") are numbered from 0, the initial ones first. A "position" is an index into the key's list of
+// operations.
 import { countWhile } from "../../../common/index.js";
 import { indicesBelow, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
@@ -28,7 +31,7 @@ export type JudgeRegister = (
 
 /** One element of the set. To save memory, this object exists only while its operations are placed. */
 interface Member {
-  /** The element's adds, removes and answered `contains`. */
+  /** The element's adds and removes that did not fail, and each `contains` for it with the outcome `ok`. */
   readonly steps: readonly Step[];
   readonly isInitial: boolean;
 }
@@ -44,6 +47,7 @@ interface Read extends Step {
 /** Gives an operation its linearization point. At equal times, the operation that was scheduled first comes first. */
 type Schedule = (step: Step, timeNs: number) => void;
 
+/** What is proved if the result is "undecided". */
 const weakerProperty = "each element by itself is linearizable, but a read may not show all elements at one moment";
 
 /** Judges the validated operations of one key. */
@@ -83,6 +87,7 @@ export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, ju
   const layers = layersOf(chain, members, removed);
   let found = "kind" in layers ? layers : placeLayers(chain, layers, memberOf, schedule);
   for (const [number, shownBy] of removed) found ??= placeRemoved(memberOf(number), shownBy, gets, judge, schedule);
+  // If there is no order, prefer a finding about a single element (set-elements.ts), which is easier to read.
   if (found !== null) return violationFrom(trackElements(operations, initial)) ?? { kind: "violation", found: [found] };
   if (removed.size > 0 && gets.length > 0) return { kind: "undecided", proved: weakerProperty };
 
@@ -105,20 +110,22 @@ function layersOf(chain: readonly Read[], members: MentionsByValue, removed: Rem
 
   for (const [rank, read] of chain.entries()) {
     const before = chain[rank - 1];
-    let kept = 0;
+    let keptCount = 0;
     let gained: JsonValue | undefined;
     for (const value of arrayOrEmpty(read.operation.output)) {
       const number = members.numberOf(value);
+      // The read shows a value that nobody added, or shows a value twice.
       if (number >= latest.length || latest[number] === rank) return findingWithoutReason([read]);
       if (removed.size > 0 && removed.has(number)) removed.get(number)?.push(read);
       else if (latest[number] === -1) {
         first[number] = rank;
         gained = members.values[number];
-      } else kept += 1;
+      } else keptCount += 1;
       latest[number] = rank;
     }
-    if (before === undefined || gained === undefined || kept === before.size) continue;
+    if (before === undefined || gained === undefined || keptCount === before.size) continue;
 
+    // Each of the two reads shows an element that the other lacks. The one that returned later is blamed.
     const isLacking = (number: number): boolean => !removed.has(number) && latest[number] !== rank;
     const lacking = arrayOrEmpty(before.operation.output).find((value) => isLacking(members.numberOf(value))) ?? null;
     const isLater = read.endNs >= before.endNs;
@@ -131,15 +138,16 @@ function layersOf(chain: readonly Read[], members: MentionsByValue, removed: Rem
   }
 
   const layers = Array.from({ length: chain.length + 1 }, (): number[] => []);
+  // A member that no read shows has the rank -1, and so goes into the last layer.
   for (const [number, rank] of first.entries()) if (!removed.has(number)) layers.at(rank)?.push(number);
   return layers;
 }
 
-/** What a layer must wait for. */
+/** The operation that a layer must wait for: nothing in the layer can take effect before this operation's call. */
 interface Wait {
   /** The operation with the latest call in the layers before. */
   readonly step: Step;
-  /** The first read from that operation on. */
+  /** The read of that operation's layer. Undefined for the last layer, which has no read. */
   readonly read: Read | undefined;
 }
 
@@ -155,27 +163,32 @@ function placeLayers(
     return findingWithoutReason([chain[0]]);
 
   let wait: Wait | null = null;
-  let next: Wait | null = null;
+  let nextWait: Wait | null = null;
   for (const [rank, layer] of layers.entries()) {
     const read = chain[rank];
-    // Equal reads need no order among themselves.
-    if (layer.length > 0) wait = next;
+    // An empty layer means that its read equals the one before. Equal reads need no order among themselves, so `wait`
+    // advances only at a layer that has members.
+    if (layer.length > 0) wait = nextWait;
     for (const number of layer) {
       const entered = placeMember(memberOf(number), wait, read, schedule);
       if (entered !== null && "kind" in entered) return entered;
-      if (entered !== null && entered.callNs > (next?.step.callNs ?? -Infinity)) next = { step: entered, read };
+      if (entered !== null && entered.callNs > (nextWait?.step.callNs ?? -Infinity)) nextWait = { step: entered, read };
     }
 
     if (read === undefined) break;
-    if (layer.length > 0) wait = next;
+    if (layer.length > 0) wait = nextWait;
     if (wait !== null && read.endNs < wait.step.callNs) return findingWithoutReason([wait.step, wait.read, read]);
     schedule(read, Math.max(read.callNs, wait?.step.callNs ?? -Infinity));
-    if (read.callNs > (next?.step.callNs ?? -Infinity)) next = { step: read, read };
+    if (read.callNs > (nextWait?.step.callNs ?? -Infinity)) nextWait = { step: read, read };
   }
   return null;
 }
 
-/** Places the operations on one element. Returns the one whose call its entry waits for, if it enters. */
+/**
+ * Schedules the operations on one element, so that it enters the set as early as possible. `read` is the first read
+ * that shows it. Returns the operation on the element whose call is the earliest moment for that, or a finding if the
+ * element cannot enter in time, or null if it is initial or need not enter.
+ */
 function placeMember(
   member: Member,
   wait: Wait | null,
@@ -184,59 +197,74 @@ function placeMember(
 ): Step | Found | null {
   const { steps, isInitial } = member;
   // The add that puts the element in.
-  let adder: Step | undefined;
+  let insertion: Step | undefined;
   // The last `contains` that does not find it.
-  let misser: Step | undefined;
-  // The first answer that proves that it is in.
-  let prover: Step | undefined;
+  let lastMiss: Step | undefined;
+  // The first operation to return that proves that the element is in the set.
+  let firstProof: Step | undefined;
   for (const step of steps) {
-    if (isMiss(step)) {
-      misser = lastCalled(misser, step);
+    if (isContainsFalse(step)) {
+      lastMiss = lastCalled(lastMiss, step);
       schedule(step, step.callNs);
       continue;
     }
-    if (step.endNs < (prover?.endNs ?? Infinity)) prover = step;
+    if (step.endNs < (firstProof?.endNs ?? Infinity)) firstProof = step;
     if (!mayPutIn(step)) continue;
-    if (reportsInsertion(step) && (isInitial || reportsInsertion(adder))) return findingWithoutReason([adder, step]);
-    if (adder === undefined || reportsInsertion(step) || (!reportsInsertion(adder) && step.callNs < adder.callNs))
-      adder = step;
+    // Only one add can report that it inserted the element, and that add is then the insertion. Otherwise the add that
+    // was called first is.
+    if (reportsInsertion(step) && (isInitial || reportsInsertion(insertion)))
+      return findingWithoutReason([insertion, step]);
+    if (
+      insertion === undefined ||
+      reportsInsertion(step) ||
+      (!reportsInsertion(insertion) && step.callNs < insertion.callNs)
+    )
+      insertion = step;
   }
 
-  if (isInitial && misser !== undefined) return findingWithoutReason([misser]);
-  if (isInitial) adder = undefined;
-  else if (read === undefined && prover === undefined) return null;
-  else if (adder === undefined) return findingWithoutReason([read ?? prover]);
+  if (isInitial && lastMiss !== undefined) return findingWithoutReason([lastMiss]);
+  if (isInitial) insertion = undefined;
+  else if (read === undefined && firstProof === undefined) return null;
+  else if (insertion === undefined) return findingWithoutReason([read ?? firstProof]);
 
-  const latest = adder && lastCalled(misser, adder);
+  const latest = insertion && lastCalled(lastMiss, insertion);
   const timeNs = Math.max(latest?.callNs ?? -Infinity, wait?.step.callNs ?? -Infinity);
-  if (prover !== undefined && prover.endNs < timeNs)
-    return wait === null || latest?.callNs === timeNs ? findingWithoutReason([latest, prover]) : skipped(wait, prover);
+  if (firstProof !== undefined && firstProof.endNs < timeNs)
+    return wait === null || latest?.callNs === timeNs
+      ? findingWithoutReason([latest, firstProof])
+      : skipped(wait, firstProof);
 
-  if (adder !== undefined) schedule(adder, timeNs);
+  if (insertion !== undefined) schedule(insertion, timeNs);
   for (const step of steps)
-    if (step !== adder && !isMiss(step) && step.endNs < Infinity) schedule(step, Math.max(timeNs, step.callNs));
+    if (step !== insertion && !isContainsFalse(step) && step.endNs < Infinity)
+      schedule(step, Math.max(timeNs, step.callNs));
   return latest ?? null;
 }
 
 const lastCalled = (current: Step | undefined, candidate: Step): Step =>
   current !== undefined && current.callNs > candidate.callNs ? current : candidate;
-const isMiss = ({ operation }: Step): boolean => operation.function === "contains" && operation.output === false;
+const isContainsFalse = ({ operation }: Step): boolean =>
+  operation.function === "contains" && operation.output === false;
+/** Whether an operation is an add that may have inserted its element. An add answers false if it was already there. */
 const mayPutIn = ({ operation: { function: name, outcome, output } }: Step): boolean =>
   name === "add" && (outcome === "info" || output !== false);
 const reportsInsertion = (add: Step | undefined): boolean =>
   add?.operation.outcome === "ok" && add.operation.output === true;
 
 /** The finding that a read shows an element, but not another one that was in the set before it. */
-function skipped({ step, read }: Wait, prover: Step): Found {
+function skipped({ step, read }: Wait, firstProof: Step): Found {
   const later = step.operation;
-  const since = prover.operation;
+  const since = firstProof.operation;
   if (read === undefined || later.function !== "add" || later.output === true)
-    return findingWithoutReason([step, read, prover]);
+    return findingWithoutReason([step, read, firstProof]);
   const claim: Claim = { says: "skips", operation: read.operation.index, since: since.index, later: later.index };
   return { kind: "skipped", name: "wrong answer", operations: [since, later, read.operation], claims: [claim] };
 }
 
-/** Judges and schedules an element that a client removes, as a register. `gets` are in order of call. */
+/**
+ * Judges and schedules an element that a client removes, as a register that says whether it is in the set.
+ * `shownBy` are the gets that show the element, and `gets` are all gets in order of call.
+ */
 function placeRemoved(
   member: Member,
   shownBy: Step[],
@@ -253,8 +281,9 @@ function placeRemoved(
 
   const countBefore = (isBefore: (callNs: number) => boolean): number =>
     countWhile(gets.length, (index) => isBefore(gets[index]?.callNs ?? Infinity));
-  // Only some gets that lack the element matter. One that began before the first add says nothing. Of those after the
-  // element's last operation, the first to end speaks for all.
+  // To keep the register's history short, leave out the gets that lack the element but add no constraint. A get that
+  // began before the element's first operation fits at the start. Of the gets that began after its last operation, only
+  // those that began before the first of them ended are kept, because all later ones can follow them.
   const from = member.isInitial ? 0 : countBefore((callNs) => callNs < firstNs);
   let to = countBefore((callNs) => callNs <= lastNs);
   for (let endNs = Infinity; (gets[to]?.callNs ?? Infinity) < endNs; to++)
@@ -281,7 +310,10 @@ function placeRemoved(
   return null;
 }
 
-/** What an operation does to a register that says whether one element is there. */
+/**
+ * Translates an operation into one on a register that says whether the element is in the set. An add or remove that
+ * answered true changed the set, and becomes a cas. One that answered false changed nothing, and becomes a get.
+ */
 function asRegister({ function: name, output, outcome }: Operation, isShown: boolean): Partial<Operation> {
   if (name === "get" || name === "contains")
     return { function: "get", input: null, output: name === "get" ? isShown : output };

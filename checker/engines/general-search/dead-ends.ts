@@ -1,32 +1,33 @@
 // The cache of the general search (wing-gong.ts): a hash table of its dead ends. A dead end is a set of linearized
-// operations, together with a state from which no linearization goes on. Operations are named by their "rank", which
-// is their index in order of call.
+// operations, together with a state from which no linearization goes on. Operations are identified by their "rank":
+// the completed ones are numbered first and the indeterminate ones after them, both in order of call.
 //
 // A set is found by a 64-bit Zobrist hash, in two halves of 32 bits, and is then compared exactly. A bit set would grow
-// with the history. Instead a set is stored as its greatest rank, the smaller ranks that it lacks, and the
-// indeterminate operations in it. The lacking operations are all open at one moment, so the size depends only on the
-// concurrency.
+// with the history. Instead a set is stored as the greatest rank of a completed operation in it, and a list of ranks:
+// first the smaller ranks that it lacks, then those that describe its indeterminate operations. The lacking operations
+// are all open at one moment, so their number depends only on the concurrency.
 //
-// The entries follow each other in one array of cells. An entry's offset points at its third cell:
+// The entries follow each other in one array of integers ("cells"). An entry's offset points at its third cell:
 //
-//   -2 first half of the hash    0 next entry in the bucket   2 greatest rank     4 length of the list
-//   -1 index into `#states`      1 second half of the hash    3 lacking ranks     5… the list of ranks
+//   -2 first half of the hash    0 next entry in the bucket   2 greatest rank             4 length of the list
+//   -1 index into `#states`      1 second half of the hash    3 number of lacking ranks   5… the list of ranks
 
 const minBuckets = 64;
-/** A table with more buckets is not reused. */
+/** `clear` frees a table that has more buckets than this, and keeps a smaller one for the next search. */
 const keptBuckets = 4096;
-/** The cells of an entry from its offset up to its list of ranks. */
+/** The number of cells from an entry's offset up to its list of ranks. */
 const headerCells = 5;
 
 export class DeadEnds {
+  /** For each bucket, the offset of its first entry, or 0. */
   #buckets = new Int32Array(0);
   #cells = new Int32Array(0);
   /** The first free cell. Cell 0 stays unused, so that the offset 0 can mean "no entry". */
   #used = 1;
   #entries = 0;
-  /** The failed states of each entry. A single state, the usual case, needs no Set. */
+  /** For each entry, the texts of the states with which its set is a dead end. A single one is stored without a Set. */
   readonly #states: (string | Set<string>)[] = [];
-  /** The ranks that describe the set being looked up or added. */
+  /** The list of the "described set", the one being looked up or added. Only the first `#length` ranks count. */
   readonly #list: number[] = [];
   #length = 0;
   #missingCount = 0;
@@ -36,7 +37,7 @@ export class DeadEnds {
     return this.#buckets.byteLength + this.#cells.byteLength;
   }
 
-  /** A rank's contribution to one half of a set's hash. Collisions do not affect correctness. */
+  /** A rank's contribution to half 0 or 1 of a set's hash. Collisions do not affect correctness. */
   hashOf(rank: number, half: number): number {
     return zobrist(rank, half);
   }
@@ -54,7 +55,8 @@ export class DeadEnds {
   }
 
   /**
-   * Starts to describe a set. Call `missing` and then `unknown` for its ranks, in a fixed order.
+   * Starts to describe a set for `has` or `add`. Call `missing` and then `unknown` for its ranks. Equal sets must list
+   * their ranks in the same order.
    */
   begin(): void {
     this.#length = 0;
@@ -72,7 +74,9 @@ export class DeadEnds {
     this.#list[this.#length++] = rank;
   }
 
-  /** A quick test by the hash alone. If it is false, the caller need not describe the set. */
+  /**
+   * A quick test by the hash alone. If it returns false, the set is no dead end, and the caller need not describe it.
+   */
   mayHave(firstHash: number): boolean {
     if (this.#entries === 0) return false;
     return this.#buckets[firstHash & (this.#buckets.length - 1)] !== 0;

@@ -8,8 +8,9 @@ import { DeadEnds } from "./dead-ends.js";
 const keptOperations = 2 ** 15;
 
 /**
- * Arrays that are indexed by rank or by event. The rank of an operation is defined at the method `rank`.
- * An event is the call or the return of a completed operation.
+ * The arrays of a search, which are indexed by rank or by event. An operation's "rank" is its number when the completed
+ * operations are counted first and the indeterminate ones after them, both in order of call. An event is the call or
+ * the return of a completed operation.
  */
 export class SearchMemory {
   /** How many operations the arrays can hold. */
@@ -50,8 +51,8 @@ export class SearchMemory {
   }
 
   /**
-   * Fills in positions and times by rank, and returns the number of completed operations.
-   * The completed operations rank before the indeterminate ones. Both groups are in order of call.
+   * Ranks the operations: fills `positionOf`, `callTimes` and `returnTimes`. Returns the number of completed
+   * operations.
    */
   rank(operations: readonly Operation[]): number {
     const { positionOf, callTimes, returnTimes } = this;
@@ -81,6 +82,7 @@ export class SearchMemory {
   }
 }
 
+/** The instance that waits for the next search, or null while it is lent. */
 let pooled: SearchMemory | null = null;
 
 export function borrowSearchMemory(): SearchMemory {

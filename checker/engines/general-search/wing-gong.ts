@@ -1,15 +1,15 @@
 // The general search for a linearization, for any model. It is exponential at worst. It follows
 // Wing and Gong ("Testing and Verifying Concurrent Objects", 1993), with Lowe's memoisation
-// ("Testing for Linearizability", 2017). A configuration is a set of linearized operations and the
-// resulting state. The search never enters a known dead end again.
+// ("Testing for Linearizability", 2017). A configuration is a set of linearized operations and the resulting state. A
+// dead end is a configuration from which no linearization goes on, and the search never enters a known one again.
 //
 // Additions to the papers:
 // - Indeterminate ("unknown") operations need not be linearized. They are tried last, and only if they change the
 //   state. Those with equal function, key and input are interchangeable, so only the earliest is tried.
 // - A read that the state allows is taken at once. This loses nothing: it changes no state, and no
 //   remaining operation returned before its call.
-// - Only dead ends are remembered (dead-ends.ts). Configurations on the current path have smaller
-//   sets and cannot recur. A search that never backtracks remembers nothing.
+// - Only dead ends are remembered (dead-ends.ts), and not all visited configurations. The others lie on the current
+//   path, and cannot recur because each step enlarges the set. So a search that never backtracks remembers nothing.
 import type { Operation } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import type { DeadEnds } from "./dead-ends.js";
@@ -56,24 +56,34 @@ interface UnknownKind {
 class Search<State> {
   /** The operations by "rank": the completed ones in order of call, then the unknown ones in order of call. */
   readonly #byRank: Operation[] = [];
+  /** For each rank, the operation's index in the input. */
   readonly #positionOf: Int32Array;
+  /** The number of completed operations. */
   readonly #completed: number;
-  /** Completed operations not linearized yet. */
+  /** How many completed operations are not linearized yet. */
   #remaining: number;
   readonly #isRead: boolean[] = [];
-  /** Events of completed operations by time, calls first: 2 · rank, plus 1 for a return. */
+  /**
+   * The calls and returns of the completed operations in order of time, with calls first on ties. A call is stored as
+   * 2 · rank and a return as 2 · rank + 1, so `event >> 1` is the rank, and `event & 1` tells a return.
+   */
   readonly #events: Int32Array;
-  /** A doubly linked list of the events not yet linearized. `#head` is one past the last event. */
+  /**
+   * A doubly linked ring of the indices of the events not yet linearized. Its sentinel `#head` is one past the last.
+   */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #head: number;
   /**
-   * For each rank, the index of its call in `#events`. For an unknown operation, the first event not before its call.
+   * For each rank, the index of its call in `#events`. An unknown operation has no event, and gets the index of the
+   * first return that is not before its call.
    */
   readonly #callAt: Int32Array;
   readonly #returnAt: Int32Array;
   readonly #kinds: UnknownKind[] = [];
+  /** The kind of each unknown operation, by its rank minus `#completed`. */
   readonly #kindOf: UnknownKind[] = [];
+  /** The linearization so far. */
   readonly #steps: Step<State>[] = [];
   readonly #dead: DeadEnds;
   #state: State;
@@ -111,7 +121,7 @@ class Search<State> {
     this.#events = memory.events;
     this.#next = memory.next;
     this.#previous = memory.previous;
-    this.#link(memory);
+    this.#buildEventList(memory);
     this.#groupUnknown();
   }
 
@@ -120,12 +130,14 @@ class Search<State> {
     let deepest = -1;
     // The progress of the search is the length of its deepest attempt.
     this.budget.measuredBy(() => Math.max(0, deepest) / Math.max(1, this.#byRank.length));
-    // Call this at least once, so that every search notices a model that cannot identify states.
+    // A user's model may throw for a state that it cannot identify. Asking once here reveals that even in a search that
+    // never meets a dead end.
     this.model.identify(this.#state);
     this.#takeReads();
 
-    // The last candidate that was tried at this step: the event index of its return, or, for an unknown operation,
-    // `#head` + 1 + the index of its kind.
+    // After backtracking, `tried` says which candidate was taken back, so that the search goes on with the next one.
+    // It is the event index of the candidate's return, or `#head` + 1 + the index of its kind for an unknown operation.
+    // -1 means that no candidate was tried yet.
     let tried = -1;
     while (this.#remaining > 0) {
       this.budget.spend(1);
@@ -135,6 +147,7 @@ class Search<State> {
         continue;
       }
 
+      // If no linearization exists, the return that blocked the deepest attempt is reported.
       if (this.#steps.length > deepest) {
         deepest = this.#steps.length;
         stuck = this.#positionOf[(this.#events[this.#firstReturn()] ?? 0) >> 1] ?? null;
@@ -153,8 +166,8 @@ class Search<State> {
   }
 
   /**
-   * Takes the next legal candidate that is not a known dead end.
-   * Answered operations come first, in order of return, which is most often right.
+   * Linearizes the next legal candidate after `tried` (see `run`) that leads to no known dead end. Returns false if
+   * there is none. Completed operations come first, in order of return, which is most often right.
    */
   #advance(tried: number): boolean {
     let last = tried;
@@ -174,18 +187,21 @@ class Search<State> {
     return false;
   }
 
-  /** Of the completed writes that may come next, finds the first to return after the event `afterEvent`, or -1. */
+  /**
+   * Among the completed writes that may come next, finds the first one to return after the event index `afterEvent`.
+   * Returns its rank, or -1.
+   */
   #nextByReturn(afterEvent: number): number {
     let found = -1;
-    let min = this.#head;
+    let earliestReturn = this.#head;
     for (let eventIndex = this.#firstEvent(); ; eventIndex = this.#next[eventIndex] ?? 0) {
       const event = this.#events[eventIndex] ?? 1;
       if ((event & 1) === 1) return found;
       const rank = event >> 1;
       const returned = this.#returnAt[rank] ?? 0;
-      if (returned <= afterEvent || returned >= min || this.#isRead[rank] === true) continue;
+      if (returned <= afterEvent || returned >= earliestReturn || this.#isRead[rank] === true) continue;
       found = rank;
-      min = returned;
+      earliestReturn = returned;
     }
   }
 
@@ -213,7 +229,7 @@ class Search<State> {
     return false;
   }
 
-  /** Takes every enabled read that the state allows. */
+  /** Linearizes every read that may come next and that the current state allows. */
   #takeReads(): void {
     for (let eventIndex = this.#firstEvent(); eventIndex !== this.#head;) {
       const event = this.#events[eventIndex] ?? 1;
@@ -224,12 +240,15 @@ class Search<State> {
       const after = this.model.step(this.#state, this.#operation(rank));
       if (after === "illegal") continue;
       this.#take(rank, after.state, true);
-      // Removing its return may enable more reads, but none of those already skipped.
+      // If the next event was this read's own return, it has just left the list, so skip it.
       if (eventIndex === this.#returnAt[rank]) eventIndex = this.#next[eventIndex] ?? 0;
     }
   }
 
-  /** Backtracks from a dead end. Returns the rank of the undone step, or -1 if there is none. */
+  /**
+   * Records the current configuration as a dead end, and undoes steps up to and including the last one that was a
+   * choice. Returns the rank of that step, or -1 if there is none.
+   */
   #backtrack(): number {
     for (;;) {
       const step = this.#steps.at(-1);
@@ -249,11 +268,12 @@ class Search<State> {
     return operation;
   }
 
-  /** The kind of an unknown operation. The test avoids a negative array index, which is a slow property lookup. */
+  /** The kind of an unknown operation, or undefined for a completed one. A negative array index would be slow in V8. */
   #kindOfRank(rank: number): UnknownKind | undefined {
     return rank < this.#completed ? undefined : this.#kindOf[rank - this.#completed];
   }
 
+  /** Appends an operation to the linearization. `after` is the resulting state. For `forced`, see `Step`. */
   #take(rank: number, after: State, forced: boolean): void {
     this.#steps.push({ rank, forced, state: this.#state, greatest: this.#greatestRank });
     this.#state = after;
@@ -301,6 +321,7 @@ class Search<State> {
         if ((event & 1) === 0) dead.missing(event >> 1);
       }
     }
+    // Unknown operations of a kind are used in order, so the last used one stands for all before it.
     for (const { ranks, used } of this.#kinds) if (used > 0) dead.unknown(ranks[used - 1] ?? -1);
   }
 
@@ -318,7 +339,7 @@ class Search<State> {
   }
 
   /** Merges the calls and returns into `#events`, and links them into a ring. */
-  #link({ ends, callTimes, returnTimes }: SearchMemory): void {
+  #buildEventList({ ends, callTimes, returnTimes }: SearchMemory): void {
     const completed = this.#completed;
     const events = this.#events;
     for (let rank = 0; rank < completed; rank++) ends[rank] = rank;
@@ -343,8 +364,9 @@ class Search<State> {
       events[eventIndex++] = 2 * rank;
     }
 
-    // An operation called after the last return is never needed.
+    // An unknown operation that is called after the last return is never needed, so its index lies beyond all events.
     for (; unknown < count; unknown++) this.#callAt[unknown] = this.#head + 1;
+    // The sentinel looks like a return, which ends every scan for the calls before the first return.
     events[this.#head] = 1;
     for (let node = 0; node <= this.#head; node++) {
       this.#next[node] = node === this.#head ? 0 : node + 1;

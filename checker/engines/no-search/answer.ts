@@ -9,15 +9,15 @@ import type { RegisterColumns } from "../register/columns.js";
  * - `cycle`: each cas needs the value that the next one wrote.
  * - `order`: real time contradicts the order of the values.
  * - `zones`: each of two chains of values (chains.ts) must come before the other.
- * - `not`: a cas failed although its expected value was current throughout.
+ * - `not`: a cas was refused although its expected value was current throughout.
  */
 export type ConflictReason = "nowhere" | "fork" | "cycle" | "order" | "zones" | "not";
 
 export interface Conflict {
   readonly reason: ConflictReason;
   /**
-   * Positions of at most four answered operations, or of all members of a cycle.
-   * They have no linearization, even if every other write is optional within its own interval.
+   * Positions of at most four operations that returned, or of all members of a cycle. They have no linearization, even
+   * if every other write may happen anywhere in its own interval, or not at all.
    */
   readonly operations: readonly number[];
   /** Positions of the indeterminate operations involved. `operations` prove that they happened. */
@@ -33,7 +33,7 @@ export type NoSearchAnswer =
 
 /**
  * The answer that these rows conflict. The row -1 stands for the write of the initial value, and is left out.
- * An indeterminate row is replaced by the answered row that proves it, which `evidence` gives.
+ * An indeterminate row is replaced by the row that saw its value, which `evidence` gives (see `Writers.evidence`).
  */
 export function violation(
   columns: RegisterColumns,

@@ -20,7 +20,7 @@ import { judgeWithoutSearch } from "./index.js";
 export type AppendedStringsAnswer =
   /** `order` holds indices into the list of operations. The array is in scratch memory. */
   | { readonly kind: "linearizable"; readonly order: Int32Array }
-  /** `stuck` is the position of a get that shows something never written, if there is one. */
+  /** `stuck` is the index of a get whose string cannot be split into writes, if that is the cause. */
   | { readonly kind: "violation"; readonly stuck: number | null }
   /** `reason` says why the history needs a search. */
   | { readonly kind: "not-applicable"; readonly reason: string };
@@ -38,11 +38,11 @@ export function judgeAppendedStrings(
   const order = linearize(operations, scratch, budget);
   if (order instanceof Int32Array) return { kind: "linearizable", order };
 
-  const twice = writtenTwice(operations);
-  if (twice === null) return { kind: "not-applicable", reason: "a written text begins with another one" };
-  if (twice.length === 0) return { kind: "violation", stuck: order.stuck };
+  const repeatedStrings = writtenTwice(operations);
+  if (repeatedStrings === null) return { kind: "not-applicable", reason: "a written text begins with another one" };
+  if (repeatedStrings.length === 0) return { kind: "violation", stuck: order.stuck };
 
-  const unambiguous = operations.filter((operation) => !showsAny(operation, twice));
+  const unambiguous = operations.filter((operation) => !showsAny(operation, repeatedStrings));
   const rest = linearize(unambiguous, scratch, budget);
   if (rest instanceof Int32Array) return { kind: "not-applicable", reason: "a text that was seen is written twice" };
   return { kind: "violation", stuck: rest.stuck === null ? null : operations.indexOf(itemAt(unambiguous, rest.stuck)) };
@@ -63,7 +63,7 @@ function linearize(
   return answer.kind === "linearizable" ? answer.order : { stuck: null };
 }
 
-/** Strings written more than once. Null if an empty string or a prefix makes splits ambiguous. */
+/** The strings that are written more than once. Null if a written string is empty, or is a prefix of another. */
 function writtenTwice(operations: readonly Operation[]): readonly string[] | null {
   const strings: string[] = [];
   for (const { function: name, input, outcome } of operations)
@@ -86,33 +86,41 @@ function showsAny({ function: name, output }: Operation, strings: readonly strin
   return name === "get" && typeof output === "string" && strings.some((text) => output.includes(text));
 }
 
-/** A "growth" is the string that appends built from one put, or from the initial value. */
+/** A "growth" is a string that starts with one put, or with the initial value, and that appends have made longer. */
 interface Growth {
   /** The longest version that was read. */
   text: string;
-  /** For each of its writes, in order: the resulting length, and the register value for it. */
+  /** For each of its writes, in order: the length of the string after that write, and the register value for it. */
   readonly lengths: number[];
   readonly values: number[];
 }
 
-/** How many recent growths and early unseen writes are tried before a full lookup. */
+/** How many recent growths, and how many of the earliest unseen writes, are tried before a lookup in a map. */
 const maxTries = 8;
 
-/** Translates the operations into the columns of a register. The write in row r gets the register value r + 1. */
+/**
+ * Translates the operations into the columns of a register (../register/columns.ts), with one row for each operation.
+ * The write in row r gets the register value r + 1, and the empty string is the value 0.
+ */
 class AppendReader {
   #count = 0;
   readonly #rows: RegisterColumns;
-  /** A linked list of write rows, from index `length` to -1. Seen rows are removed lazily. */
+  /**
+   * A linked list of the rows of the writes that no read has shown yet. Its first row is at the index
+   * `operations.length`, and -1 ends it. A row that has been shown is removed when a scan next meets it.
+   */
   readonly #next: Int32Array;
   /** For each row, 1 if a read has shown its write. */
   readonly #seen: Uint8Array;
+  /** The growths that were looked up last. */
   readonly #recent: Growth[] = [];
-  /** Indexed by the row of the string's first write. Created lazily. */
+  /** The growths, by the row of their first write. Created on first use. */
   #growths: Map<number, Growth> | null = null;
-  /** The row of each written string. Created lazily. */
+  /** The row of each written string. Created on first use. */
   #byText: Map<string, number> | null = null;
   /** The distinct lengths of written strings. */
   #lengths: readonly number[] = [];
+  /** The growth that starts with the empty string. */
   readonly #initial: Growth = { text: "", lengths: [0], values: [0] };
 
   constructor(
@@ -189,14 +197,14 @@ class AppendReader {
 
     this.#growths ??= new Map();
     let growth = this.#growths.get(row);
-    // The two strings start with the same write and then diverge.
+    // A string that starts with the same write as an earlier one, but then diverges from it, has no explanation.
     if (growth !== undefined && !arePrefixRelated(growth.text, text)) return null;
     if (growth === undefined) {
-      // This append was already seen after another write.
+      // This write was already seen in the middle of a string, so it cannot also start one.
       if (this.#seen[row] === 1) return null;
       const written = this.#textOf(row);
       const isPut = this.#operation(row).function === "put";
-      // Two appends cannot both have come first.
+      // Only one append can be the first on the empty string.
       if (!isPut && this.#initial.values.length > 1) return null;
       growth = isPut ? { text: written, lengths: [written.length], values: [row + 1] } : this.#initial;
       this.#seen[row] = 1;
@@ -225,7 +233,9 @@ class AppendReader {
     return growth.values.at(-1) ?? -1;
   }
 
-  /** Records an observed append at the end of a growth. Returns the new length. */
+  /**
+   * Records that a read shows this append at the end of a growth, and turns its row into a cas. Returns the new length.
+   */
   #append({ lengths, values }: Growth, row: number): number {
     const length = (lengths.at(-1) ?? 0) + this.#textOf(row).length;
     this.#rows.kind[row] = casKind;
@@ -255,6 +265,7 @@ class AppendReader {
     return this.#lookUpWrite(text, offset);
   }
 
+  /** Like `#writeAt`, but looks up each possible length in a map of all written strings. */
   #lookUpWrite(text: string, offset: number): number {
     if (this.#byText === null) {
       this.#byText = new Map();
@@ -287,7 +298,7 @@ function arePrefixRelated(left: string, right: string): boolean {
   return left.length < right.length ? matchesAt(right, left, 0) : matchesAt(left, right, 0);
 }
 
-/** Whether `part` stands in `text` at `offset`. `startsWith` compares letter by letter, and takes ten times as long. */
+/** Whether `part` stands in `text` at `offset`. Comparing a slice is much faster in V8 than `startsWith`. */
 function matchesAt(text: string, part: string, offset: number): boolean {
   return (offset === 0 && text.length === part.length ? text : text.slice(offset, offset + part.length)) === part;
 }

@@ -3,9 +3,10 @@
 //
 //   put 1, get 1, get 1, cas 1→2, get 2
 //
-// Each value is written once, so it is current for one interval, which the cas from it ends. A chain is therefore
-// contiguous in every linearization, and only reads of the same value can change places. This file checks that real
-// time allows the order within each chain, and zones.ts orders the chains.
+// This engine takes only histories in which each value that an operation observes is written once (writers.ts). Such a
+// value is current for one interval, which the cas from it ends. A chain is therefore contiguous in every
+// linearization, and only reads of the same value can change places. This file checks that real time allows the order
+// within each chain, and zones.ts orders the chains. Rows and value numbers are those of ../register/columns.ts.
 import { casKind, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";
@@ -22,6 +23,9 @@ export function returnOf(columns: RegisterColumns, row: number): number {
   return row === -1 ? -Infinity : (columns.return[row] ?? 0);
 }
 
+/**
+ * Returns the chains, or a violation if the order within a chain contradicts real time, or if some cas form a cycle.
+ */
 export function buildChains(columns: RegisterColumns, writers: Writers, scratch: Scratch): Chains | NoSearchAnswer {
   return new ChainBuilder(columns, writers, scratch).build();
 }
@@ -29,18 +33,22 @@ export function buildChains(columns: RegisterColumns, writers: Writers, scratch:
 class ChainBuilder {
   /** The number of finished chains. */
   count = 0;
-  /** Rows in the order of effect. Chain `c` runs from `start[c]` to `start[c + 1]`. */
+  /** The rows of all chains, each chain in the order of effect. Chain `c` runs from `start[c]` up to `start[c + 1]`. */
   readonly members: Int32Array;
   readonly start: Int32Array;
   /** For each chain, the rows with its earliest return and its latest call. */
   readonly minReturnRow: Int32Array;
   readonly greatestCallRow: Int32Array;
+  /** How many entries of `members` are filled, and how many of those are a cas. */
   #placed = 0;
   #placedCas = 0;
-  /** The same two rows for the current chain. Rows are stored and not times, because V8 would allocate each time. */
+  /**
+   * The rows with the earliest return and the latest call in the chain that is being built. The fields hold rows and
+   * not the times themselves, because V8 may allocate memory whenever a field is set to such a large number.
+   */
   #minReturnRow = -1;
   #greatestCallRow = -1;
-  /** The reads of value `v` run from `readStart[v]` to `readStart[v + 1]`, in order of call. */
+  /** `#reads` holds the rows of all reads. Those of value `v` run from `#readStart[v]` up to `#readStart[v + 1]`. */
   readonly #readStart: Int32Array;
   readonly #reads: Int32Array;
 
@@ -51,13 +59,13 @@ class ChainBuilder {
   ) {
     const { count, kind, value, values } = columns;
 
-    // A counting sort groups the reads by value. Each plain write is the root of at most one chain.
-    let roots = 1;
+    // A counting sort groups the reads by value. The same pass counts the puts, each of which may begin a chain.
+    let maxChains = 1;
     const readStart = scratch.int32(values.size + 1).fill(0);
     for (let row = 0; row < count; row++) {
       const rowValue = value[row] ?? 0;
       if (kind[row] === readKind) readStart[rowValue] = (readStart[rowValue] ?? 0) + 1;
-      else if (kind[row] === writeKind) roots += 1;
+      else if (kind[row] === writeKind) maxChains += 1;
     }
     let sum = 0;
     for (let number = 0; number <= values.size; number++) {
@@ -66,7 +74,7 @@ class ChainBuilder {
     }
     this.#reads = scratch.int32(sum);
 
-    // Fill backwards, so that each value's start ends up at its first read.
+    // Each entry of `readStart` is now the end of its value's range. Filling the range backwards moves it to the start.
     for (let row = count - 1; row >= 0; row--) {
       if (kind[row] !== readKind) continue;
       const rowValue = value[row] ?? 0;
@@ -77,37 +85,40 @@ class ChainBuilder {
     this.#readStart = readStart;
 
     this.members = scratch.int32(count);
-    this.start = scratch.int32(roots + 1);
+    this.start = scratch.int32(maxChains + 1);
     this.start[0] = 0;
-    this.minReturnRow = scratch.int32(roots);
-    this.greatestCallRow = scratch.int32(roots);
+    this.minReturnRow = scratch.int32(maxChains);
+    this.greatestCallRow = scratch.int32(maxChains);
   }
 
   build(): Chains | NoSearchAnswer {
     const { columns, writers } = this;
-    let late = this.#walk(0);
-    for (let row = 0; row < columns.count && late === -1; row++) {
+    let lateRow = this.#placeChainFrom(0);
+    for (let row = 0; row < columns.count && lateRow === -1; row++) {
       if (columns.kind[row] !== writeKind || !hasHappened(columns, writers.evidence, row)) continue;
       this.members[this.#placed++] = row;
       this.#minReturnRow = row;
       this.#greatestCallRow = row;
-      late = this.#walk(columns.value[row] ?? 0);
+      lateRow = this.#placeChainFrom(columns.value[row] ?? 0);
     }
 
-    if (late !== -1) return violation(columns, writers.evidence, "order", [this.#greatestCallRow, late]);
-    if (this.#placedCas !== writers.casCount) return violation(columns, writers.evidence, "cycle", this.#cycle());
+    if (lateRow !== -1) return violation(columns, writers.evidence, "order", [this.#greatestCallRow, lateRow]);
+    if (this.#placedCas !== writers.casCount) return violation(columns, writers.evidence, "cycle", this.#findCycle());
     return this;
   }
 
-  /** Follows a chain to its end. Returns a row that returned before an earlier call, or -1. */
-  #walk(first: number): number {
+  /**
+   * Places the rest of the current chain, from the reads of the value `first` to its end. Returns -1 on success.
+   * Otherwise returns the row that comes too late: it returned before a row that precedes it in the chain was called.
+   */
+  #placeChainFrom(first: number): number {
     const { columns, writers } = this;
     let value = first;
-    // The loop ends, because a chain from a root never repeats a value. A value with several
-    // writers has no reads and no cas from it, so it ends its chain.
+    // The loop ends, because a chain never comes back to a value: that would take a second write of it, and a value
+    // with several writes has no cas from it.
     for (;;) {
-      const late = this.#placeReads(value);
-      if (late !== -1) return late;
+      const lateRow = this.#placeReads(value);
+      if (lateRow !== -1) return lateRow;
       const cas = writers.next[value] ?? -1;
       if (cas === -1) break;
       if (returnOf(columns, cas) < callOf(columns, this.#greatestCallRow)) return cas;
@@ -123,7 +134,7 @@ class ChainBuilder {
     return -1;
   }
 
-  /** Places the reads of a value in order of call. Returns one that returned before an earlier call, or -1. */
+  /** Places the reads of a value in order of call. Returns -1, or the read that comes too late. */
   #placeReads(value: number): number {
     const end = this.#readStart[value + 1] ?? 0;
     for (let index = this.#readStart[value] ?? 0; index < end; index++) {
@@ -142,11 +153,10 @@ class ChainBuilder {
   }
 
   /**
-   * Finds the members of a cycle of cas.
-   * Every unreached cas is in a cycle: another unreached cas wrote its expected value, and at most
-   * one cas leaves each value.
+   * Finds the rows of a cycle of cas, such as `cas 1→2` and `cas 2→1`. Every cas that happened but is in no chain is in
+   * a cycle: another such cas wrote its expected value, and at most one cas replaces each value.
    */
-  #cycle(): readonly number[] {
+  #findCycle(): readonly number[] {
     const { columns, writers } = this;
     const placed = new Uint8Array(columns.count);
     for (const row of this.members.subarray(0, this.#placed)) placed[row] = 1;

@@ -1,6 +1,7 @@
-// Places the failed cas that do not report the value that they found. This file writes F(e), or just F, for such a cas
-// with the expected value e. It says only that the value was not e at some moment of its interval. It changes nothing,
-// so the other operations are linearized first, and each F then goes into a "gap" between two of them.
+// Places the "failed comparisons": the cas that were refused, and do not report the value that they found. This file
+// writes F(e), or just F, for such a cas with the expected value e. It says only that the value was not e at some
+// moment of its interval. It changes nothing, so the other operations are linearized first, and each F then goes into a
+// "gap" between two of them. Rows and value numbers are those of ../register/columns.ts, and chains.ts defines a chain.
 import { countWhile } from "../../../common/index.js";
 import { casKind, notKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
@@ -10,9 +11,9 @@ import { orderOf } from "./order.js";
 import { hasHappened, type Writers } from "./writers.js";
 
 /**
- * Inserts every F into `rows`, the linearization of the other operations.
- * Returns "not-applicable" if an F does not fit, but might with another order of the chains or with
- * a dropped unknown write.
+ * Inserts every F into `rows`, the linearization of the other operations. Returns a violation if an F cannot fit into
+ * any linearization. Returns "not-applicable" if an F does not fit into this one, but might fit with another order of
+ * the chains, or with an indeterminate write that `rows` leaves out.
  */
 export function placeFailedComparisons(
   columns: RegisterColumns,
@@ -37,14 +38,16 @@ function failedComparisonsOf({ count, kind }: RegisterColumns): Int32Array {
   return Int32Array.from(failed);
 }
 
-/** Builds lookup tables over `members`, the rows of all chains in a row. */
+/** Builds lookup tables over `members`, which holds the rows of all chains, one chain after the other. */
 function indexChains(columns: RegisterColumns, { members, start, count }: Chains, scratch: Scratch) {
   const placed = start[count] ?? 0;
   /** For each row, its index in `members`, or -1 if it is in no chain. */
   const placeOf = scratch.int32(columns.count).fill(-1);
+  /** For each index of `members`, its chain. */
   const chainOf = scratch.int32(placed);
-  /** For each index, within its chain: the row that returns first from here on, and that is called last up to here. */
+  /** For each index, the row that returns first among this member and the later ones of its chain. */
   const returnsFrom = scratch.int32(placed);
+  /** For each index, the row that is called last among this member and the earlier ones of its chain. */
   const callsUpTo = scratch.int32(placed);
 
   for (let chain = 0; chain < count; chain++) {
@@ -80,12 +83,13 @@ function findCovered(
     const writerRow = writer[value] ?? -1;
     if (value !== 0 && (writerRow === -1 || !hasHappened(columns, evidence, writerRow))) continue;
 
-    // The virtual write of the initial value has no index, and its chain is 0.
+    // The value is current from the member `first` to the member `last`. No row writes the initial value, so for that
+    // value `first` is -1, and the chain is 0.
     const first = placeOf[writerRow] ?? -1;
     const chain = chainOf[first] ?? 0;
     const leaving = next[value] ?? -1;
     const last = leaving === -1 ? (chains.start[chain + 1] ?? 0) - 1 : (placeOf[leaving] ?? -1);
-    // The initial chain has only the virtual write, so its value may have been replaced at once.
+    // If chain 0 is empty, nothing shows that the initial value lasted for any time.
     if (last < 0) continue;
     // The value is certainly current from the return of `begun` to the call of `ended`.
     const begun = returnsFrom[first] ?? -1;
@@ -98,9 +102,9 @@ function findCovered(
 }
 
 /**
- * Chooses a gap for each F, in order of call. Gap `g` is before `rows[g]`.
- * An F takes the earliest gap in its interval that has another value and is not before the gap of a
- * returned F. Returns null if an F has no such gap.
+ * Chooses a gap for each F, in order of call. Gap `g` is before `rows[g]`. An F(e) takes the earliest gap in its
+ * interval at which the value is not e, and which is not before the gap of any F that returned before its call. Returns
+ * null if an F has no such gap.
  */
 function chooseGaps(
   columns: RegisterColumns,
@@ -119,7 +123,7 @@ function chooseGaps(
     const row = failed[index] ?? 0;
     const call = columns.call[row] ?? 0;
     for (; returned < failed.length; returned++) {
-      // That F returned before this one was called, so it was also called earlier and already has its gap.
+      // An F that returned before this one was called has been handled already, and this one must not precede it.
       const earlier = byReturn[returned] ?? 0;
       if ((returns[earlier] ?? 0) >= call) break;
       earliest = Math.max(earliest, chosen[earlier] ?? 0);
@@ -136,11 +140,13 @@ function chooseGaps(
 
 function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scratch) {
   const count = rows.length;
-  /** For each gap: the latest call before it, the earliest return after it (both ascend), and the register's value. */
+  /** For each gap, the latest call before it. */
   const greatestCall = scratch.float64(count + 1);
+  /** For each gap, the earliest return after it. */
   const minReturn = scratch.float64(count + 1);
+  /** For each gap, the register's value there. */
   const value = scratch.int32(count + 1);
-  /** The next gap with another value, or one past the last gap. */
+  /** For each gap, the next gap with another value, or one past the last gap. */
   const nextValue = scratch.int32(count + 1);
 
   greatestCall[0] = -Infinity;
@@ -161,7 +167,7 @@ function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scrat
   return { greatestCall, minReturn, value, nextValue };
 }
 
-/** Merges each F into its gap. Those in one gap stay in order of call. */
+/** Merges each F into its gap. If several share a gap, they stay in order of call. */
 function merge(rows: Int32Array, failed: Int32Array, gaps: Int32Array, scratch: Scratch): Int32Array {
   const byGap = orderOf(Float64Array.from(gaps), scratch);
   const merged = scratch.int32(rows.length + failed.length);

@@ -7,7 +7,7 @@
 // 1. writers.ts finds the write of each value, and the indeterminate writes that must have happened.
 // 2. chains.ts joins a write, its reads and the cas from it into a chain.
 // 3. zones.ts orders the chains by real time.
-// 4. failed-comparisons.ts inserts the failed cas that report no value.
+// 4. failed-comparisons.ts inserts the refused cas that do not report the value that they found.
 //
 // The engine answers "not-applicable" to any history that it cannot decide, and never guesses.
 import type { Budget } from "../../common/budget.js";
@@ -22,7 +22,10 @@ import { orderChains } from "./zones.js";
 
 export type { Conflict, NoSearchAnswer } from "./answer.js";
 
-/** Judges a register's columns. The order is in scratch memory. Throws BudgetExhausted. */
+/**
+ * Judges the columns of a register (../register/columns.ts). The order that it returns is in scratch memory, and so is
+ * valid only while `scratch` is. Throws BudgetExhausted.
+ */
 export function judgeWithoutSearch(unsorted: RegisterColumns, scratch: Scratch, budget?: Budget): NoSearchAnswer {
   const columns = inOrderOfCall(unsorted, scratch);
   budget?.poll();

@@ -2,6 +2,7 @@
 // a radix sort. Times may need more than 32 bits, so each is split into a low and a high word.
 import type { Scratch } from "../../common/scratch.js";
 
+/** Each pass of the sort looks at one digit of this many bits. */
 const digitBits = 11;
 const digitValues = 2 ** digitBits;
 const twoTo32 = 2 ** 32;
@@ -10,7 +11,7 @@ const minRadixCount = 64;
 
 /**
  * Returns the indices of `keys` in stable, ascending order of key.
- * Keys must be safe integers. If the difference between the extremes is not, a comparison sort is used.
+ * Keys must be safe integers. If the greatest key minus the least is no safe integer, a comparison sort is used.
  */
 export function orderOf(keys: Float64Array, scratch: Scratch): Int32Array {
   const count = keys.length;
@@ -32,7 +33,10 @@ export function orderOf(keys: Float64Array, scratch: Scratch): Int32Array {
   return radixSort(keys, order, min, max - min, scratch);
 }
 
-/** Sorts by the least significant digit first. The keys move with their indices, so every pass reads in sequence. */
+/**
+ * Sorts by the least significant digit first. `min` is the least key, and `range` the greatest key minus `min`.
+ * The keys are moved along with their indices, so that every pass reads memory in sequence.
+ */
 function radixSort(keys: Float64Array, order: Int32Array, min: number, range: number, scratch: Scratch): Int32Array {
   const count = keys.length;
   let low = scratch.int32(count);

@@ -7,13 +7,13 @@ import { violation, type NoSearchAnswer } from "./answer.js";
 
 export interface Writers {
   /**
-   * For each value, the row of its first writer, or -1.
-   * A value has several writers only if it is never observed. The initial value counts as written.
+   * For each value, the row of its first writer, or -1. A value that several rows write is never observed, because the
+   * engine rejects such a history. The entry of the initial value is always -1.
    */
   readonly writer: Int32Array;
   /** For each value, the row of the cas that replaces it, or -1. */
   readonly next: Int32Array;
-  /** Maps each indeterminate write that must have happened to the answered row that proves it. */
+  /** Maps the row of each indeterminate write that must have happened to a row that returned and proves it. */
   readonly evidence: ReadonlyMap<number, number>;
   /** How many cas happened. */
   readonly casCount: number;
@@ -40,12 +40,14 @@ export function findWriters(columns: RegisterColumns, scratch: Scratch): Writers
   return { writer, next, evidence, casCount };
 }
 
-/** Whether a row certainly took effect: it was answered, or another row saw its value. */
+/** Whether a row certainly took effect: it returned, or another row saw its value. */
 export function hasHappened(columns: RegisterColumns, evidence: ReadonlyMap<number, number>, row: number): boolean {
   return columns.return[row] !== Infinity || evidence.has(row);
 }
 
-/** Finds the writer of each value. Gives a reason if an observed value is written twice. */
+/**
+ * Finds the writer of each value. If an observed value is written twice, `reason` says why the engine does not apply.
+ */
 function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
   const { count, kind, value, expected, values } = columns;
   const writer = scratch.int32(values.size).fill(-1);
@@ -76,7 +78,10 @@ function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
   return { writer, reason };
 }
 
-/** Requires a writer for every value that was read, or that a successful cas expected. Returns `Writers.evidence`. */
+/**
+ * Checks that every value has a writer if a read returned it or a successful cas expected it.
+ * Returns `Writers.evidence`, or a violation if a writer is missing.
+ */
 function requireSeen(columns: RegisterColumns, writer: Int32Array): Map<number, number> | NoSearchAnswer {
   const { count, kind, value, expected } = columns;
   const evidence = new Map<number, number>();
@@ -85,7 +90,7 @@ function requireSeen(columns: RegisterColumns, writer: Int32Array): Map<number, 
     if (rowKind === writeKind || rowKind === notKind || columns.return[row] === Infinity) continue;
 
     let seen = (rowKind === readKind ? value[row] : expected[row]) ?? 0;
-    // Each turn proves one more indeterminate operation, or ends.
+    // If the writer is an indeterminate cas, then its expected value was seen too, so follow the writers backwards.
     while (seen !== 0) {
       const writerRow = writer[seen] ?? -1;
       if (writerRow === -1) return violation(columns, evidence, "nowhere", [row]);

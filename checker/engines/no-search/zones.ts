@@ -34,7 +34,8 @@ export function orderChains(
       return violation(columns, evidence, "zones", rows);
     }
 
-    // A backward zone sets no effective bound: later chains return after its greatest call.
+    // A backward zone may raise `latestCall` too, which does no harm: it is sorted by its last call, so no later chain
+    // has a return before that.
     if (lastCall > latestCall) {
       latestCall = lastCall;
       latestChain = chain;
@@ -44,8 +45,8 @@ export function orderChains(
 }
 
 /**
- * Sorts the chains by the earlier end of their zones, with the initial chain first.
- * Backward zones, whose operations all overlap, win ties.
+ * Sorts the chains by the earlier end of their zones, with the chain of the initial value first.
+ * If a backward zone and a forward zone have the same key, the backward one comes first.
  */
 function byZone(
   columns: RegisterColumns,
@@ -59,7 +60,8 @@ function byZone(
   for (let chain = 1; chain < count; chain++) {
     const firstReturn = returnOf(columns, minReturnRow[chain] ?? -1);
     const lastCall = callOf(columns, greatestCallRow[chain] ?? -1);
-    // The sort is stable: among equal keys the backward zones, which stand in front, stay there.
+    // Backward zones fill the list from the front, and forward zones from the back. The stable sort keeps that for
+    // ties.
     const index = firstReturn >= lastCall ? front++ : --back;
     keys[index] = Math.min(firstReturn, lastCall);
     chains[index] = chain;

@@ -19,7 +19,7 @@ export class BreadthFirst {
   /** How many returns are processed. */
   #level = 0;
 
-  /** The plan must not be shared, because the search stores its open operations there. */
+  /** Each search needs a plan of its own, because it notes in the plan which operations are open. */
   constructor(
     readonly plan: SweepPlan,
     readonly budget: Budget,
@@ -38,7 +38,7 @@ export class BreadthFirst {
     return this.#level / Math.max(1, this.plan.returns.length);
   }
 
-  /** Visits about this many more configurations. Null if undecided. Throws BudgetExhausted. */
+  /** Goes on for about this many configurations. Returns null if it has no answer by then. Throws BudgetExhausted. */
   run(configurations: number): EngineAnswer | null {
     const { plan, budget } = this;
     const { log } = this.#extension;
@@ -47,6 +47,7 @@ export class BreadthFirst {
       if (budget.spent > end) return null;
       const event = this.#step(plan.returns[this.#level] ?? 0);
       const { rows, length } = this.#current;
+      // `event >> 1` is the index of the returning operation.
       if (length === 0) return { valid: false, stuck: plan.operations[event >> 1]?.position ?? null };
       if (log.isLarge) log.compact(rows, plan.layout.size, logCell, length);
     }

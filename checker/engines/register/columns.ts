@@ -1,6 +1,6 @@
 // The form in which the register engines take a key. Every get, put and cas is reduced to one of four kinds, and every
-// value to a small integer, where 0 is the initial value. For example, a cas that failed and reports the value that it
-// found is just a read of that value.
+// value to a small integer, where 0 is the initial value. For example, a cas that was refused and reports the value
+// that it found is just a read of that value.
 //
 // Each operation is one "row", and each field is a typed array (a "column"), so a million operations need no objects.
 // Building the columns also drops operations that add no constraint, and finds answers that contradict themselves.
@@ -13,7 +13,7 @@ import { ValueNumbers } from "./value-numbers.js";
 /**
  * The kinds of register operations.
  * - `read`: the value is `value`.
- * - `not`: at some moment the value is not `value`.
+ * - `not`: at some moment the value is not `value`. This is a refused cas that does not report what it found.
  * - `write`: sets `value`.
  * - `cas`: changes `expected` to a different `value`.
  */
@@ -30,12 +30,13 @@ export interface RegisterColumns {
   readonly count: number;
   /** The operation's index in the list from which the columns were built. */
   readonly position: Int32Array;
-  /** Index in `kindNames`. */
+  /** The operation's kind, as an index into `kindNames`. */
   readonly kind: Uint8Array;
   /** The number of the value that the operation read or wrote, or that a `not` excludes. */
   readonly value: Int32Array;
   /** The number of the value that a cas expects, or -1 for the other kinds. */
   readonly expected: Int32Array;
+  /** The time of the call. */
   readonly call: Float64Array;
   /** The time of the return, or Infinity if the operation is indeterminate. */
   readonly return: Float64Array;
@@ -59,7 +60,7 @@ export function emptyColumns(count: number, values: RegisterColumns["values"], s
 
 /** A view of the first `count` rows. */
 export function firstRows(columns: RegisterColumns, count: number): RegisterColumns {
-  // Creating views costs more than processing a row.
+  // Most keys use all of their rows, and for a short key the six views would be a noticeable cost.
   if (count === columns.count) return columns;
   return {
     count,
@@ -82,7 +83,7 @@ export interface Contradiction {
 const noConstraint = -1;
 const contradiction = -2;
 
-/** The number of operations between two checks of the clock. */
+/** The time limit is checked once per this many operations. */
 const pollEvery = 2 ** 16;
 
 /** The approximate scratch memory per operation, for the columns and the no-search engine. */
@@ -90,7 +91,7 @@ export const bytesPerOperation = 96;
 
 /**
  * Builds the columns of validated operations in scratch memory.
- * Drops failed operations and unanswered reads. Throws BudgetExhausted.
+ * Drops failed operations and indeterminate reads. Throws BudgetExhausted.
  */
 export function columnsOf(
   operations: Sequence<Operation>,
@@ -155,6 +156,7 @@ export class ColumnFiller {
       : this.#storeCas(this.values.numberOf(previous), value, row);
   }
 
+  /** Does the work of `#kindOf` for a cas. */
   #casKind({ input, output, returnNs }: Operation, row: number): number {
     const expected = this.values.numberOf(expectedIn(input) ?? null);
     if (returnNs === null) {

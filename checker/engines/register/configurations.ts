@@ -7,9 +7,10 @@
 //   0  2 · the register's value, + 1 when the next operation must be a cas from it
 //   1  how many unknown plain writes were called before the last plain write, and so fit into the gap
 //   2  the newest entry of its log of writes (write-log.ts)
-//   3  its level, the number of returns so far; only rows of one level are compared
+//   3  its level, the number of returns that it has passed; only rows of one level are compared
 //
-// Four bit sets follow, of 32 bits to a cell. An open operation has one bit in two of them, its "slot":
+// Four bit sets follow, of 32 bits to a cell. Each open operation has a "slot", the index of its bit. A write has that
+// bit in the first two sets, and a read in the last two:
 //
 //   the open writes that are linearized
 //   the other open plain writes that fit into the gap
@@ -17,7 +18,10 @@
 //   the other open reads that fit into the gap
 //
 // The last cells count how many unknown operations of each kind are used up.
-// sweep.ts defines "open", "unknown" and "plain", and extension.ts explains the gap.
+//
+// An "open" operation is called and has not returned, an "unknown" one is indeterminate, and a "plain" write is one
+// that is no cas. Writes of one "kind" have the same effect. The "gap" is the place just before the last plain write,
+// where a write can still be inserted without changing the current value (see extension.ts).
 
 /** The offsets within a row, and the relations between kinds of indeterminate operations. */
 export interface Layout {
@@ -27,8 +31,8 @@ export interface Layout {
   /** The offset of the first count of unknown operations. */
   readonly counts: number;
   /**
-   * Three offsets for each value that unknown operations write: that of the count of its plain writes (or -1), and the
-   * start and the end of the counts of the cas that write it.
+   * Three numbers for each value that unknown operations write, all of them offsets in a row: that of the count of its
+   * plain writes (or -1 if it has none), and the start and the end of the counts of the kinds of cas that write it.
    */
   readonly targets: Int32Array;
   /** The number of cells in a row. */
@@ -42,7 +46,7 @@ export function wordsFor(slots: number): number {
   return Math.ceil(slots / bitsPerWord);
 }
 
-/** The offsets of the fixed cells of a row, and of its first bit set. */
+/** The offsets of the cells 0 to 3 that are described at the top of this file, and of the first bit set. */
 export const valueCell = 0;
 export const edgeCell = 1;
 export const logCell = 2;
@@ -50,7 +54,7 @@ export const levelCell = 3;
 export const firstWord = 4;
 
 const minBuckets = 64;
-/** Marks the value cell of a dominated row. */
+/** A row that another one dominates is "superseded": this marker is written into its value cell. */
 export const superseded = -1;
 
 const emptyLayout: Layout = {
@@ -69,6 +73,7 @@ export class ConfigurationSet {
   /** The number of rows that are not superseded. */
   size = 0;
   #layout: Layout = emptyLayout;
+  /** The number of cells in a row. */
   #stride = 0;
   /**
    * A hash table with chaining. `#heads` has each bucket's first row + 1, and `#next` links the other rows. A bucket
@@ -110,9 +115,9 @@ export class ConfigurationSet {
   }
 
   /**
-   * Adds a copy of the row and supersedes the members that it dominates.
-   * Returns false if a member dominates the row. Rows are compared only if they agree in level,
-   * value and the linearized writes in the mask `exact`. The mask must be constant within a level.
+   * Adds a copy of the row, and supersedes the members that it dominates. Returns false, and adds nothing, if a member
+   * dominates the row. `exact` is a bit mask of the writes in which two rows must agree for one to dominate the other.
+   * Those bits go into the hash, so the mask must be the same for all rows of a level.
    */
   add(row: Int32Array, exact: Int32Array): boolean {
     if (4 * this.length >= 3 * this.#heads.length) this.#rehash(2 * this.#heads.length);
@@ -125,6 +130,7 @@ export class ConfigurationSet {
     const hash = hashOf(row, exact);
     const bucket = hash & (this.#heads.length - 1);
     const first = this.#stamps[bucket] === this.#stamp ? (this.#heads[bucket] ?? 0) : 0;
+    // Walk through the bucket. `member` and `previous` are row indices + 1, so that 0 means none.
     let previous = 0;
     for (let member = first; member !== 0;) {
       const offset = (member - 1) * stride;
@@ -157,6 +163,7 @@ export class ConfigurationSet {
     return true;
   }
 
+  /** Puts a row first into its bucket. `member` is the row's index + 1. */
   #link(member: number, bucket: number): void {
     this.#next[member - 1] = this.#stamps[bucket] === this.#stamp ? (this.#heads[bucket] ?? 0) : 0;
     this.#heads[bucket] = member;
@@ -182,7 +189,7 @@ export class ConfigurationSet {
     return kept;
   }
 
-  /** Removes superseded rows. Afterwards rows may change, but `add` needs a `clear` first. */
+  /** Removes superseded rows. This leaves the hash table outdated, so call `clear` before the next `add`. */
   compact(): void {
     if (this.size === this.length) return;
     const stride = this.#stride;
@@ -196,7 +203,7 @@ export class ConfigurationSet {
     this.length = kept;
   }
 
-  /** Rehashes all members. */
+  /** Builds the hash table anew, with this many buckets. */
   #rehash(buckets: number): void {
     this.#heads = new Int32Array(buckets);
     this.#stamps = new Int32Array(buckets);
@@ -206,11 +213,14 @@ export class ConfigurationSet {
   }
 
   /**
-   * Whether the row at `better` can do all that the row at `worse` can. Their values are equal.
+   * Whether the row at the offset `better` allows every future that the row at `worse` allows. Both have the same
+   * value.
+   * - The better row's gap has room for every write that the worse row's gap has room for.
    * - An open write is linearized in both or in neither, unless it fits into the better row's gap.
-   * - A read that is linearized or fits the gap in the worse row also does in the better row.
-   * - The better row used no more unknown operations of any kind. A saved plain write makes up for
-   *   a spent cas to the same value, because it can do all that the cas can.
+   * - A read that is linearized in the worse row also is in the better row. One that fits the worse row's gap is
+   *   linearized in the better row, or fits its gap.
+   * - The better row has used no more unknown operations of any kind. It may have used more cas to a value if it has
+   *   used that many fewer plain writes of the value, because a plain write can do all that the cas can.
    */
   #dominates(better: number, worse: number): boolean {
     const rows = this.rows;
@@ -233,6 +243,7 @@ export class ConfigurationSet {
       if (((rows[worseCell + readWords] ?? 0) & ~(done | (rows[betterCell + readWords] ?? 0))) !== 0) return false;
     }
 
+    // A layout without unknown operations has no counts.
     if (counts === this.#stride) return true;
     for (let target = 0; target < targets.length; target += 3) {
       const plain = targets[target] ?? -1;

@@ -1,7 +1,8 @@
 // The depth-first strategy of the sweep (sweep.ts). It expands only the deepest and most promising configurations,
 // while the others wait at their level (the number of returns that they have passed). At a dead end it backtracks to
 // the waiting ones. So it finds a linearization early even among very many configurations, and never restarts. The
-// "width" is how many configurations are expanded together, and it grows whenever the search has trouble.
+// "width" is how many configurations are expanded together. It grows at each dead end, and each time that the search
+// resumes after the breadth-first strategy has had its turn. A "row" is one configuration (see configurations.ts).
 //
 // Each new configuration is compared with all others of its level, and is expanded at most once. So if none is waiting,
 // there is no linearization. If some were dropped to save memory, that does not follow, and the search gives up
@@ -14,25 +15,29 @@ import type { SweepPlan } from "./plan.js";
 import type { SweepMemory } from "./sweep-memory.js";
 import { placeReads } from "./write-log.js";
 
-/** The width of the search grows by these factors with each turn and at each dead end. */
+/** The width grows by this factor each time that the search resumes. */
 const turnWidening = 2;
+/** The width grows by this factor at each dead end. */
 const deadEndWidening = 1.5;
 const minRows = 256;
-/** Above this many cells, the search drops rows. */
+/** If the rows take more integers than this, the search drops some of them. */
 const defaultMaxCells = 2 ** 24;
 
 export class DepthFirst {
   readonly #extension: Extension;
   readonly #rows: ConfigurationSet;
-  /** For each level, a linked list of its waiting rows. An entry is a row + 1, and 0 ends the list. */
+  /**
+   * For each level, a linked list of its waiting rows: `#heads` is indexed by level, and `#next` by row.
+   * An entry is a row's index + 1, and 0 ends the list.
+   */
   readonly #heads: Int32Array;
   #next: Int32Array;
-  /** How many events the open operations reflect. */
+  /** How many calls and returns have been applied to `#extension.open`. */
   #applied = 0;
   #level = 0;
   /** The deepest level that a configuration has reached. */
   #deepest = 0;
-  /** The width to which the search returns whenever it reaches a new level. */
+  /** The width to which the search returns whenever it gets deeper than before. */
   #minWidth = 1;
   #width = 1;
   /** Whether the pass that `widen` started is still on its way to the deepest level. */
@@ -42,7 +47,7 @@ export class DepthFirst {
   /** Whether the search has ended without an answer. */
   gaveUp = false;
 
-  /** The plan must not be shared, because the search stores its open operations there. */
+  /** Each search needs a plan of its own, because it notes in the plan which operations are open. */
   constructor(
     readonly plan: SweepPlan,
     readonly budget: Budget,
@@ -63,7 +68,7 @@ export class DepthFirst {
     return this.#deepest / Math.max(1, this.plan.returns.length);
   }
 
-  /** Visits about this many more configurations. Null if undecided. Throws BudgetExhausted. */
+  /** Goes on for about this many configurations. Returns null if it has no answer by then. Throws BudgetExhausted. */
   run(configurations: number): EngineAnswer | null {
     const end = this.budget.spent + configurations;
     while (!this.gaveUp && this.budget.spent <= end) {
@@ -84,7 +89,7 @@ export class DepthFirst {
     return { valid: true, order: placeReads(this.plan, this.#extension.log.writes(this.plan, newest)) };
   }
 
-  /** The first return that no configuration survived. */
+  /** The position of the operation whose return no configuration has survived. */
   #stuck(): number | null {
     const { events, operations, returns } = this.plan;
     return operations[(events[returns[this.#deepest] ?? 0] ?? 0) >> 1]?.position ?? null;
@@ -176,8 +181,8 @@ export class DepthFirst {
   }
 
   /**
-   * Starts a wider pass from the first level with a waiting row.
-   * The wrong choice may lie long before the dead end.
+   * Starts a wider pass from the first level that has a waiting row, and not from the deepest one, because the wrong
+   * choice may lie long before the dead end.
    */
   widen(): void {
     this.#minWidth *= turnWidening;
@@ -196,7 +201,7 @@ export class DepthFirst {
     this.#level = level;
   }
 
-  /** During a pass, moves to the next level with a waiting row. */
+  /** During the pass that `widen` started, moves to the next level with a waiting row. False if there is none. */
   #goForward(): boolean {
     if (!this.#isInWidePass) return false;
     let level = this.#level;
@@ -221,22 +226,23 @@ export class DepthFirst {
     const { size } = this.plan.layout;
     const before = this.#rows.length;
     const isWaiting = new Uint8Array(before);
-    const ofLevel = new Int32Array(this.#heads.length);
+    const rowsOfLevel = new Int32Array(this.#heads.length);
     for (let row = 0; row < before; row++) {
       const level = this.#rows.rows[row * size + levelCell] ?? 0;
-      ofLevel[level] = (ofLevel[level] ?? 0) + 1;
+      rowsOfLevel[level] = (rowsOfLevel[level] ?? 0) + 1;
     }
 
-    let cut = 0;
-    for (let left = before; cut < this.#level && 2 * left > before; cut++) left -= ofLevel[cut] ?? 0;
+    let firstKeptLevel = 0;
+    for (let left = before; firstKeptLevel < this.#level && 2 * left > before; firstKeptLevel++)
+      left -= rowsOfLevel[firstKeptLevel] ?? 0;
     for (const [level, head] of this.#heads.entries()) {
       for (let member = head; member !== 0; member = this.#next[member - 1] ?? 0) {
         isWaiting[member - 1] = 1;
-        if (level < cut && this.#rows.rows[(member - 1) * size] !== superseded) this.#hasForgotten = true;
+        if (level < firstKeptLevel && this.#rows.rows[(member - 1) * size] !== superseded) this.#hasForgotten = true;
       }
     }
 
-    const kept = this.#rows.forgetBefore(cut);
+    const kept = this.#rows.forgetBefore(firstKeptLevel);
     this.#heads.fill(0);
     for (const [row, old] of kept.entries()) if (isWaiting[old] === 1) this.#enqueue(row);
     if (4 * this.#rows.length * size > 3 * this.maxCells) this.gaveUp = true;

@@ -1,33 +1,33 @@
 // The step of the sweep: advances a configuration past a return. The configuration is extended in every relevant way
-// until the returning operation is linearized. sweep.ts defines the terms, and configurations.ts the layout of a row.
+// until the returning operation is linearized. configurations.ts gives the layout of a configuration, called a "row".
+// An "open" operation is called and has not returned, an "unknown" one is indeterminate, and a "plain" write is one
+// that is no cas. Writes of one "kind" have the same effect. An operation's "deadline" is its return.
 //
 // These rules keep the sets of configurations small:
 // - A read that the value satisfies is linearized at once.
 // - Unknown operations of one kind are interchangeable, so only their number counts.
 // - Among open operations of one kind the earliest deadline goes first, and unknown ones go last.
 // - A dominated configuration is dropped (configurations.ts).
-// - A value stays if it must still be seen and no operation can write it again.
+// - The current value is not replaced if an operation must still see it, and no operation can write it again.
 // - Decisions about the gap are deferred.
 //
-// The gap is the place just before the last plain write. Any plain write that was open then can
-// still go there, with reads of its value, and nothing later changes. So such a write or read moves
-// into the gap only when a return needs it. Until then the write can also be used visibly, so
-// keeping it open dominates using it up. Only the last gap counts, because every open operation
-// that fits an earlier gap fits it too.
+// The gap is the place just before the last plain write of a configuration. Any plain write that was open at that time
+// can still be inserted there, with reads of its value, and no later operation would notice. So such a write or read is
+// put into the gap only when a return needs it. Until then, the write could also be appended at the end, so leaving it
+// open keeps more options. Only the last gap matters, because every open operation that fits an earlier gap fits it
+// too.
 //
-// Why this loses no linearization: take one with the fewest unknown operations, and with equal
-// operations in order of deadline. At every moment, some configuration in the set has moves that
-// lead to one that dominates this linearization's prefix. A move appends a plain write or a cas, or
-// puts a plain write into the gap. At the return of x, the moves are followed up to x:
-// - A plain write directly before another plain write is skipped, because it and its reads fit into
-//   the later gap. So within an extension, a cas must follow every plain write but the last
-//   (`mustCas`).
-// - A read or a cas that depends on its value follows each unknown cas. Otherwise the unknown cas
-//   would be unnecessary.
+// Why these rules lose no linearization: take a linearization L with the fewest unknown operations, in which operations
+// of one kind stand in order of deadline. A "move" appends a plain write or a cas, or puts a plain write into the gap.
+// The invariant is that some configuration in the set can reach, by moves, one that dominates the current prefix of L.
+// When an operation x returns, the extension makes these moves as far as x, with two shortcuts:
+// - A plain write directly before another plain write is skipped, because it and its reads fit into the gap of the
+//   later one. So within an extension, a cas must follow every plain write but the last (`mustCas`).
+// - An unknown cas is used only if a read or a cas of its value follows. Otherwise L would not need it.
 //
-// If x goes into the gap, the other moves remain possible. They only come later, when more
-// operations have been called and the gap is no earlier. The operations that they still need are
-// open, or those would have been x earlier.
+// If x goes into the gap instead, the other moves can still be made at a later return. By then more operations have
+// been called, and the gap is no earlier. The operations that the moves need are still open then, because one that had
+// returned would itself have been the x of an earlier extension.
 import type { Budget } from "../../common/budget.js";
 import {
   type ConfigurationSet,
@@ -45,18 +45,20 @@ import type { SweepMemory } from "./sweep-memory.js";
 import type { WriteLog } from "./write-log.js";
 
 export class Extension {
+  /** The operations that are open at the current event. */
   readonly open: OpenOperations;
   readonly log: WriteLog;
-  /** The offset of the reads in a row. */
+  /** The offset in a row of the bit set of linearized reads. */
   readonly #reads: number;
   /** The rows of this step in which the returning operation is not linearized yet. */
   readonly #entered: ConfigurationSet;
-  /** The row being extended, and the result. */
+  /** The row that is being extended. */
   readonly #from: Int32Array;
+  /** The row that is being built from it. */
   readonly #to: Int32Array;
   /** Receives the rows in which the returning operation is linearized. */
   #survivors: ConfigurationSet;
-  /** The current event, and the number of returns up to it. */
+  /** The index of the current return in `plan.events`, and the number of returns up to and including it. */
   #now = -1;
   #level = 0;
   /** The index of the returning operation. */
@@ -83,12 +85,15 @@ export class Extension {
     this.#to = scratch.int32(layout.size);
   }
 
-  /** Adds the configuration before all events. */
+  /** Adds to `rows` the configuration before all events, in which every cell is 0. */
   putFirst(rows: ConfigurationSet): void {
     rows.add(this.#from.fill(0), this.open.cas);
   }
 
-  /** Starts on return number `level`, from 0. `open` must reflect all earlier events. */
+  /**
+   * Starts the step for the return with the number `level`, counted from 0. All earlier events must have been applied
+   * to `open`. Then call `offer` for each row, and `finish`. The results are added to `survivors`.
+   */
   begin(level: number, survivors: ConfigurationSet): void {
     const now = this.plan.returns[level] ?? -1;
     const index = (this.plan.events[now] ?? 0) >> 1;
@@ -99,6 +104,7 @@ export class Extension {
     this.#now = now;
     this.#level = level + 1;
     this.#returning = index;
+    // A shift uses only the lowest 5 bits of `slot`, and `slot >>> 5` selects the cell.
     this.#bit = 1 << slot;
     this.#word = (isRead ? this.#reads : firstWord) + (slot >>> 5);
     this.#fitWord = this.#word + (isRead ? layout.readWords : layout.writeWords);
@@ -158,12 +164,14 @@ export class Extension {
     return this.#survivors.add(this.#to, this.open.cas);
   }
 
+  /** Queues `#to` for further extension. Returns false if a queued row dominates it. */
   #enter(): boolean {
     return this.#entered.add(this.#to, this.open.cas);
   }
 
   /** Tries each write that may follow `#from`. */
   #successors(): void {
+    // The value cell holds 2 · value, plus 1 if only a cas may follow.
     const coded = this.#from[valueCell] ?? 0;
     const state = coded >> 1;
     for (const kind of this.plan.casFrom[state] ?? []) this.#tryKind(kind);
@@ -184,8 +192,8 @@ export class Extension {
   }
 
   /**
-   * Whether a later gap would fit more open plain writes or reads.
-   * If not, a plain write is useless unless something depends on its value.
+   * Whether some open plain write or read is still waiting, so that the new gap before another plain write could take
+   * it. If not, a plain write is useless unless something depends on its value.
    */
   #gapHelps(): boolean {
     const { writeWords, readWords } = this.plan.layout;
@@ -199,7 +207,9 @@ export class Extension {
     return false;
   }
 
-  /** Whether the returning plain write fits the gap, and appending it would gain nothing. */
+  /**
+   * Whether the returning plain write fits the gap, and appending it would gain nothing. `state` is the current value.
+   */
   #mayGoUnseen(kind: WriteKind, state: number, gapHelps: boolean): boolean {
     if (gapHelps || ((this.#from[this.#fitWord] ?? 0) & this.#bit) === 0) return false;
     if (kind.value === state) return true;
@@ -214,13 +224,14 @@ export class Extension {
     else if (this.open.hasUnknown(this.#from, kind)) this.#append(kind, this.#nextUnknown(kind), true);
   }
 
+  /** The index of the kind's first unknown operation that `#from` has not used. */
   #nextUnknown(kind: WriteKind): number {
     const index = kind.unknown[this.#from[kind.cell] ?? 0];
     if (index === undefined) throw new Error("invariant: an unknown operation was called but is not listed");
     return index;
   }
 
-  /** Linearizes an operation at the end of `#from`. */
+  /** Linearizes the write with this index at the end of `#from`, and keeps the new row unless it is useless. */
   #append(kind: WriteKind, index: number, unknown: boolean): void {
     const to = this.#to;
     const { value } = kind;
@@ -261,7 +272,7 @@ export class Extension {
     to[cell + writeWords] = (to[cell + writeWords] ?? 0) & ~(1 << slot);
   }
 
-  /** The plain write just taken has a gap before it, with room for all open plain writes. */
+  /** Notes in `#to` that the plain write just appended has a gap before it, with room for all open plain writes. */
   #openGap(): void {
     const to = this.#to;
     const { writeWords } = this.plan.layout;
@@ -329,7 +340,10 @@ export class Extension {
     if (!this.#survive()) this.log.drop(entry);
   }
 
-  /** Whether another operation still needs the current value, and nothing can write it again. */
+  /**
+   * Whether the current value must not be replaced by the value `next`, because an operation other than `leaving` (the
+   * write that would replace it) still needs it, and nothing can write it again.
+   */
   #mustStay(next: number, leaving: number): boolean {
     const value = (this.#from[valueCell] ?? 0) >> 1;
     if (next === value || (this.plan.lastWriter[value] ?? -1) > this.#now) return false;

@@ -3,7 +3,8 @@
 //
 // The pass walks through the calls and returns in order of time. An operation that is called but not placed is
 // "pending". A pending read is placed as soon as the value matches, which is always safe. A write is placed as late as
-// possible: when it returns, or when a returning operation needs its value. The earliest return is chosen first.
+// possible: when it returns, or when a returning operation needs its value. If several pending writes would do, the one
+// that returns first is used. Rows and value numbers are those of columns.ts.
 //
 // An operation that was called before the last plain write (a put, not a cas) may also go into the "gap" just before
 // that write, where nothing later sees it. If both places work, the next operation that sees either value decides.
@@ -12,15 +13,15 @@ import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
 
-/** The pass gives up after it scans this many pending operations per operation, plus `baseScans`. */
+/** The pass gives up once it has looked at this many pending operations for each row, plus `baseScans`. */
 const scansPerOperation = 48;
 const baseScans = 512;
 /** How many returns ahead the pass looks for an operation that sees a value. */
 const lookAheadReturns = 24;
-/** The most writes that are chained to produce a value. */
+/** To produce a value that an operation needs, at most this many pending writes are placed in a row. */
 const maxChainLength = 3;
 
-/** Returns input positions in scratch memory, or null if it gets stuck. Throws BudgetExhausted. */
+/** Returns a linearization as positions, in scratch memory, or null if the pass gets stuck. Throws BudgetExhausted. */
 export function linearizeGreedily(
   columns: RegisterColumns,
   timeline: Timeline,
@@ -36,8 +37,9 @@ class Greedy {
   readonly #budget: Budget;
   /** For each row, 1 if it is placed or is about to be. */
   readonly #placed: Uint8Array;
-  /** The order as a linked list of rows. It starts at index `count`. */
+  /** The order as a linked list: the row that follows each row, or -1. The first row is at the extra index `count`. */
   readonly #next: Int32Array;
+  /** Receives the result. */
   readonly #order: Int32Array;
   /** The pending writes and reads. Only the first `#pendingWrites` and `#pendingReads` entries count. */
   readonly #writes: Int32Array;
@@ -53,7 +55,7 @@ class Greedy {
   #last: number;
   /** The time of the latest call. */
   #now = -Infinity;
-  /** The gap: the row before it, the value there, and the latest call that still fits into it. */
+  /** The gap: the row before it, the value there, and the latest time of call with which an operation fits into it. */
   #gapAfter: number;
   #gapValue = 0;
   #gapCall = -Infinity;
@@ -82,6 +84,7 @@ class Greedy {
     for (let index = 0; index <= count; index++) {
       const row = index < count ? (calls[index] ?? 0) : -1;
       const time = row === -1 ? Infinity : (call[row] ?? 0);
+      // Handle the returns that precede this call. After the last call, `row` is -1 and all remaining returns follow.
       for (; end < answered; end++) {
         const returning = ends[end] ?? 0;
         if ((returns[returning] ?? 0) >= time) break;
@@ -93,7 +96,7 @@ class Greedy {
       if (row === -1) break;
       this.#now = time;
       if (kind[row] === writeKind || kind[row] === casKind) this.#writes[this.#pendingWrites++] = row;
-      else if (this.#fits(row, this.#value)) this.#append(row);
+      else if (this.#isLegalAt(row, this.#value)) this.#append(row);
       else this.#reads[this.#pendingReads++] = row;
     }
     return this.#positions();
@@ -107,7 +110,9 @@ class Greedy {
     return this.#order.subarray(0, length);
   }
 
-  /** Places a returning row, or returns false. `end` is the index of the next return. */
+  /**
+   * Places a row that is returning. Returns false if it cannot. `end` is the index of the next return in the timeline.
+   */
   #place(row: number, end: number): boolean {
     const { kind, call, value, expected } = this.#columns;
     const rowKind = kind[row];
@@ -119,6 +124,7 @@ class Greedy {
     else if (rowKind === casKind) sees = expected[row] ?? 0;
     this.#placed[row] = 1;
 
+    // Prefer the gap if the row does not fit at the end, or if it would replace a value there that is about to be seen.
     if ((call[row] ?? 0) <= this.#gapCall) {
       const length = this.#findChain(this.#gapValue, sees, this.#gapCall, 0);
       if (length !== -1 && (!this.#isReachable(sees) || this.#isCurrentValueSeenFirst(value[row] ?? 0, end))) {
@@ -137,13 +143,14 @@ class Greedy {
     return true;
   }
 
+  /** Whether pending writes can lead from the current value to the value `sees`. */
   #isReachable(sees: number): boolean {
     return this.#findChain(this.#value, sees, this.#now, 0) !== -1;
   }
 
   /**
-   * Whether the next returns see the current value before they see `otherValue`.
-   * Both values are gone once a write that is called later returns.
+   * Whether the operations that return next see the current value before they see `otherValue`. The look ahead stops
+   * at a put that has not been called yet, because that put replaces either value.
    */
   #isCurrentValueSeenFirst(otherValue: number, end: number): boolean {
     const { kind, call, value, expected } = this.#columns;
@@ -164,7 +171,7 @@ class Greedy {
     return false;
   }
 
-  /** Places a pending write that changes the current value. */
+  /** Places a pending write that changes the current value, which a returning `not` needs. False if there is none. */
   #changeValue(): boolean {
     const { kind, value, expected, return: returns } = this.#columns;
     let best = -1;
@@ -183,9 +190,9 @@ class Greedy {
   }
 
   /**
-   * Fills `#chain` with pending writes, called by the time `calledBy`, that lead from one value to another.
-   * `to` is -1 for any value. Returns the chain's length, or -1. It searches from the last write
-   * backwards, so that no write is used twice.
+   * Fills `#chain` with pending writes, called by the time `calledBy`, that lead from the value `from` to the value
+   * `to`. `to` is -1 for any value. Returns the chain's length, or -1 if there is none. The search runs backwards from
+   * `to`, and `depth` is the number of writes that it has chosen so far.
    */
   #findChain(from: number, to: number, calledBy: number, depth: number): number {
     if (to === -1 || from === to) return 0;
@@ -211,6 +218,7 @@ class Greedy {
     for (let index = 0; index < this.#pendingWrites && this.#scansLeft >= 0; index++) {
       const row = this.#writes[index] ?? 0;
       if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > calledBy) continue;
+      // Mark the cas for the moment, so that the chain before it cannot use it again.
       this.#placed[row] = 1;
       const before = this.#findChain(from, expected[row] ?? 0, calledBy, depth + 1);
       this.#placed[row] = 0;
@@ -221,8 +229,8 @@ class Greedy {
     return -1;
   }
 
-  /** Whether a read, or a failed cas that excludes a value, is legal at the value `current`. */
-  #fits(row: number, current: number): boolean {
+  /** Whether a row of the kind `read` or `not` is legal when the register holds the value `current`. */
+  #isLegalAt(row: number, current: number): boolean {
     return (this.#columns.value[row] === current) === (this.#columns.kind[row] === readKind);
   }
 
@@ -250,7 +258,7 @@ class Greedy {
     this.#scansLeft -= this.#pendingReads;
     for (let index = this.#pendingReads - 1; index >= 0; index--) {
       const read = this.#reads[index] ?? 0;
-      if (this.#placed[read] === 1 || !this.#fits(read, this.#value)) continue;
+      if (this.#placed[read] === 1 || !this.#isLegalAt(read, this.#value)) continue;
       this.#append(read);
       this.#reads[index] = this.#reads[--this.#pendingReads] ?? 0;
     }
@@ -274,12 +282,14 @@ class Greedy {
     this.#scansLeft -= this.#pendingReads;
     for (let index = this.#pendingReads - 1; index >= 0; index--) {
       const read = this.#reads[index] ?? 0;
-      if (this.#placed[read] === 1 || !this.#fits(read, this.#gapValue) || (call[read] ?? 0) > this.#gapCall) continue;
+      if (this.#placed[read] === 1 || !this.#isLegalAt(read, this.#gapValue) || (call[read] ?? 0) > this.#gapCall)
+        continue;
       this.#linkIntoGap(read);
       this.#reads[index] = this.#reads[--this.#pendingReads] ?? 0;
     }
   }
 
+  /** Removes a row from the first `length` entries of `rows`, by moving the last of them into its place. */
   #removePending(rows: Int32Array, length: number, row: number): void {
     for (let index = 0; index < length; index++) {
       if (rows[index] !== row) continue;

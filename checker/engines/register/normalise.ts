@@ -35,7 +35,7 @@ export function isWrite({ kind }: RegisterOperation): boolean {
   return kind === "write" || kind === "cas";
 }
 
-/** The value that an operation says was there, or null. */
+/** The value that a read returned or a cas expects. Null for the other kinds. */
 export function observedValue({ kind, value, expected }: RegisterOperation): number | null {
   if (kind === "read") return value;
   return kind === "cas" ? expected : null;
@@ -83,9 +83,9 @@ export function objectsOf(columns: RegisterColumns): RegisterOperation[] {
 }
 
 /**
- * Tightens intervals to a fixpoint.
- * If a required operation observed a value with one writer, that write happened before the observer
- * returned. The initial value needs no writer.
+ * Simplifies a register before a search. If a required operation observed a value that has only one writer, then that
+ * write happened before the observer returned. So it becomes required, and its return moves up. This is repeated until
+ * nothing changes. Returns a contradiction if an observed value, other than the initial one, has no writer in time.
  */
 export function tighten({ operations: loose, values }: NumberedRegister): NumberedRegister | Contradiction {
   const operations = [...loose];
@@ -142,6 +142,7 @@ class ValueFacts {
     this.#isObserved = new Uint8Array(values);
   }
 
+  /** Notes what an operation writes, reads or expects. */
   take({ kind, expected, value }: RegisterOperation, index: number): void {
     if (kind === "read") this.#isObserved[value] = 1;
     else if (kind === "not") this.#hasNot = true;
@@ -151,6 +152,7 @@ class ValueFacts {
     }
   }
 
+  /** Notes a required read or cas as the observer of its value, if it returns before the one that is known. */
   observe({ kind, required, expected, value, return: returned }: RegisterOperation, index: number): void {
     if (!required || kind === "write" || kind === "not") return;
     const seen = kind === "cas" ? expected : value;
@@ -160,9 +162,8 @@ class ValueFacts {
   }
 
   /**
-   * Whether an optional operation can make an observable difference.
-   * A cas from a value that never existed cannot. Nor can a write of a new value that nothing reads
-   * or expects, unless the history has a "not".
+   * Whether an optional operation can make an observable difference. A cas from a value that nothing writes cannot.
+   * Nor can a write of a value that nothing reads or expects, unless an operation of the kind `not` needs some change.
    */
   canMatter({ kind, expected, value }: RegisterOperation): boolean {
     if (kind === "read" || kind === "not") return true;

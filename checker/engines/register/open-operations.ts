@@ -1,5 +1,7 @@
 // Tracks the operations that are open (called, but not yet returned) at the current moment of a sweep. This is the part
-// of the search's state that all configurations share. sweep.ts defines the terms.
+// of the search's state that all configurations ("rows") share. An "unknown" operation is indeterminate, a "plain"
+// write is one that is no cas, and a "failed comparison" is a refused cas that reports no value (the kind `not` of
+// columns.ts).
 //
 // Each open operation has a slot, which is its bit in the bit sets here and in each configuration. An event is encoded
 // as 2 · the index of its operation, plus 1 for a return.
@@ -10,12 +12,17 @@ import type { SweepPlan, WriteKind } from "./plan.js";
 
 export class OpenOperations {
   readonly #slotOf: Int32Array;
-  /** The kinds of plain writes of which an operation is open, or is unknown and has been called. */
+  /**
+   * The kinds of plain writes that are available: one of their operations is open, or is unknown and has been called.
+   */
   readonly plainKinds: WriteKind[] = [];
-  /** Bit sets of the open plain writes, cas, reads (including failed comparisons), and failed comparisons. */
+  /** The slots of the open plain writes, as a bit set. */
   readonly plain: Int32Array;
+  /** The slots of the open cas. */
   readonly cas: Int32Array;
+  /** The slots of the open reads, including the failed comparisons. */
   readonly reads: Int32Array;
+  /** The slots of the open failed comparisons. */
   readonly failedComparisons: Int32Array;
   /** How many unknown plain writes have been called so far. */
   unknownCalled = 0;
@@ -82,6 +89,7 @@ export class OpenOperations {
 
   #open(index: number): void {
     const { kindOf, deadline } = this.plan;
+    // A bit set has 32 slots to a word. The shift uses only the lowest 5 bits of `slot`.
     const slot = this.#slotOf[index] ?? 0;
     const word = slot >>> 5;
     const bit = 1 << slot;
@@ -135,7 +143,7 @@ export class OpenOperations {
     return kind;
   }
 
-  /** The slots of open reads and failed comparisons that the value satisfies. */
+  /** One word of the bit set of the open reads and failed comparisons that are legal at this value. */
   satisfied(value: number, word: number): number {
     const reads = this.#readsOf[value * this.#readWords + word] ?? 0;
     if (!this.plan.hasNot) return reads;
@@ -175,8 +183,9 @@ export class OpenOperations {
   }
 
   /**
-   * Whether writing this value can be of use, because a chain of cas leads from it to a required cas or an open read.
-   * The answer errs towards true, because it covers all configurations. `now` is the index of the current event.
+   * Whether writing this value can be of use, because a chain of cas leads from it to an open cas or an open read. The
+   * answer is shared by all configurations, so it may be true although one of them has used up those cas.
+   * `now` is the index of the current event.
    */
   isWorthWriting(value: number, now: number): boolean {
     if (this.#worthAt !== now) this.#findWorth();
@@ -184,6 +193,7 @@ export class OpenOperations {
     return this.#worth[value] === 1;
   }
 
+  /** Fills `#worth`. The expected value of a cas is worth writing if that cas is open, or if its result is of use. */
   #findWorth(): void {
     const worth = this.#worth;
     worth.fill(0);
@@ -208,7 +218,7 @@ export class OpenOperations {
   }
 }
 
-/** No operation of this kind is open, or called and indeterminate. */
+/** Whether a kind has no operation to offer: none is open, and no unknown one has been called. */
 function isIdle({ open, called }: WriteKind): boolean {
   return open.length === 0 && called === 0;
 }

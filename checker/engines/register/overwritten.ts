@@ -5,7 +5,8 @@
 //
 // A reader needs a writer that was called before the reader returned. No operation that shows (writes or reads) another
 // value may lie strictly between the two. So take the operations that show another value and returned before the
-// reader's call, and find their latest call. If no writer of the value was open then or later, the value was gone.
+// reader's call, and find their latest call. If all writers of the value had returned before that, the value was gone.
+// Rows and value numbers are those of columns.ts.
 import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
@@ -41,7 +42,10 @@ export function findOverwritten(columns: RegisterColumns, timeline: Timeline, sc
   return -1;
 }
 
-/** The initial value, number 0, needs no writer until another value is shown. */
+/**
+ * Whether the value `seen` cannot have been there: its writers had all returned (`written`) before the time `needed`,
+ * or it has no writer at all. The initial value, number 0, needs no writer until another value is shown.
+ */
 function isGone(seen: number, needed: number, written: number): boolean {
   return written < needed || (written === -Infinity && seen !== 0);
 }
@@ -52,12 +56,12 @@ function seenBy({ kind, value, expected }: RegisterColumns, row: number): number
   return kind[row] === casKind ? (expected[row] ?? -1) : -1;
 }
 
-/** The value that a read or a write shows. -1 for a cas, which shows two. */
+/** The value that a read or a put shows. A cas shows two values, and gets -1, which differs from every value. */
 function shownBy({ kind, value }: RegisterColumns, row: number): number {
   return kind[row] === readKind || kind[row] === writeKind ? (value[row] ?? -1) : -1;
 }
 
-/** Tracks the latest call that shows a value, and the latest that shows a different value. */
+/** Tracks the latest call of an operation that shows a value, and the latest among those that show a different one. */
 class LatestShown {
   #call = -Infinity;
   #value = -1;

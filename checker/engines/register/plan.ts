@@ -1,5 +1,7 @@
 // Precomputes what the sweep needs for one key: the order of events, the kinds of writes, the slot of each operation,
-// and the last write and read of each value. sweep.ts defines the terms.
+// and the last write and read of each value. An operation is "open" between its call and its return, an "unknown" one
+// is indeterminate, and a "plain" write is one that is no cas. A "slot" is the bit that an operation has in the bit
+// sets of a configuration (configurations.ts) while it is open.
 import type { Scratch } from "../../common/scratch.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { firstWord, wordsFor, type Layout } from "./configurations.js";
@@ -8,6 +10,7 @@ import { observedValue, type NumberedRegister, type RegisterOperation } from "./
 /** Writes with equal effect: a plain write of a value, or a cas from one value to another. */
 export interface WriteKind {
   readonly isCas: boolean;
+  /** The value that a cas expects, or -1 for a plain write. */
   readonly expected: number;
   readonly value: number;
   /** Unknown operations in order of call. They are interchangeable, so the earliest goes first. */
@@ -46,12 +49,12 @@ export interface SweepPlan {
   readonly lastObserver: Int32Array;
   /** Like `lastObserver`, but an unknown cas counts too. */
   readonly lastPossibleObserver: Int32Array;
-  /** Whether any operation has the kind `not`: a failed cas that does not report the value. */
+  /** Whether any operation has the kind `not`: a refused cas that does not report the value that it found. */
   readonly hasNot: boolean;
   readonly layout: Layout;
 }
 
-/** The plan's arrays are in the scratch memory. */
+/** Builds the plan. Its arrays are allocated in `scratch`, and so are valid only while that is. */
 export function planSweep({ operations, values }: NumberedRegister, scratch: Scratch): SweepPlan {
   const valueCount = values.length;
   const events = orderEvents(operations, scratch);
@@ -94,23 +97,7 @@ export function planSweep({ operations, values }: NumberedRegister, scratch: Scr
     if (operation.required) lastObserver[observed] = eventIndex;
   }
 
-  const writersOf: WriteKind[][] = [];
-  const plainOf: WriteKind[][] = [];
-  const casFrom: WriteKind[][] = [];
-  const casKinds: WriteKind[] = [];
-  for (let value = 0; value < valueCount; value++) {
-    writersOf.push([]);
-    plainOf.push([]);
-    casFrom.push([]);
-  }
-  for (const kind of kinds) {
-    writersOf[kind.value]?.push(kind);
-    if (kind.isCas) {
-      casKinds.push(kind);
-      casFrom[kind.expected]?.push(kind);
-    } else plainOf[kind.value]?.push(kind);
-  }
-
+  const { writersOf, plainOf, casFrom, casKinds } = indexKinds(kinds, valueCount);
   return {
     operations,
     events,
@@ -130,6 +117,29 @@ export function planSweep({ operations, values }: NumberedRegister, scratch: Scr
   };
 }
 
+/** Builds the lists of `SweepPlan` that find the kinds of writes by value. */
+function indexKinds(kinds: Iterable<WriteKind>, valueCount: number) {
+  const writersOf: WriteKind[][] = [];
+  const plainOf: WriteKind[][] = [];
+  const casFrom: WriteKind[][] = [];
+  const casKinds: WriteKind[] = [];
+  for (let value = 0; value < valueCount; value++) {
+    writersOf.push([]);
+    plainOf.push([]);
+    casFrom.push([]);
+  }
+
+  for (const kind of kinds) {
+    writersOf[kind.value]?.push(kind);
+    if (kind.isCas) {
+      casKinds.push(kind);
+      casFrom[kind.expected]?.push(kind);
+    } else plainOf[kind.value]?.push(kind);
+  }
+  return { writersOf, plainOf, casFrom, casKinds };
+}
+
+/** Finds the distinct kinds of writes, and the kind of each operation. */
 function kindsOf(operations: readonly RegisterOperation[], valueCount: number) {
   const known = new Map<number, WriteKind>();
   const kindOf: (WriteKind | null)[] = [];
@@ -139,6 +149,7 @@ function kindsOf(operations: readonly RegisterOperation[], valueCount: number) {
       kindOf.push(null);
       continue;
     }
+    // One number for each pair of expected and written value. A plain write expects -1.
     const kindKey = (expected + 1) * valueCount + value;
     let writeKind = known.get(kindKey);
     if (writeKind === undefined) {
@@ -151,6 +162,7 @@ function kindsOf(operations: readonly RegisterOperation[], valueCount: number) {
   return { kinds: known.values(), kindOf };
 }
 
+/** Builds `SweepPlan.events`. */
 function orderEvents(operations: readonly RegisterOperation[], scratch: Scratch): Int32Array {
   const count = operations.length;
   const calls = scratch.int32(count);

@@ -17,7 +17,10 @@ import type { NumberedRegister } from "./normalise.js";
 import { planSweep, type SweepPlan } from "./plan.js";
 import { borrowMemory, giveBack, type SweepMemory } from "./sweep-memory.js";
 
-/** The first turn visits this many configurations for each operation, plus `baseTurn`. Each later turn doubles that. */
+/**
+ * The first turn, which is depth first, visits this many configurations for each operation, plus `baseTurn`.
+ * Each later round of turns doubles that.
+ */
 const firstTurnPerOperation = 16;
 const baseTurn = 1024;
 
@@ -42,6 +45,7 @@ function planOf(normal: NumberedRegister, { scratch }: SweepMemory): SweepPlan {
   return planSweep(normal, scratch);
 }
 
+/** Lets the two strategies take turns until one has an answer. `depth` has already had the first turn. */
 function searchInTurns(
   normal: NumberedRegister,
   budget: Budget,

@@ -6,9 +6,9 @@ import type { RegisterColumns } from "./columns.js";
 export interface Timeline {
   /** All rows, in order of call. */
   readonly calls: Int32Array;
-  /** The answered rows, in order of return. Only the first `answered` entries count. */
+  /** The rows that returned, in order of return. Only the first `answered` entries count. */
   readonly ends: Int32Array;
-  /** The number of answered rows. */
+  /** The number of rows that returned, that is, are not indeterminate. */
   readonly answered: number;
 }
 

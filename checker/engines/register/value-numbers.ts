@@ -21,7 +21,10 @@ export class ValueNumbers {
   /** Lists and objects, by canonical text. */
   readonly #composites = new Map<string, number>();
 
-  /** `operations` is a size hint. The object is valid while the scratch memory is lent. */
+  /**
+   * `initial`, if given, gets the number 0. `operations` is the number of operations on the key, which sizes the array.
+   * That array is allocated in `scratch`, so this object is valid only while that memory is.
+   */
   constructor(initial: JsonValue | undefined, operations: number, scratch: Pick<Scratch, "int32">) {
     this.#smallIntegers = scratch.int32(2 * operations + 16);
     if (initial !== undefined) this.numberOf(initial);
@@ -31,7 +34,7 @@ export class ValueNumbers {
     return this.#size;
   }
 
-  /** The initial value is number 0; the others count up as they appear. */
+  /** Returns the number of a value. A new value gets the next number. */
   numberOf(value: JsonValue): number {
     if (typeof value === "number") {
       const integer = value | 0;

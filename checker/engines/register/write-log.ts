@@ -9,7 +9,10 @@ const minEntries = 1024;
 const minCompactedLength = 1 << 16;
 
 export class WriteLog {
-  /** For each entry, 2 · operation, plus 1 if the write went into the gap (see extension.ts). */
+  /**
+   * For each entry, 2 · the index of its operation, plus 1 if the write was not appended but went into the "gap" before
+   * the last plain write (a write that is no cas; see extension.ts).
+   */
   #codes: Int32Array = new Int32Array(minEntries);
   /** For each entry, the one before it. Entries count from 1, and 0 is the empty log. */
   #previous: Int32Array = new Int32Array(minEntries);
@@ -48,10 +51,11 @@ export class WriteLog {
 
   /**
    * Frees the entries that no configuration leads to, and renumbers the rest.
-   * `rows` holds `count` configurations of `stride` cells, each with its newest entry at the offset `cell`.
+   * `rows` holds `count` configurations of `stride` integers each. The one at the offset `cell` is the newest entry of
+   * the configuration, and is updated.
    */
   compact(rows: Int32Array, stride: number, cell: number, count: number): void {
-    // First marks the live entries with 1, and then holds their new numbers.
+    // This array first marks the live entries with 1, and then holds their new numbers.
     const newEntry = new Int32Array(this.#length);
     for (let row = 0; row < count; row++) newEntry[rows[row * stride + cell] ?? 0] = 1;
     for (let entry = this.#length - 1; entry > 0; entry--)
@@ -74,7 +78,7 @@ export class WriteLog {
     this.#compactAt = Math.max(minCompactedLength, 2 * kept);
   }
 
-  /** The writes of a branch in the order in which they took effect. */
+  /** The indices of the writes that lead up to the entry `newest`, in the order in which they took effect. */
   writes(plan: SweepPlan, newest: number): Int32Array {
     let count = 0;
     for (let entry = newest; entry !== 0; entry = this.#previous[entry] ?? 0) count += 1;
@@ -82,7 +86,8 @@ export class WriteLog {
     for (let entry = newest, index = count; entry !== 0; entry = this.#previous[entry] ?? 0)
       codes[--index] = this.#codes[entry] ?? 0;
 
-    // A write in the gap goes before the last plain write that precedes it in the log.
+    // Cut the log into segments that each begin with an appended plain write. The writes of a segment that went into
+    // the gap belong before that plain write, and the appended cas after it.
     const order = new Int32Array(count);
     let end = 0;
     for (let index = 0; index < count;) {
@@ -110,10 +115,11 @@ function isAppendedPlainWrite(plan: SweepPlan, code: number): boolean {
 /**
  * Places the reads between correctly ordered writes, and returns the linearization as positions in the input.
  * Here a gap is any place between two writes: gap g is before `writes[g]`. In order of call, each read takes the
- * earliest gap that its value and interval allow, and that is not before the gap of a returned read. This succeeds if
- * any placement does, because no read goes later than necessary.
+ * earliest gap that its value and interval allow, and that is not before the gap of any read that returned before its
+ * call. This succeeds if any placement does, because no read goes later than necessary.
  */
 export function placeReads({ operations, events, kindOf }: SweepPlan, writes: Int32Array): readonly number[] {
+  // For each gap, the latest call among the writes before it, and the earliest return among the writes after it.
   const latestCall = new Float64Array(writes.length + 1);
   const minReturn = new Float64Array(writes.length + 1);
   latestCall[0] = -Infinity;
@@ -143,6 +149,7 @@ export function placeReads({ operations, events, kindOf }: SweepPlan, writes: In
     let gap = Math.max(firstAllowedGap, gapOfReturnedReads);
     for (; (latestCall[gap] ?? Infinity) <= read.return; gap++) {
       const value = gap === 0 ? 0 : (operations[writes[gap - 1] ?? 0]?.value ?? -1);
+      // A `read` needs its value, and a `not` needs any other.
       if ((value === read.value) === (read.kind === "read")) break;
     }
     if (gap > writes.length || (latestCall[gap] ?? 0) > read.return)

@@ -9,11 +9,11 @@ import type { IsolationLevel } from "../../common/isolation.js";
  * sees its own writes. Of the other transactions it sees:
  * - `anything`: any write.
  * - `commits`: in each read, the state after any earlier commit.
- * - `earlier sources`: besides that, all writes of each transaction that an earlier read showed.
- * - `sources`: the same, for each transaction that any of its reads shows.
- * - `past`: besides that, its client's earlier transactions, and all that a seen transaction saw.
- * - `rivals`: besides that, the earlier writers of the keys that it writes.
- * - `snapshot`: exactly the commits before its snapshot, which include those writers.
+ * - `earlier sources`: like `commits`, and also all writes of each transaction that an earlier read of it showed.
+ * - `sources`: like `commits`, and also all writes of each transaction that any of its reads shows.
+ * - `past`: like `sources`, and also its client's earlier transactions, and all that a seen transaction saw.
+ * - `rivals`: like `past`, and also the earlier writers of the keys that it writes.
+ * - `snapshot`: exactly the commits before its snapshot, which must include the earlier writers of its keys.
  * - `everything`: exactly the commits before its own.
  */
 export type View =
@@ -28,7 +28,10 @@ export type View =
 
 export interface Definition {
   readonly sees: View;
-  /** A transaction follows those that returned before its call: its own client's, or all. */
+  /**
+   * Which earlier transactions a transaction must follow in the order: those of its own client (`session`), or all that
+   * returned before its call (`real time`).
+   */
   readonly follows?: "session" | "real time";
   /**
    * Set for the four session guarantees, which order only the writes of each key. The pair names two kinds of step

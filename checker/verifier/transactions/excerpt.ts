@@ -31,15 +31,19 @@ export interface Excerpt {
   /** The transactions that must have committed. Like the steps, they are in the order of the history. */
   readonly committed: ReadonlySet<number>;
   readonly writes: readonly Write[];
-  /** A read of a list loses the elements whose appends are not kept. A read of a register is dropped with its write. */
+  /**
+   * The kept reads. A read of a list loses the elements whose appends are not kept. A read of a register is dropped if
+   * the write of its value is not kept.
+   */
   readonly reads: readonly Read[];
   /** Whether a kept read shows a value that no step of the whole history writes. */
   readonly hasGarbage: boolean;
 }
 
 /**
- * Builds the excerpt. At a level without dirty reads, an indeterminate transaction counts as committed if a read shows
- * its write. Returns null if the history writes a value twice, because a read then has no certain source.
+ * Builds the excerpt. `hasDirtyReads` says that the level allows reads of uncommitted writes. If it does not, an
+ * indeterminate transaction counts as committed if a read shows its write.
+ * Returns null if the history writes a value twice, because a read then has no certain source.
  */
 export function excerptOf(history: TransactionHistory, kept: KeptSteps, hasDirtyReads: boolean): Excerpt | null {
   const { firstStep, firstValue, values, isWrite, outcome } = history;
@@ -48,7 +52,9 @@ export function excerptOf(history: TransactionHistory, kept: KeptSteps, hasDirty
   if (isWritten === null) return null;
 
   const transactions = [...kept.keys()].sort((one, other) => one - other);
+  /** The kept write of each value. */
   const writeOf = new Map<number, Write>();
+  /** The kept reads, each with the values that it returned. */
   const answers: (Step & { answer: number[] })[] = [];
   for (const transaction of transactions) {
     const first = firstStep[transaction] ?? 0;
@@ -62,9 +68,8 @@ export function excerptOf(history: TransactionHistory, kept: KeptSteps, hasDirty
     for (const keptStep of keptSteps) {
       const answer = [...values.subarray(firstValue[keptStep.step], firstValue[keptStep.step + 1])];
       const [value = 0] = answer;
-      const isFinal =
-        keptStep ===
-        (isList ? keptSteps : all).findLast(({ step, key }) => isWrite[step] === 1 && key === keptStep.key);
+      const rivals = isList ? keptSteps : all;
+      const isFinal = keptStep === rivals.findLast(({ step, key }) => isWrite[step] === 1 && key === keptStep.key);
       if (isWrite[keptStep.step] === 0) answers.push({ ...keptStep, answer });
       else writeOf.set(value, { ...keptStep, isFinal, version: isFinal ? (history.version?.[value] ?? NaN) : NaN });
     }

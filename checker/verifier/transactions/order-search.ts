@@ -8,15 +8,16 @@ export type Before = readonly [earlier: number, later: number];
 export interface Constraint {
   /** At least one of the options must hold, so a constraint without options cannot be met. */
   readonly options: readonly Before[];
-  /** The constraint applies only if the chosen options imply this. */
+  /** If this is set, the constraint applies only once the options that were chosen imply this pair. */
   readonly when?: Before;
 }
 
-/** A transitive partial order. For each event, it has a bit set of the events that follow it. */
+/** A transitive partial order. For each event, by its index ("row"), it has a bit set of the events that follow it. */
 type Order = bigint[];
 
 /**
- * Whether such an order exists. Returns null if the search takes more than `maxWork` looks at a constraint or event.
+ * Whether an order exists that meets all constraints. Returns null if the search has looked at more than `maxWork`
+ * constraints and events without an answer.
  */
 export function hasOrder(constraints: readonly Constraint[], maxWork: number): boolean | null {
   const events = [...new Set(constraints.flatMap(({ options, when = [] }) => [...options.flat(), ...when]))];
@@ -37,7 +38,9 @@ export function hasOrder(constraints: readonly Constraint[], maxWork: number): b
     );
   };
 
+  /** Whether `order` can be extended so that it meets the `open` constraints. */
   const search = (order: Order, open: readonly Constraint[]): boolean | null => {
+    // The possible options of the first constraint that has several, to branch on.
     let choice: readonly Before[] | undefined;
     // Add the forced pairs until the order no longer changes.
     for (let previousOrder: Order | undefined; previousOrder !== order;) {

@@ -1,21 +1,26 @@
 // For the isolation levels at which a transaction must see certain others (its "past", see `View` in definitions.ts),
 // checks that none of its reads is older than a write of that past.
 //
-// The past of a client only grows. So the transactions of a session are checked in order, and what the session has seen
-// is kept, so that it visits each other transaction at most once. A session is named by its first transaction.
+// The past of a client only grows. So the transactions of a session (one client) are checked in order, and what the
+// session has seen is kept, so that it visits each other transaction at most once. A session is identified by its first
+// transaction. A "position" is an index into the order of commits, and a "step" is one read or write.
 import { outcomeCodes } from "../../../history/index.js";
 import type { View } from "./definitions.js";
 import { column, Refusal, type Replay } from "./replay.js";
 
-/** Throws a Refusal if a read misses such a write. The reads must already be known to show earlier commits. */
+/**
+ * Throws a Refusal if a read misses such a write. The reads must already be known to show earlier commits.
+ * `previousInSession` gives the transaction before each one in its session, or -1.
+ */
 export function checkPasts(replay: Replay, sees: View, previousInSession: Int32Array): void {
   const { count, outcome } = replay.history;
   const nextInSession = column(count);
-  // For each transaction, the position of the first commit that it or a later transaction of its session misses.
+  // A transaction's "horizon" is the position of the first commit that a read of it, or of a later transaction of its
+  // session, fails to show. Commits before the horizon cannot make any of these reads wrong.
   const horizons = new Int32Array(count);
   for (let reader = count - 1; reader >= 0; reader--) {
     const previous = previousInSession[reader] ?? -1;
-    // An `info` has no reads, and its client's later transactions need not see it.
+    // An indeterminate transaction has no reads, and its client's later transactions need not see it, so it is skipped.
     if (previous >= 0 && outcome[reader] === outcomeCodes.ok) nextInSession[previous] = reader;
     const next = nextInSession[reader] ?? -1;
     horizons[reader] = Math.min(firstMissedBy(replay, reader), next < 0 ? replay.order.length : (horizons[next] ?? 0));
@@ -41,7 +46,10 @@ function firstMissedBy(replay: Replay, reader: number): number {
   return first;
 }
 
-/** What the current session has seen. Entries carry the name of their session, so the next one needs no reset. */
+/**
+ * What the current session has seen. Each entry stores the session that made it, and counts only for that session, so
+ * the arrays need no reset between sessions.
+ */
 class Past {
   /** For each transaction, value and key, the latest session that saw it. */
   readonly #seenBy: Int32Array;
@@ -63,13 +71,14 @@ class Past {
     this.#newest = column(replay.history.keyCount);
   }
 
-  /** Checks the reads of one transaction. The session misses no commit before `horizon`, so those need no visit. */
+  /** Checks the reads of the transaction `reader`. Transactions that commit before `horizon` are not visited. */
   check(session: number, reader: number, horizon: number): void {
     const { replay } = this;
     const { firstStep, key } = replay.history;
     const isStepwise = this.sees === "earlier sources";
     if (!isStepwise) this.#addSources(session, reader);
-    // A transaction without steps must leave nothing pending for the next session.
+    // The loop below does this too, but it does not run for a transaction without steps, which would then leave entries
+    // in `#pending` for the next session.
     this.#seePending(session, reader, horizon);
 
     for (let step = firstStep[reader] ?? 0; step < (firstStep[reader + 1] ?? 0); step++) {
@@ -80,6 +89,7 @@ class Past {
     }
   }
 
+  /** Notes the writes of the pending transactions in `#newest`. If the past is transitive, their sources follow. */
   #seePending(session: number, reader: number, horizon: number): void {
     const { replay } = this;
     const { firstStep, isWrite, key } = replay.history;
@@ -99,6 +109,7 @@ class Past {
     }
   }
 
+  /** The position of the latest commit of the key that the session has seen, or -1. */
   #newestOf(session: number, key: number): number {
     return this.#keySeenBy[key] === session ? (this.#newest[key] ?? -1) : -1;
   }
@@ -111,6 +122,9 @@ class Past {
       this.#addSourcesOfStep(session, step);
   }
 
+  /**
+   * Adds to `#pending` the writers of what a read returned. Under `rivals`, a write adds the writer that it follows.
+   */
   #addSourcesOfStep(session: number, step: number): void {
     const { history, writer, previous } = this.replay;
     const { isWrite, firstValue, values } = history;
@@ -121,7 +135,7 @@ class Past {
 
     for (let index = (firstValue[step + 1] ?? 0) - 1; index >= (firstValue[step] ?? 0); index--) {
       const value = values[index] ?? 0;
-      // A session that saw an element also saw those before it.
+      // The elements of a list are visited from the last. A session that has seen one has also seen those before it.
       if (this.#valueSeenBy[value] === session) break;
       this.#valueSeenBy[value] = session;
       this.#pending.push(writer[value] ?? -1);

@@ -16,8 +16,9 @@ export function column(length: number): Int32Array {
 }
 
 /**
- * The committed values of a key form a chain, in the order of their commits.
- * The chain begins with the number `valueCount + key`, which stands for the key's initial state.
+ * The committed values of a key form a chain, in the order of their commits. Values are the numbers below `valueCount`
+ * that the history gives them. The chain begins with the extra number `valueCount + key`, which stands for the key's
+ * initial state.
  */
 export class Replay {
   /**
@@ -32,7 +33,10 @@ export class Replay {
   readonly next: Int32Array;
   readonly previous: Int32Array;
 
-  /** Throws a Refusal if the order contradicts the outcomes or the version numbers. */
+  /**
+   * `order` lists transactions. With `hasSnapshots`, each appears twice: first for its snapshot, then for its commit.
+   * Throws a Refusal if the order contradicts the outcomes or the version numbers.
+   */
   constructor(
     readonly history: TransactionHistory,
     readonly order: Int32Array,
@@ -65,14 +69,16 @@ export class Replay {
     if (history.version !== null) this.#checkVersions(history.version);
   }
 
-  /** The value of a write, the last value of a read, or the beginning of the key's chain. */
+  /**
+   * The value that a step wrote or read. For a list it is the last element, and for an empty read the initial state.
+   */
   valueOfStep(step: number): number {
     const { firstValue, values, valueCount, key } = this.history;
     const end = firstValue[step + 1] ?? 0;
     return end === firstValue[step] ? valueCount + (key[step] ?? 0) : (values[end - 1] ?? 0);
   }
 
-  /** The position of the commit of the next value. It is the order's length if there is none. */
+  /** The position of the commit that replaced a value with the next of its chain, or the order's length if none did. */
   replacedAt(value: number): number {
     const next = this.next[value] ?? -1;
     return next < 0 ? this.order.length : (this.writtenAt[next] ?? -1);
@@ -101,6 +107,7 @@ export class Replay {
 
   /** The database's version numbers must not fall along a chain. A transaction's intermediate values do not count. */
   #checkVersions(version: Float64Array): void {
+    // The entries of `next` from `valueCount` on are the first committed value of each key.
     for (const first of this.next.subarray(this.history.valueCount)) {
       let largest = -Infinity;
       for (let value = first; value >= 0; value = this.next[value] ?? -1) {

@@ -12,8 +12,8 @@ import { hasOrder, type Before, type Constraint } from "./order-search.js";
 const maxSteps = 400;
 
 /**
- * `confirmed`: no order explains the kept steps, so none explains the history. `refuted`: they do
- * not prove that. `not checked`: they are too many, or the search needs more than `maxWork`.
+ * Returns `confirmed` if no order explains the kept steps, so that none explains the history. Returns `refuted` if the
+ * steps do not prove that, and `not checked` if they are too many, or if the search needs more than `maxWork`.
  */
 export function verifyCounterexample(
   history: TransactionHistory,
@@ -40,7 +40,10 @@ export function verifyCounterexample(
 const anyOf = (...options: Before[]): Constraint => ({ options });
 const impossible = anyOf();
 
-/** The events of the search. At a level without snapshots, a transaction reads at its commit. */
+/**
+ * The events of the search are numbers: 2 · transaction for a snapshot, and one more for a commit. At a level without
+ * snapshots, a transaction reads at its commit, so both are the same event.
+ */
 const commitOf = (transaction: number): number => 2 * transaction + 1;
 const snapshotOf = (transaction: number, sees: View): number => commitOf(transaction) - Number(sees === "snapshot");
 
@@ -53,6 +56,7 @@ function isPossible({ isList, writes, reads, committed }: Excerpt, read: Read): 
   const writesBefore = ({ transaction, key, step }: Step): Write[] =>
     writes.filter((write) => write.transaction === transaction && write.key === key && write.step < step);
   const ownWrites = writesBefore(read).slice(isList ? 0 : -1);
+  // The read must end with its own transaction's earlier appends, or be its last earlier write of a register.
   if (ownWrites.some((write, index) => shows.at(index - ownWrites.length) !== write)) return false;
   if (shows.some((write) => write.transaction === read.transaction && write.step > read.step)) return false;
 
@@ -76,6 +80,7 @@ function* shownOrders(excerpt: Excerpt): Generator<readonly [Write, Write]> {
   for (const key of new Set(excerpt.writes.map((write) => write.key))) {
     const writes = committedWrites(excerpt, key);
     const list = [...new Set(excerpt.reads.flatMap((read) => (read.key === key ? read.shows : [])))];
+    // An append that no read shows ranks after all that are shown. A missing version is NaN, which orders nothing.
     const ranks = writes.map((write) => (excerpt.isList ? [...list, write].indexOf(write) : write.version));
     for (const [firstIndex, first] of writes.entries())
       for (const [secondIndex, second] of writes.entries())
@@ -96,13 +101,16 @@ function precedes(
   return follows === "real time" && time !== "none" && (returnNs[earlier] ?? 0) < (callNs[later] ?? 0);
 }
 
-/** What a level requires of the order. With the view `rivals`, a transaction sees exactly those that precede it. */
+/**
+ * What a level requires of the order. With the view `rivals` (definitions.ts), the order that is searched is partial,
+ * and says who sees whom: a transaction sees exactly those that precede it.
+ */
 function* constraintsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): Generator<Constraint> {
   const { history, committed } = excerpt;
   const before = (earlier: number, later: number): Before => [commitOf(earlier), snapshotOf(later, sees)];
   for (const transaction of committed) {
     if (sees === "snapshot") yield anyOf([snapshotOf(transaction, sees), commitOf(transaction)]);
-    // The nearest ones come first, because they imply most of the others.
+    // The latest predecessors come first, because they imply most of the others, which saves work in the search.
     for (const predecessor of [...committed].reverse())
       if (precedes(history, predecessor, transaction, follows)) yield anyOf(before(predecessor, transaction));
   }
@@ -114,6 +122,7 @@ function* constraintsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): G
   for (const read of excerpt.reads) yield* constraintsOfRead(excerpt, read, sees);
 
   if (sees !== "rivals" && sees !== "snapshot") return;
+  // Of two transactions that write the same key, one must see the other.
   for (const { transaction: writer, key } of excerpt.writes)
     for (const { transaction: rival } of committedWrites(excerpt, key))
       if (writer < rival && committed.has(writer)) yield anyOf(before(writer, rival), before(rival, writer));
@@ -127,6 +136,7 @@ function* constraintsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator
   if (source === reader) return;
 
   const foreign = shows.filter(({ transaction }) => transaction !== reader);
+  // A read must not return a value that its writer overwrote before it committed.
   if (foreign.at(-1)?.isFinal === false) yield impossible;
   for (const { transaction } of foreign)
     yield excerpt.committed.has(transaction) ? anyOf([commitOf(transaction), snapshot]) : impossible;
@@ -135,7 +145,7 @@ function* constraintsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator
   const past = sees === "earlier sources" || sees === "sources" || sees === "past" ? pastOf(excerpt, read, sees) : null;
   for (const { transaction: missed } of committedWrites(excerpt, key)) {
     if (missed === reader || shows.some(({ transaction }) => transaction === missed)) continue;
-    // The reader does not see this writer, or the value that it read has replaced the write.
+    // The read does not show this writer. So either the reader does not see it, or the value that was read is newer.
     const replaced: Before[] = source === undefined ? [] : [[commitOf(missed), commitOf(source)]];
     if (sees === "rivals") yield { options: replaced, when: [commitOf(missed), snapshot] };
     else if (past === null) yield anyOf([snapshot, commitOf(missed)], ...replaced);
@@ -143,7 +153,7 @@ function* constraintsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator
   }
 }
 
-/** The transactions that a read must see under one of the views that follow from what was read. */
+/** The transactions that a read must see under the views `earlier sources`, `sources` and `past`. */
 function pastOf({ history, reads, committed }: Excerpt, { transaction, step }: Read, sees: View): ReadonlySet<number> {
   const past = new Set([transaction]);
   const counted = sees === "earlier sources" ? reads.filter((read) => read.step <= step) : reads;
@@ -156,7 +166,10 @@ function pastOf({ history, reads, committed }: Excerpt, { transaction, step }: R
   return past;
 }
 
-/** What a session guarantee requires. Its events are the writes that made a version, and the initial state. */
+/**
+ * What a session guarantee requires. Here the events of the search are versions: the committed writes, by their step,
+ * and the initial state. The event of a read is the version that it returned.
+ */
 function* constraintsOfGuarantee(
   excerpt: Excerpt,
   [earlier, later]: NonNullable<Definition["guarantee"]>,

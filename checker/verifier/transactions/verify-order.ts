@@ -34,7 +34,8 @@ export function verifyOrder(history: TransactionHistory, level: IsolationLevel, 
 }
 
 /**
- * Checks the order within each session. Returns, for each transaction, its client's last acknowledged one before it.
+ * Checks that the order keeps each session, that is, the transactions of one client. Returns, for each transaction, the
+ * last acknowledged one before it in its session, or -1.
  */
 function checkSessions({ history: { count, process, outcome }, snapshotAt, commitAt }: Replay): Int32Array {
   const previous = column(count);
@@ -63,6 +64,7 @@ function checkRealTime({ history: { callNs, returnNs }, order }: Replay): void {
 
 function checkReads(replay: Replay, sees: View): void {
   const { count, keyCount, valueCount, firstStep, isWrite, key } = replay.history;
+  // For each key, the value that was written last in this loop. It begins as the key's initial state (see `Replay`).
   const latestWrite = column(keyCount).map((_, keyNumber) => valueCount + keyNumber);
   const mistakeOf = sees === "anything" ? dirtyReads(replay) : committedReads(replay, sees);
 
@@ -83,7 +85,10 @@ function checkReads(replay: Replay, sees: View): void {
   }
 }
 
-/** Says what is wrong with the step `read`, or returns null. `hasWritten`: its transaction wrote the key before. */
+/**
+ * Says what is wrong with the step `read` of the transaction `reader`, or returns null.
+ * `hasWritten` says that this transaction has written the key before.
+ */
 type ReadCheck = (reader: number, read: number, hasWritten: boolean) => string | null;
 
 /** The check for the levels at which a read may show only committed values. */
@@ -94,6 +99,7 @@ function committedReads(replay: Replay, sees: View): ReadCheck {
   const mustBeLatest = sees === "snapshot" || sees === "everything";
 
   return (reader, read, hasWritten) => {
+    // Start from the key's initial state, and end at the last value that the read returned.
     let value = valueCount + (key[read] ?? 0);
     for (let index = firstValue[read] ?? 0, end = firstValue[read + 1] ?? 0; index < end; index++) {
       if (isList && next[value] !== values[index]) return "a list that the commits do not build";
@@ -101,6 +107,7 @@ function committedReads(replay: Replay, sees: View): ReadCheck {
     }
     if (hasWritten) return null;
 
+    // The value was the key's latest between the commits at the positions `from` and `until`.
     const from = writtenAt[value] ?? -1;
     const until = replay.replacedAt(value);
     const readAt = snapshotAt[reader] ?? 0;
@@ -125,6 +132,7 @@ function dirtyReads({ history, next, writer, writtenAt }: Replay): ReadCheck {
       const value = values[index] ?? 0;
       const hasFailed = writtenAt[value] === -1;
       if (writer[value] === -1) return "a value that is not written";
+      // A transaction's own elements must be ones that it has already appended, and no foreign element may follow them.
       if (writer[value] === reader ? !hasWritten : writer[before] === reader) return "its own write in the wrong place";
 
       if (model !== "list-append") continue;
