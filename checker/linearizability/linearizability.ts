@@ -226,7 +226,7 @@ export function indicesOf(
   prepared: OneKey | null,
 ): number[] {
   if (prepared !== null && prepared.indices === null) return Array.from(positions);
-  const known = prepared?.indices ?? (operations instanceof SequenceView ? operations.places : null);
+  const known = prepared?.indices ?? (operations instanceof SequenceView ? operations.indices : null);
 
   const indices: number[] = [];
   // Set the length in advance, because an array that grows by `push` reserves up to half as much memory again.

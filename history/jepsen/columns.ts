@@ -81,6 +81,11 @@ export function readColumns(source: Source, isLog: boolean, scanner: Scanner, on
 /** The error for a line that is wrong in a way that cutting it short cannot explain. */
 class MisspeltEvent extends MalformedHistory {}
 
+const errorAtLine = (problem: string, line: number) => new MalformedHistory(problem, { line, column: 1 });
+
+/** The beginning of a text in quotes, for messages. */
+const quotedStart = (text: string): string => JSON.stringify(text.slice(0, 60));
+
 /**
  * Whether a line that could not be parsed was probably meant as an event, and so must not be skipped silently. That is
  * so if it has two of the first three columns (process, type and function), or a type and the steps of a transaction.
@@ -129,37 +134,44 @@ class ColumnsReader {
   }
 
   read(line: string, lineNumber: number): void {
-    const malformed = (problem: string, problemLine = lineNumber) =>
-      new MalformedHistory(problem, { line: problemLine, column: 1 });
     const match = columns.exec(line);
-    const prefix = match === null ? "" : line.slice(0, match.index).trim();
     if (match === null) {
-      if (cutColumns.test(line) && (!this.isLog || logger.test(line)))
-        throw malformed(`expected process, :type, :function and value, found ${JSON.stringify(line.slice(0, 60))}`);
-      const message = this.isLog ? afterLogger.exec(line)?.[1] : line.trim();
-      if (message !== undefined && !this.#isRepeating && resemblesEvent(message)) {
-        const problem = `expected process, :type, :function and value, found ${JSON.stringify(message.slice(0, 60))}`;
-        // A line with fewer than four words may have been cut short. A line with four or more is misspelt.
-        const Refusal = message.split(/\s+/, 4).length < 4 ? MalformedHistory : MisspeltEvent;
-        throw new Refusal(problem, { line: lineNumber, column: 1 });
-      }
-      this.#readOtherLine(line, lineNumber, malformed);
+      this.#refuseBrokenEvent(line, lineNumber);
+      this.#readOtherLine(line, lineNumber);
       return;
     }
 
+    // In a log, the text before the columns names the logger. An event without it was printed, and not logged.
+    const prefix = line.slice(0, match.index).trim();
     if (this.isLog && this.#isRepeating) return this.#repeated.add(lineNumber);
     if (this.isLog && prefix === "") return this.#printed.add(lineNumber);
 
     const hasValidPrefix = this.isLog ? logger.test(prefix) : prefix === "" || prefix === "[";
     if (!hasValidPrefix) {
       const expected = this.isLog ? '"jepsen.util - "' : "nothing";
-      throw malformed(`expected ${expected} before a recorded operation, found ${JSON.stringify(prefix.slice(0, 60))}`);
+      throw errorAtLine(`expected ${expected} before a recorded operation, found ${quotedStart(prefix)}`, lineNumber);
     }
     if (this.#printed.first !== null)
-      throw malformed("an event that no logger wrote stands among logged ones", this.#printed.first);
+      throw errorAtLine("an event that no logger wrote stands among logged ones", this.#printed.first);
     this.#addEvent(match, line, lineNumber, prefix === "[");
   }
 
+  /** Throws if a line that lacks the columns of an event was probably meant as one. */
+  #refuseBrokenEvent(line: string, lineNumber: number): void {
+    const expected = "expected process, :type, :function and value";
+    if (cutColumns.test(line) && (!this.isLog || logger.test(line)))
+      throw errorAtLine(`${expected}, found ${quotedStart(line)}`, lineNumber);
+
+    const message = this.isLog ? afterLogger.exec(line)?.[1] : line.trim();
+    if (message === undefined || this.#isRepeating || !resemblesEvent(message)) return;
+
+    // A line with fewer than four words may have been cut short. A line with four or more is misspelt.
+    const problem = `${expected}, found ${quotedStart(message)}`;
+    if (message.split(/\s+/, 4).length < 4) throw errorAtLine(problem, lineNumber);
+    throw new MisspeltEvent(problem, { line: lineNumber, column: 1 });
+  }
+
+  /** `match` is that of `columns`. `isBracketed` says that the whole line stands in `[…]`. */
   #addEvent(match: RegExpExecArray, line: string, lineNumber: number, isBracketed: boolean): void {
     const { 1: processText = "", 2: typeText = "", 3: functionText = "", 4: tail = "" } = match;
     const placeOf = (text: string) => ({ line: lineNumber, column: line.indexOf(text, match.index) + 1 });
@@ -170,7 +182,7 @@ class ColumnsReader {
     const text = isBracketed ? tail.replace(/\]\s*$/, "") : tail;
     const count = this.#scanValueAndError(text);
     if (count === null)
-      throw new MalformedHistory(`expected a value, found ${JSON.stringify(text.trim().slice(0, 60))}`, placeOf(tail));
+      throw new MalformedHistory(`expected a value, found ${quotedStart(text.trim())}`, placeOf(tail));
 
     const isClient = processText !== ":nemesis";
     let shapes = this.#shapes.get(functionText);
@@ -219,13 +231,13 @@ class ColumnsReader {
   }
 
   /** Counts a line that is no event, and refuses a log that holds more than one run. */
-  #readOtherLine(line: string, lineNumber: number, malformed: (problem: string) => MalformedHistory): void {
+  #readOtherLine(line: string, lineNumber: number): void {
     if (line.trim() !== "") this.#otherLines.add(lineNumber);
     this.#isRepeating ||= historyAgain.test(line);
     const [, runMarker] = runBegins.exec(line) ?? [];
     if (runMarker === undefined) return;
     if (this.#seenRunMarkers.has(runMarker) && this.#hasClients)
-      throw malformed(`another run begins here ("${runMarker}"): judge each run by itself`);
+      throw errorAtLine(`another run begins here ("${runMarker}"): judge each run by itself`, lineNumber);
     this.#seenRunMarkers.add(runMarker);
   }
 }

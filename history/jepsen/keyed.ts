@@ -102,10 +102,9 @@ function splitKey(entry: Entry): void {
 /** Whether each value has a version in front of it. etcd's tests write `[k [nil v]]` and read `[k [version v]]`. */
 function isVersioned(entries: Entries): boolean {
   const isNil = (index: number, part: 0 | 1): boolean => pairOf(entries.at(index).value)?.[part].kind === "nil";
-  return (
-    !entries.some(callsOf(/^/), (index) => !isNil(index, 0)) &&
-    entries.some(callsOf(/^get$/), (index) => isNil(index, 1))
-  );
+  const isCall = (shape: Shape): boolean => shape.type === "invoke";
+  const allCallsLackVersion = !entries.some(isCall, (index) => !isNil(index, 0));
+  return allCallsLackVersion && entries.some(callsOf(/^get$/), (index) => isNil(index, 1));
 }
 
 /**

@@ -235,13 +235,15 @@ export class Interpreter {
     const answerReason = this.#reasonInAnswer(answer);
     if (answerReason === "unknown" || answerReason === "refused")
       throw refusal(stated, `this read ends with ok, but answers ${valueExcerpt(answer)}: record it as fail or info`);
-    if (name === "dequeue" && (answer ?? null) !== null && isFalsy(answer ?? null) && !this.#isWritten(answer ?? null))
+    // An answer such as `false` or -1 may mean that the queue was empty, unless some client has enqueued that value.
+    const element = name === "dequeue" ? (answer ?? null) : null;
+    if (element !== null && isFalsy(element) && !this.#isWritten(element))
       throw refusal(stated, `this dequeue answers ${valueExcerpt(answer)}: record nil if the queue was empty`);
 
     // An error such as "not found" agrees with an answer of nil. Any other error contradicts the outcome ok.
     const isNil = (answer ?? null) === null || answerReason === (name === "dequeue" ? "empty" : "absent");
-    const saysNil = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
-    if (!saysNil) requireSuccess(stated);
+    const errorSaysNothingFound = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
+    if (!errorSaysNothingFound) requireSuccess(stated);
     const carrier = isNil ? fieldHoldingValue(completionFields, answer === undefined) : null;
     if (carrier !== null)
       throw refusal(stated, `this read has no value, but the field "${carrier}": ${fieldAdvice(carrier, "value")}`);
@@ -253,7 +255,8 @@ export class Interpreter {
       );
     // A dequeue that does not report what it took may have taken anything, so it is indeterminate. Any other read
     // without an answer has no information.
-    if (answer === undefined && !saysNil) return name === "dequeue" ? { input, outcome: "info", output: null } : null;
+    if (answer === undefined && !errorSaysNothingFound)
+      return name === "dequeue" ? { input, outcome: "info", output: null } : null;
     const denial = isNil
       ? undefined
       : completionFields.find(([field, value]) => roleOf(field) === "found" && value === false);

@@ -46,7 +46,7 @@ export function parseOutput(
   let found: boolean | null = null;
   let failed: Field | null = null;
 
-  // Each field that has a role is used and removed. The fields of other roles stay in `others` or `besideOutput`.
+  // Each flag, error and status is used and removed. All other fields stay in `others` or `besideOutput`.
   for (const fields of [others, besideOutput])
     for (const [name, field] of fields) {
       const role = roleOf(name);
@@ -97,6 +97,7 @@ function reasonIn({ name, form }: Field, role: "error" | "status", place: TextPl
   );
 }
 
+/** The value of a flag, or null for JSON's null. Throws MalformedHistory for a value that is no flag. */
 function isSet({ name, form }: Field, place: TextPlace): boolean | null {
   const flag = flagOf(ednToJson(form));
   if (flag !== null || form.kind === "nil") return flag;

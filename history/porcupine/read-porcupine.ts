@@ -5,8 +5,8 @@
 //
 // Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's examples, ignores the
 // case of names, and asks the user about everything else. An operation passes through record.ts (its times and client),
-// input.ts and output.ts (its fields), stated.ts (what those say in the light of the whole file), and the
-// `Interpreter`.
+// input.ts and output.ts (its fields), stated.ts (what those say in the light of the whole file), the
+// `Interpreter` (what it means), and to-history.ts (its events).
 import {
   historyDocument,
   type Ambiguity,
@@ -17,36 +17,19 @@ import {
 } from "../document.js";
 import type { Edn } from "../edn/cells.js";
 import { FormReader } from "../edn/forms.js";
-import type { Timed } from "../event-shape.js";
-import { createTimeConverter } from "../jepsen/clock.js";
 import { countIgnored } from "../jepsen/counted.js";
-import { createEventLocator } from "../jepsen/events.js";
-import { numbersAbove } from "../jepsen/pairing.js";
-import { MalformedHistory, orMalformed } from "../malformed.js";
+import { orMalformed } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
 import { ignoredFunction } from "../meaning/functions.js";
-import type { InterpreterOptions, Meaning } from "../meaning/stated.js";
+import type { InterpreterOptions } from "../meaning/stated.js";
 import { Interpreter } from "../meaning/understand.js";
-import type { JsonValue } from "../operation.js";
-import { Pairing } from "../operations.js";
-import { guardLimits } from "../read-file.js";
 import type { Source } from "../source.js";
-import { History } from "../table/history.js";
-import { IntList } from "../table/int-list.js";
 import { itemAt, lazySequence } from "../table/sequence.js";
 import { parseInput } from "./input.js";
 import { parseOutput } from "./output.js";
 import { mapAsStage, isZero, FieldNames, recordOf, recordsOfEvents, type RecordedOperation } from "./record.js";
 import { parsedOf, FileConventions, type ParsedOperation } from "./stated.js";
-
-/** An operation whose meaning has been decided. */
-interface Interpreted {
-  readonly record: ParsedOperation["record"];
-  readonly function: string;
-  readonly key: JsonValue;
-  readonly error: string | null;
-  readonly meaning: Meaning;
-}
+import { toHistory, type Interpreted } from "./to-history.js";
 
 /** Whether the beginning of a file looks like Porcupine's operations or events. */
 export function isPorcupine(text: string): boolean {
@@ -249,96 +232,21 @@ function versionsIn(all: readonly ParsedOperation[], operations: readonly Interp
   const parsed = new Map(all.map((operation) => [operation.record, operation]));
   // A key without a value has the version 0, which becomes null, the initial value of the register of versions.
   const asValue = (version: number): number | null => (version === 0 ? null : version);
-  return operations.flatMap((operation): readonly Interpreted[] => {
+
+  const versionOperations: Interpreted[] = [];
+  for (const operation of operations) {
     const { request, response } = parsed.get(operation.record) ?? {};
     const { outcome } = operation.meaning;
     const key = ["version of", operation.key];
-    if (operation.function === "get" && outcome === "ok" && typeof response?.version === "number")
-      return [{ ...operation, key, meaning: { input: null, outcome, output: asValue(response.version) } }];
-    if (operation.function !== "put" || typeof request?.version !== "number" || outcome === "fail") return [];
-    const input = { expected: asValue(request.version), new: request.version + 1 };
-    return [
-      {
-        ...operation,
-        key,
-        function: "cas",
-        meaning: { input, outcome, output: outcome === "ok" ? { status: "ok" } : null },
-      },
-    ];
-  });
-}
 
-/** Packs the events in time order. Calls come first on ties, so touching intervals are concurrent. */
-function toHistory(operations: readonly Interpreted[]) {
-  const timeOf = createTimeConverter(
-    operations.flatMap(({ record: { call, returned } }) => (returned === null ? [call] : [call, returned])),
-  );
-  if (timeOf === null)
-    throw new MalformedHistory("the times lie more than 52 days of nanoseconds apart", operations[0]?.record.place);
-
-  const nextProcess = numbersAbove(operations.map(({ record }) => record.client));
-  // By client: the time until which its process number is in use. A call before then gets a new process number.
-  const busyUntil = new Map<number, number>();
-  const inOrder = operations
-    .map((operation) => ({
-      operation,
-      from: timeOf(operation.record.call),
-      to: operation.record.returned === null ? Infinity : timeOf(operation.record.returned),
-      process: 0,
-    }))
-    .sort((left, right) => left.from - right.from);
-
-  // Porcupine ignores the ids of clients, so a program may use one id for all. An id whose answered operations overlap
-  // is no sequential client, and its operations get processes of their own.
-  const sharedIds = new Set<number>();
-  const answeredUntil = new Map<number, number>();
-  for (const { operation, from, to } of inOrder) {
-    const { client, returned } = operation.record;
-    if (from < (answeredUntil.get(client) ?? -Infinity)) sharedIds.add(client);
-    if (returned !== null && operation.meaning.outcome !== "info") answeredUntil.set(client, to);
-  }
-
-  const packed = new History();
-  const lines = new IntList();
-  const indents = new IntList();
-  const placeOf = createEventLocator(lines, indents);
-  const pairing = new Pairing(placeOf);
-  const append = (event: Timed, { line, column }: TextPlace): void => {
-    guardLimits();
-    lines.push(line);
-    indents.push(column - 1);
-    pairing.take(event, packed.events.length);
-    packed.append(event);
-  };
-
-  const ends = inOrder.filter(({ to }) => to < Infinity).sort((left, right) => left.to - right.to);
-  let ended = 0;
-  /** Appends the completions that lie before this time, and have not been appended yet. */
-  const endBefore = (time: number): void => {
-    for (; ; ended++) {
-      const next = ends[ended];
-      if (next === undefined || next.to >= time) return;
-      const { record, function: name, key, error, meaning } = next.operation;
-      const { outcome: type, output } = meaning;
-      const { to, process } = next;
-      const end = { type, time: to, process, function: name, key, output };
-      append(error === null ? end : { ...end, error }, record.place);
+    if (operation.function === "get" && outcome === "ok" && typeof response?.version === "number") {
+      const meaning = { input: null, outcome, output: asValue(response.version) };
+      versionOperations.push({ ...operation, key, meaning });
+    } else if (operation.function === "put" && outcome !== "fail" && typeof request?.version === "number") {
+      const input = { expected: asValue(request.version), new: request.version + 1 };
+      const meaning = { input, outcome, output: outcome === "ok" ? { status: "ok" } : null };
+      versionOperations.push({ ...operation, key, function: "cas", meaning });
     }
-  };
-
-  for (const next of inOrder) {
-    const { record, function: name, key, meaning } = next.operation;
-    const { client, place } = record;
-    const { from: time, to } = next;
-    endBefore(time);
-    const process = time > (busyUntil.get(client) ?? -Infinity) ? client : nextProcess(client);
-    next.process = process;
-    if (process === client) busyUntil.set(client, sharedIds.has(client) || meaning.outcome === "info" ? Infinity : to);
-    append(
-      { type: "invoke", time, process, thread: client, node: null, function: name, key, input: meaning.input },
-      place,
-    );
   }
-  endBefore(Infinity);
-  return { packed, placeOf };
+  return versionOperations;
 }

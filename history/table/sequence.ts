@@ -16,13 +16,13 @@ export class SequenceView<Item> implements Sequence<Item> {
   constructor(
     readonly all: Sequence<Item>,
     /** The indices in `all` of the view's items. */
-    readonly places: Int32Array,
+    readonly indices: Int32Array,
   ) {
-    this.length = places.length;
+    this.length = indices.length;
   }
 
   at(index: number): Item | undefined {
-    const from = this.places[index];
+    const from = this.indices[index];
     return from === undefined ? undefined : this.all.at(from);
   }
 

@@ -71,7 +71,7 @@ function findLastReads({ packed }: HistoryDocument): { lastReads: Operation[]; q
     quietSinceNs = Math.max(quietSinceNs, writtenNs);
 
     const lastIndexByProcess = new Map<Operation["process"], number>();
-    for (const index of operations.places) {
+    for (const index of operations.indices) {
       const isReadAfterWrites = packed.function(index) === "get" && packed.callNs(index) > writtenNs;
       if (isReadAfterWrites) lastIndexByProcess.set(itemAt(packed, index).process, index);
     }

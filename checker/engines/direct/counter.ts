@@ -18,7 +18,7 @@ const withinBounds =
 /** Judges the validated operations of one key. Unless `initial` is a number, the counter starts at 0. */
 export function judgeCounter(operations: Sequence<Operation>, initial: JsonValue): DirectAnswer {
   const start = typeof initial === "number" ? initial : 0;
-  const notFailed = pickWhere(operations, ({ outcome }) => outcome !== "fail").places;
+  const notFailed = pickWhere(operations, ({ outcome }) => outcome !== "fail").indices;
   const callNs = (position: number): number => itemAt(operations, position).callNs;
   // A history from a run or a file is in order of call, but an array of operations need not be.
   if (Array.isArray(operations)) notFailed.sort((one, other) => callNs(one) - callNs(other) || one - other);
