@@ -28,11 +28,12 @@ export function keysIn(
 
 /** The operations whose function and outcome pass a test. For a packed history, this makes no operation objects. */
 export function selectOperations(operations: Sequence<Operation>, holds: (name: string, outcome: Outcome) => boolean) {
-  const { all, places } = operations instanceof SequenceView ? operations : { all: operations, places: null };
+  const isView = operations instanceof SequenceView;
+  const all = isView ? operations.all : operations;
   if (!(all instanceof History))
     return pickWhere(operations, (operation) => holds(operation.function, operation.outcome));
 
-  const indices = places ?? indicesBelow(all.length);
+  const indices = isView ? operations.indices : indicesBelow(all.length);
   const kept = indices.filter((index) => holds(all.function(index), all.outcome(index)));
   return new SequenceView(all, kept);
 }
