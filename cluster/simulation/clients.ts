@@ -38,6 +38,7 @@ interface Connection {
 
 /** The network between all clients and the nodes. */
 export class ClientConnections {
+  /** The open connections by their id, each with the node at its far end. */
   readonly #open = new Map<number, { readonly connection: Connection; readonly node: SimulatedNode }>();
   /** The machine on which all clients run. No fault changes its clock. */
   readonly machine: Machine;
@@ -115,7 +116,7 @@ export class ClientConnections {
     }
   }
 
-  /** Draws the time that a request or an answer takes on its way. */
+  /** Draws the time that a request or an answer takes on its way: between 0.5 and 1.5 times the median latency. */
   delayNs(): number {
     return this.settings.clientLatencyNs * (0.5 + this.random.unit());
   }
@@ -123,10 +124,14 @@ export class ClientConnections {
 
 /** A request that is sent several times, because a fault tests whether the system applies it only once. */
 interface RepeatedRequest {
-  /** The hooks of the operation that the request belongs to. They also serve as that operation's identity. */
+  /**
+   * The callbacks of the operation that the request belongs to. Each operation has its own object, so comparing these
+   * tells whether two requests belong to the same operation.
+   */
   readonly hooks: InvocationEvents;
   /** How often the request was sent, the original included. */
   sent: number;
+  /** How many answers have come, to the original and to the copies. */
   answers: number;
 }
 
@@ -136,7 +141,10 @@ const maxRepeatedRequests = 64;
 const brokenClientError = (message: string): SystemFailed =>
   new SystemFailed(message, "this says nothing about the system: correct its client (docs/simulation.md)");
 
-/** Runs a client's code. A simulation cannot go on with a client that is in an unknown state. */
+/**
+ * Runs a client's code. If that throws, the client is in an unknown state and the simulation cannot go on, so this
+ * throws SystemFailed.
+ */
 function runClientCode<T>(machine: Machine, code: () => T): T {
   try {
     return machine.run(code);
@@ -147,8 +155,11 @@ function runClientCode<T>(machine: Machine, code: () => T): T {
 
 /** Whether a value is a well-formed effect. A user's client may be plain JavaScript, so its types prove nothing. */
 function isEffect(effect: DeterministicClientEffect | undefined): boolean {
-  if (effect?.type === "complete")
-    return outcomes.includes((effect.reply as ClientReply | undefined)?.outcome as never);
+  if (effect?.type === "complete") {
+    const outcome = (effect.reply as ClientReply | undefined)?.outcome;
+    return outcome !== undefined && outcomes.includes(outcome);
+  }
+
   // The comparison is false for NaN and for a missing time, and true for every other number.
   if (effect?.type === "wake") return effect.atMs >= -Infinity;
   return effect?.type === "send" || effect?.type === "connect" || effect?.type === "disconnect";
@@ -159,11 +170,14 @@ const graceNs = 10e9;
 
 /** Runs the system's client for one thread of the load, one operation at a time. */
 export class SimulatedClient {
+  /** The system's own logic of a client. */
   readonly #core: DeterministicClient;
   #connection: Connection | null = null;
   /** Counts connection attempts, so that the result of an earlier one is ignored. */
   #connectAttempt = 0;
-  /** The hooks of the open operation, or null between operations. */
+  /**
+   * The callbacks by which the open operation reports its call, its return and its outcome. Null between operations.
+   */
   #hooks: InvocationEvents | null = null;
   /** When the client wants its next `timer` event. Infinity means never. */
   #wakeNs = Number.POSITIVE_INFINITY;
@@ -186,6 +200,7 @@ export class SimulatedClient {
     this.#core = runClientCode(connections.machine, () => system.createClient());
   }
 
+  /** Begins an operation. `repeat` asks for copies of its requests, and is null unless a fault wants duplicates. */
   invoke(
     invocation: ClientRequest,
     timeoutMs: number,
@@ -220,6 +235,7 @@ export class SimulatedClient {
     this.#handle({ type: "disconnected", error });
   }
 
+  /** Hands an event to the system's client, and carries out the effects that it returns. */
   #handle(event: DeterministicClientEvent): void {
     if (this.#closed) return;
 
@@ -233,6 +249,7 @@ export class SimulatedClient {
     for (const effect of effects) this.#carryOut(effect, event.type === "response");
   }
 
+  /** `isAfterResponse` is true if the effect is the client's reaction to a node's response. */
   #carryOut(effect: DeterministicClientEffect, isAfterResponse: boolean): void {
     switch (effect.type) {
       case "connect":
@@ -240,6 +257,7 @@ export class SimulatedClient {
       case "disconnect":
         return this.#hangUp();
       case "send":
+        // `call` marks the request whose sending the history records as the operation's call.
         if (effect.call) this.#hooks?.called();
         if (this.#connection === null) return;
         this.connections.request(this.#connection, this.node, effect.request);
@@ -254,13 +272,14 @@ export class SimulatedClient {
         this.connections.deadlinesNs.delete(this);
         this.#wakeNs = Number.POSITIVE_INFINITY;
 
+        // Only an operation that a response has ended has a time of return. One that timed out has none.
         if (isAfterResponse) hooks?.returned();
         hooks?.done(hooks === null ? effect.reply : this.#accountForCopies(effect.reply, hooks));
       }
     }
   }
 
-  /** Sends copies of a request on the same connection, if the system allows that. */
+  /** Sends copies of a request on the same connection, if the system's `repeatableRequest` gives the request an id. */
   #sendCopies(connection: Connection, request: unknown, { copies, everyMs, untilAnswered }: RequestRepeat): void {
     const id = this.system.repeatableRequest?.(request) ?? null;
     const hooks = this.#hooks;
@@ -305,6 +324,7 @@ export class SimulatedClient {
     return { ...reply, outcome: "info", error: `${reply.error} (a copy of it has no answer yet)` };
   }
 
+  /** If the response answers a repeated request, counts it, and reports each answer after the first. */
   #countAnswer(response: unknown): void {
     const id = this.system.repeatedAnswer?.(response) ?? null;
     const repeated = id === null ? undefined : this.#repeatedRequests.get(id);
@@ -330,6 +350,7 @@ export class SimulatedClient {
     });
   }
 
+  /** Closes the connection, and abandons an attempt to connect that is under way. */
   #hangUp(): void {
     this.#connectAttempt += 1;
     if (this.#connection !== null) this.connections.close(this.#connection);
@@ -337,8 +358,9 @@ export class SimulatedClient {
   }
 
   /**
-   * Arranges a `timer` event at `atNs`, in place of any earlier wish. Clients postpone their timer with nearly every
-   * event, so a timer that is already in the queue stays there, and schedules itself again if it fires too early.
+   * Arranges a `timer` event at `atNs`, in place of the one arranged before. Clients postpone their timer with nearly
+   * every event, and scheduling it anew each time would flood the queue. So a timer that is already in the queue for an
+   * earlier time stays there, and schedules itself again when it finds that it has fired too early.
    */
   #scheduleWake(atNs: number): void {
     this.#wakeNs = atNs;
@@ -346,6 +368,7 @@ export class SimulatedClient {
 
     this.#timerNs = atNs;
     this.connections.queue.at(atNs, () => {
+      // A timer for an earlier time has replaced this one.
       if (this.#timerNs !== atNs) return;
       this.#timerNs = Number.POSITIVE_INFINITY;
       if (this.#wakeNs <= this.connections.queue.nowNs) {

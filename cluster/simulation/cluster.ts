@@ -54,7 +54,7 @@ const unsupportedFaults: UnsupportedReasons = {
 
 /** All nodes must be ready within this much virtual time after they were started. */
 const bootLimitNs = 60e9;
-/** Marks the requests for membership changes in a trace. No thread of the load has this number. */
+/** The thread number under which a trace shows the requests for membership changes. No thread of the load has it. */
 const nemesisThread = -1;
 
 export class SimulatedCluster implements Cluster {
@@ -92,7 +92,8 @@ export class SimulatedCluster implements Cluster {
       if (world.queue.nowNs - beganNs > bootLimitNs)
         throw new SystemFailed(`${firstUnready()} was not ready after ${bootLimitNs / 1e9} simulated seconds`);
 
-      // Run one millisecond, and then one more event, so that time also moves on if that millisecond is empty.
+      // Run the events of the next millisecond, and then one more. Time advances only to an event, so without that one
+      // the loop would never get past an empty millisecond.
       world.runUntil(world.queue.nowNs + 1e6);
       if (!world.queue.step()) throw new SystemFailed("the nodes wait for nothing and are not ready");
     }
@@ -114,6 +115,7 @@ export class SimulatedCluster implements Cluster {
     return { host: this.host, port: this.nodes.indexOf(node) + 1 };
   }
 
+  /** Like `clientAddress`, with a port that is 1,000 greater. */
   adminAddress(node: NodeName): Address {
     return { host: this.host, port: this.nodes.indexOf(node) + 1001 };
   }
@@ -154,6 +156,7 @@ export class SimulatedCluster implements Cluster {
     heal: async (links) => {
       for (const link of links) this.world.heal(link);
     },
+    // A probe of whether a link takes a new connection. Only a cut in the mode "reset" refuses one.
     observe: async () => this.world.observeLinks(),
     attempt: async (link) => (this.world.link(link).cut === "reset" ? "refused" : "accepted"),
   };
@@ -183,6 +186,7 @@ export class SimulatedCluster implements Cluster {
       const { world } = this;
       if (fault !== null) return world.troubleDisk(node, fault);
 
+      // Null means that the fault ends.
       world.healDisk(node);
       // A node that went on after a disk error may hold data only in memory. Kill it, so that such a loss shows.
       if (world.nodeNamed(node).disk.hasFailedUnderNode) world.stop(node, "SIGKILL");
@@ -201,7 +205,8 @@ export class SimulatedCluster implements Cluster {
 
   /** How a membership change reaches the system: as an operation of a short-lived simulated client. */
   readonly #memberCalls: MemberCalls = {
-    // The work needs no time limit from outside, because a simulated client enforces its own time-out.
+    // `limited` is meant to put a time limit on the work. None is needed here, because a simulated client enforces its
+    // own time-out, so the work gets a signal that never aborts.
     limited: (_, work) => work(new AbortController().signal),
     invoke: async (contactNode, { timeoutMs, ...request }) => {
       const world = this.world;
@@ -220,6 +225,7 @@ export class SimulatedCluster implements Cluster {
     },
   };
 
+  /** Ends all faults, resumes the paused nodes, and restarts the dead ones that are not out of service for good. */
   async healEverything(): Promise<void> {
     for (const { from, to } of this.world.network.links)
       this.world.heal({ from: this.world.node(from).name, to: this.world.node(to).name });
@@ -232,7 +238,10 @@ export class SimulatedCluster implements Cluster {
     }
   }
 
-  /** Kills no node: the world is only memory, and the trace must end with the history. */
+  /**
+   * Does nothing. The world is only memory, so there is nothing to clean up. Killing the nodes would only add crashes
+   * to the trace that happened after the end of the history.
+   */
   async teardown(): Promise<TeardownReport> {
     return { teardownMs: 0, leftBehind: [] };
   }

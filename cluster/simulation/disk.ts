@@ -15,6 +15,7 @@ import { SimulatedFiles } from "./files.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 
+/** A batch that a node wants written, with the number by which the disk reports that it is durable. */
 type Write = NonNullable<NodeOutput["write"]>;
 
 /** What a crash did to the pending batch. "torn" means that only a part of its bytes reached the disk. */
@@ -31,16 +32,19 @@ export class DiskRefused extends Error {
 }
 
 /**
- * A crash that keeps only the first unsynced sectors and file names keeps at most this many: about a small snapshot.
+ * A torn write that keeps the first unsynced sectors keeps up to this many, which is about the size of a small
+ * snapshot. An unsynced change of a file's name counts like a sector.
  */
 const maxSectorsInTear = 24;
 /** The chance that a torn write keeps scattered sectors, and not the first ones. */
 const scatteredTearChance = 0.3;
 
 export class SimulatedDisk {
+  /** The batch whose fsync has not returned, or null. */
   #pending: Write | null = null;
   /** The fsyncs that a slow disk holds back. */
   #heldFsyncs: (() => void)[] = [];
+  /** Null in the mode without files. */
   #files: SimulatedFiles | null;
   /** With files: the storage code of the running process. Null without files, and while the node is down. */
   #storage: { commit(write: number, batch: unknown): void } | null = null;
@@ -48,7 +52,10 @@ export class SimulatedDisk {
   #errorCount = 0;
   /** With files: the batch that was under way at the last crash. */
   #pendingAtCrash: Write | null = null;
-  /** With files: how the state recovered at the last start differed from the durable one, or null if it did not. */
+  /**
+   * With files: null if the last start recovered the state that had been durable. Otherwise a text that names the
+   * recovered and the durable state, which the invariant "durable writes survive" reports.
+   */
   forgotten: string | null = null;
   /** The fault that is injected into this disk, or null. It lasts until `heal` is called. */
   troubled: DiskFault | null = null;
@@ -65,12 +72,16 @@ export class SimulatedDisk {
   hasUnreadableSector = false;
   /** The error with which the system refused to start from this damaged disk. Later starts throw it again. */
   #refusal: DiskRefused | null = null;
-  /** The error of a log that contradicts itself. The node cannot start from this disk again. */
+  /**
+   * The error that the system threw when it applied a batch to the image, for example because the batch contradicts the
+   * log. Every later start from this disk fails with that error.
+   */
   unreadable: Error | null = null;
   /** The number of batches written, for statistics. */
   writes = 0;
   /**
-   * With files: called when a sync of a grown file begins. The listener must not act at once, but schedule its action.
+   * With files: called when a sync of a file that is new or has grown begins, so that a crash can be aimed at that
+   * moment. The node's code is running then, so the listener must not crash it at once, but schedule that on the queue.
    */
   onNewFile: (() => void) | null = null;
 
@@ -92,6 +103,7 @@ export class SimulatedDisk {
   get hasFailedUnderNode(): boolean {
     return this.#storage !== null && this.#errorCount > 0;
   }
+  /** Whether a batch is pending. */
 
   get busy(): boolean {
     return this.#pending !== null;
@@ -127,7 +139,10 @@ export class SimulatedDisk {
     this.unreadable = null;
   }
 
-  /** Reads the disk at a start. Throws DiskRefused after damage, or the error of an invalid log. */
+  /**
+   * Reads the disk at a start, and returns its image. Throws DiskRefused if the system refuses a disk that a fault has
+   * damaged. Any other error of the system's recovery is thrown as it is.
+   */
   open(): unknown {
     if (this.#refusal !== null) throw this.#refusal;
     if (this.unreadable !== null) throw this.unreadable;
@@ -147,7 +162,9 @@ export class SimulatedDisk {
   /** Ends the injected fault. Fsyncs that a slow disk held back return after their usual time, counted from now. */
   heal(): void {
     this.troubled = null;
-    for (const fsync of this.#heldFsyncs.splice(0)) this.queue.after(this.#drawFsyncNs(), fsync);
+    const heldFsyncs = this.#heldFsyncs;
+    this.#heldFsyncs = [];
+    for (const fsync of heldFsyncs) this.queue.after(this.#drawFsyncNs(), fsync);
   }
 
   /** Begins to write a batch and to fsync it. Throws DiskFailed if the disk is full, in the mode without files. */
@@ -159,6 +176,8 @@ export class SimulatedDisk {
     this.writes += 1;
 
     if (this.#storage !== null) return this.#storage.commit(write.number, write.batch);
+
+    // Without files, the write is only the wait for its fsync.
     this.#sync(0, (succeeds) => {
       // After a failure the batch stays pending, so the crash decides how much of it is on the disk.
       if (succeeds) this.#completeWrite();
@@ -176,11 +195,13 @@ export class SimulatedDisk {
 
     const outcome = this.keepsCache ? "kept" : this.#drawCrashOutcome();
     this.keepsCache = false;
+    // The part of the unsynced data, from 0 to 1, that survives if the write is torn.
     const survivingShare = this.random.unit();
 
     if (this.#files !== null) {
       this.#pendingAtCrash = write ?? this.#pendingAtCrash;
       // "kept" means that only the process died. The page cache stays, and a later crash may still take it.
+      // `cutPower` asks its argument, for each unsynced sector, whether that sector survives.
       if (outcome === "torn") this.#files.cutPower(this.#drawTear(survivingShare));
       if (outcome === "lost") this.#files.cutPower(() => false);
       return write === null ? "nothing under way" : outcome;
@@ -200,8 +221,9 @@ export class SimulatedDisk {
   }
 
   /**
-   * Returns a function that says, for one unsynced sector after another, whether it survives the crash. Disks mostly
-   * write in order, so a tear usually keeps the first sectors, and less often scattered ones.
+   * Returns a function that says, for one unsynced sector after another, whether it survives the crash. The greater
+   * `share` (0 to 1) is, the more survive. Disks mostly write in order, so a torn write usually keeps the first
+   * sectors, and less often scattered ones.
    */
   #drawTear(share: number): () => boolean {
     if (this.random.chance(scatteredTearChance)) return () => this.random.chance(share);
@@ -236,15 +258,17 @@ export class SimulatedDisk {
     const opened = storage.open(files, {
       durable: () => this.#completeWrite(),
       failed: (error) => {
+        // A failure is excusable only if this disk has given the storage code an error. Otherwise it is a bug.
         const failure = this.#errorCount > 0 ? new DiskFailed(error.message) : error;
-        // The failure may be reported in the middle of the node's turn, which must end first.
+        // The node's code may be running right now. So the process ends in an event of its own, after that code.
         this.#deferUnlessCrashed(() => this.onFailure(failure));
       },
     });
 
     const found = JSON.stringify(inspectDisk?.(opened.disk));
     const durable = JSON.stringify(inspectDisk?.(this.image));
-    // The batch that was pending at the crash may have survived, so a difference is first put down to that batch.
+    // If the two differ, the batch that was pending at the crash may have survived, which is allowed. So apply that
+    // batch to the image, and compare again.
     const pendingAtCrash = this.#pendingAtCrash;
     if (found !== durable && pendingAtCrash !== null) this.system.applyBatch(this.image, pendingAtCrash.batch);
     const expected = JSON.stringify(inspectDisk?.(this.image));
@@ -255,6 +279,7 @@ export class SimulatedDisk {
     this.image = opened.disk;
   }
 
+  /** Applies the pending batch to the image, and tells the node that the batch is durable. */
   #completeWrite(): void {
     const write = this.#pending;
     if (write === null) return this.onFailure(new Error("a write was called durable, but none was under way"));
@@ -276,6 +301,7 @@ export class SimulatedDisk {
     this.queue.after(this.#drawFsyncNs() + extraNs, synced);
   }
 
+  /** Runs the action as a separate event at the current time, unless the node crashes first. */
   #deferUnlessCrashed(action: () => void): void {
     const crashCount = this.#crashCount;
     this.queue.after(0, () => {

@@ -1,10 +1,12 @@
 // The `Driver` of a simulation. The loop that generates the load needs a clock, timers and clients, and gets all three
-// from a driver. This one takes them from a world, so the same loop runs in virtual time.
+// from a driver. This one takes them from a simulated cluster, a *world* (`world.ts`), so the same loop runs in virtual
+// time.
 import type { ClientRequest, Driver, InvocationEvents, NodeName, RequestRepeat } from "../index.js";
 import type { EventQueue } from "./queue.js";
 
 /** A simulated client, as far as the driver uses it. */
 export interface DrivenClient {
+  /** Begins an operation. `repeat` asks for copies of its requests, and is null unless a fault wants duplicates. */
   invoke(request: ClientRequest, timeoutMs: number, events: InvocationEvents, repeat: RequestRepeat | null): void;
   /** Ends an open operation as indeterminate. */
   close(): void;
@@ -38,7 +40,8 @@ export function createSimulatedDriver(world: DrivenWorld): Driver {
       client.invoke({ function: name, key, input }, timeoutMs, hooks, repeat);
     },
     retire(thread) {
-      // Delete first: closing completes an open operation, whose hook may retire the thread again.
+      // Forget the client before closing it. Closing completes its open operation, and that operation's callback may
+      // call `retire` for this thread again.
       const client = clients.get(thread);
       clients.delete(thread);
       client?.close();

@@ -9,7 +9,7 @@ import type { WorldSettings } from "./settings.js";
 export interface Device {
   /** Throws if the disk is full. */
   beforeWrite(): void;
-  /** Tells the disk that a sync of a file that has grown begins. */
+  /** Called when a sync of a file that is new or has grown begins. */
   newFile(): void;
   /** Calls `end` after the time of a sync and `extraNs`, unless the node crashes first. */
   sync(extraNs: number, end: (error: Error | null) => void): void;
@@ -30,13 +30,17 @@ export class SimulatedFiles extends MemoryFiles implements Files {
     return super.write(name, isShort ? bytes.subarray(0, this.random.integer(1, bytes.length - 1)) : bytes, position);
   }
 
-  /** Runs a sync or an unlink in the background. A call that changes names or sizes also waits for the journal. */
+  /**
+   * Runs a sync or an unlink in the background. A call that changes names or sizes takes longer, because it also waits
+   * for the file system's journal.
+   */
   later(call: SlowCall, done: (error: Error | null) => void): void {
     // The name "." stands for the folder itself.
     const isFileSync = call.call === "fdatasync" && call.name !== ".";
     const changesOnlyData = isFileSync && !this.hasGrown(call.name);
     if (isFileSync && !changesOnlyData) this.device.newFile();
 
+    // `begin` notes what the call covers at this moment. `finishCall` puts that into effect if the call succeeds.
     const finishCall = this.begin(call);
     const journalNs = changesOnlyData ? 0 : this.settings.journalNs * this.random.unit();
     this.device.sync(journalNs, (error) => {

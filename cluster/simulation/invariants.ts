@@ -8,6 +8,7 @@
 // - A *claim* is what a message asserts about its sender: that it has *promised* a ballot (it will refuse lower ones),
 //   or that it has *accepted* the first `length` commands of the log under a ballot.
 // - An *epoch* is the time between two changes of a group's members. An *incarnation* is one start of a node.
+// - A *turn* is one call of a node's code with the inputs that have arrived. It may write one *batch* to the disk.
 //
 // The invariants hold under any number of crashes, pauses, cuts and resets. A batch may be lost or torn before its
 // fsync returns, but never afterwards.
@@ -20,7 +21,9 @@ export interface WatchedNode {
   readonly index: number;
   readonly name: NodeName;
   readonly incarnation: number;
+  /** The system's own code in the running process, or null while the node is down. */
   readonly node: { inspect(): NodeInspection | null } | null;
+  /** `image` is the durable state, and `forgotten` describes what the last start failed to recover (see `disk.ts`). */
   readonly disk: { readonly image: unknown; readonly forgotten?: string | null };
 }
 
@@ -77,7 +80,10 @@ class NodeRecord {
   wipedIn: number | null = null;
 }
 
-/** What the first node to get there reported about its group. All later nodes must report the same. */
+/**
+ * What the nodes of one group must agree on. The first node that reaches a length of the log, or an epoch, sets the
+ * entry for it, and every later node must report the same.
+ */
 interface GroupRecord {
   /** The hash of the decided log, by its length. */
   readonly logHashes: Map<number, string>;
@@ -87,7 +93,7 @@ interface GroupRecord {
   readonly members: Map<number, readonly number[]>;
 }
 
-/** Further violations are dropped, because a broken run would fill the memory with them. */
+/** Only this many violations are kept, because a broken run would otherwise fill the memory with them. */
 const maxViolations = 20;
 /** A group remembers the hashes of this many lengths of its log. */
 const maxHashesPerGroup = 200_000;
@@ -103,9 +109,11 @@ export function compareNumbers(left: readonly number[], right: readonly number[]
 }
 
 /**
- * Whether a sent promise already reported this acceptance.
- * The acceptance may then leave after the greater promise, because the order makes no difference to
- * the receiver. This happens when a node handles both in one turn.
+ * Whether the log that a sent promise described already includes this acceptance.
+ *
+ * An acceptance under a lower ballot must not follow a promise, because the new leader would not know of it. But a node
+ * that accepts and then promises in one turn may send the two messages in either order. That is harmless if the promise
+ * itself has told the new leader of the accepted commands.
  */
 function isReportedByPromise(promisedLog: NodeRecord["sentLog"], { ballot, length }: MessageClaim): boolean {
   return promisedLog !== null && compareNumbers(promisedLog.accepted, ballot) === 0 && promisedLog.length >= length;
@@ -114,13 +122,14 @@ function isReportedByPromise(promisedLog: NodeRecord["sentLog"], { ballot, lengt
 export class Invariants {
   readonly #nodes: NodeRecord[];
   readonly #groups = new Map<number, GroupRecord>();
-  /** The node and start that first led each ballot, by "group/ballot". */
+  /** The first leader of each ballot, as a text that names the node and its start. The key is "group/ballot". */
   readonly #leaders = new Map<string, string>();
   readonly violations: InvariantViolation[] = [];
   /** How often each invariant was checked. An invariant that was never checked proves nothing. */
   readonly checks: { [Name in InvariantName]: number };
 
   constructor(
+    /** The number of nodes. */
     count: number,
     private readonly system: DeterministicSystem,
     private readonly nowNs: () => number,
@@ -130,7 +139,7 @@ export class Invariants {
     this.checks = Object.fromEntries(invariantNames.map((name) => [name, 0])) as { [Name in InvariantName]: number };
   }
 
-  /** The number of ballots under which a node has proposed. */
+  /** The number of ballots under which some node was seen to lead. */
   get leaderships(): number {
     return this.#leaders.size;
   }
@@ -167,9 +176,10 @@ export class Invariants {
     record.sentLog = null;
   }
 
-  /** Checks a node after a turn that writes. Other turns cannot change the checked state. */
+  /** Checks a node after a turn that writes to the disk. The state is not inspected after other turns. */
   wrote(node: WatchedNode): void {
-    // The first turn is part of the start, and may already write a snapshot.
+    // A node's first turn runs inside its start, before the world calls `started`. If that turn writes, call `started`
+    // here, so that the new process is not compared with the state of the previous one.
     if (this.#nodeRecord(node).incarnation !== node.incarnation) this.started(node);
     const state = node.node?.inspect() ?? null;
     if (state !== null) this.saw(node, state);
@@ -200,7 +210,10 @@ export class Invariants {
     this.#check(node, "links keep their order", !isOvertaken, message);
   }
 
-  /** Records whether a partitioned group served in time while one node still heard a majority. */
+  /**
+   * Records a check of liveness that the caller has made. `holds` says whether the node's group served in time, in a
+   * situation in which it had to, such as a partition in which one node still hears a majority.
+   */
   serves(node: WatchedNode, holds: boolean, message: () => string): void {
     this.#check(node, "a connected group serves", holds, message);
   }
@@ -220,6 +233,9 @@ export class Invariants {
     }
   }
 
+  /**
+   * Checks that a promise is on the disk, and that the log which it reports lacks nothing that the node has accepted.
+   */
   #checkPromise(node: WatchedNode, { ballot, log }: MessageClaim, disk: DiskInspection): void {
     const record = this.#nodeRecord(node);
     const describeEarlyPromise = () => `${node.name} sent its promise of ${ballot.join(".")} before it was durable`;
@@ -237,6 +253,7 @@ export class Invariants {
     record.sentLog = log ?? null;
   }
 
+  /** Checks that an acceptance breaks no earlier promise, and that it is on the disk. */
   #checkAcceptance(node: WatchedNode, claim: MessageClaim, disk: DiskInspection): void {
     const record = this.#nodeRecord(node);
     const { ballot, length } = claim;
@@ -248,6 +265,7 @@ export class Invariants {
     this.#check(node, "promises are kept", keepsPromise, describeBrokenPromise);
     record.sentAccepted = claim;
 
+    // An acceptance of a greater ballot on the disk has superseded this one, so the length no longer tells anything.
     const order = compareNumbers(disk.accepted, ballot);
     const isDurable = order > 0 || (order === 0 && disk.length >= length);
     const describeEarlyAcceptance = () =>
@@ -256,6 +274,7 @@ export class Invariants {
     this.#check(node, "claims are durable", isDurable, describeEarlyAcceptance);
   }
 
+  /** Checks that the node has the same members in its epoch as all other nodes have had in that epoch. */
   #checkMembers(node: WatchedNode, { group, epoch, members }: NodeInspection): void {
     const record = this.#nodeRecord(node);
     record.group = group;
@@ -291,6 +310,7 @@ export class Invariants {
     const record = this.#nodeRecord(node);
     const led = record.incarnation === node.incarnation ? record.led : null;
     if (led !== null && compareNumbers(led, state.ballot) === 0) {
+      // This leadership was checked when it began, so only count the check.
       this.checks["one leader per ballot"] += 1;
       return;
     }
@@ -308,6 +328,7 @@ export class Invariants {
     this.#check(node, "one leader per ballot", firstLeader === undefined || firstLeader === leader, describeTwoLeaders);
   }
 
+  /** Checks that the node's decided log and its state equal those of other nodes at the same length of the log. */
   #checkDecidedPrefix(node: WatchedNode, state: NodeInspection): void {
     const group = this.#groupRecord(state.group);
     const { decided, logHash, stateHash } = state;
@@ -319,6 +340,7 @@ export class Invariants {
     });
   }
 
+  /** Compares `hash` with the entry of `hashes` for the length `decided`, or makes it that entry if there is none. */
   #checkSameHash(
     node: WatchedNode,
     hashes: Map<number, string>,
@@ -363,7 +385,11 @@ export class Invariants {
   }
 }
 
-/** Wraps the violations that a world has found as a checker, so that they enter the verdict like any other. */
+/**
+ * Wraps the violations that a simulation has found as a checker, so that they enter the verdict like any other.
+ * `checks` says how often each invariant was checked. A violation's `fingerprint`, by which Minos recognises the same
+ * bug in other runs, names only its class and its invariant.
+ */
 export function judgeInvariants(
   violations: readonly InvariantViolation[],
   checks: Readonly<Record<InvariantName, number>>,

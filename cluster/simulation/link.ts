@@ -1,5 +1,8 @@
 // The state of a *link*: one direction between two simulated nodes. The sender has at most one connection to the
 // receiver at a time, and dials a new one whenever that ends. Frames of older connections may still be on their way.
+// The sender's first frame is a *Hello*, which the receiver answers with a *Welcome*. A partition *cuts* a link, and a
+// *stall* is a cut that holds frames back until it is healed.
+//
 // This file holds only the data; `network.ts` moves the frames, and explains the model.
 import type { ConnectionGate, ConnectionRank, CutMode, DeterministicLinks, LinkShape } from "../index.js";
 
@@ -54,7 +57,7 @@ export class Link {
   shape: LinkShape | null = null;
   /** Whether an attempt to connect is scheduled. */
   dialling = false;
-  /** The system's own code that numbers the sender's connections. */
+  /** The system's own code that numbers the sender's connections. Each call returns the next number. */
   nextNumber: () => number;
   /** The pause before the next attempt to connect. */
   pauseNs = firstPauseNs;
@@ -73,12 +76,13 @@ export class Link {
   gate: ConnectionGate<Connection>;
   /** The newest connection from which the running process of `to` has got messages. */
   newestHeard: Connection | null = null;
-  /** When the link has transmitted all earlier frames, so that the next one can start. */
+  /** The time at which the link has finished transmitting all earlier frames, so that the next one can start. */
   freeNs = 0;
   /** The connections of which a stall holds frames back. */
   stalledConnections: Connection[] = [];
 
   constructor(
+    /** The index of the sender, from 0. `to` is that of the receiver. */
     readonly from: number,
     readonly to: number,
     rules: DeterministicLinks,
@@ -89,8 +93,9 @@ export class Link {
 }
 
 /**
- * The rules for a system that brings none. The sender numbers its connections 1, 2, 3, …, and the receiver listens
- * only to the connection with the greatest pair (incarnation, number).
+ * The rules of connections for a system that defines none. The sender numbers its connections 1, 2, 3, … in each of its
+ * starts. The receiver's *gate* admits a connection only if its pair (start, number) is the greatest so far, and takes
+ * messages only from the connection that it admitted last.
  */
 export const defaultRules: DeterministicLinks = {
   numbering: () => {

@@ -12,9 +12,15 @@ const beginningMs = 1_577_836_800_000;
 /** The machine whose code is running, or null outside of `Machine.run`. */
 let currentMachine: Machine | null = null;
 
+/** The real `Date`, which stays reachable here while the global one is replaced. */
 const realDate = Date;
+
+/** The virtual `Date.now`. */
 const wallMs = (): number => Math.floor(currentMachine?.wallMs ?? realDate.now());
+
+/** The replacements for `Date`, `performance.now`, `process.hrtime.bigint` and `Math.random`. */
 const virtualGlobals = {
+  // The three traps cover `Date.now()`, `Date()` and `new Date()`. With arguments, `new Date(…)` works as usual.
   Date: new Proxy(Date, {
     get: (target, name) => (name === "now" ? wallMs : Reflect.get(target, name)),
     apply: (target) => new target(wallMs()).toString(),
@@ -26,7 +32,9 @@ const virtualGlobals = {
 };
 
 export class Machine {
+  /** The fault of this machine's clock, or null if the clock is right. */
   #trouble: ClockTrouble | null = null;
+  /** The value of `monotonicMs` at which that fault began. */
   #troubleSinceMs = 0;
 
   constructor(
@@ -59,7 +67,7 @@ export class Machine {
     this.#troubleSinceMs = this.monotonicMs;
   }
 
-  /** Runs the system's code on this machine. */
+  /** Runs the system's code with this machine's clocks and random numbers in place of the real ones. */
   run<T>(code: () => T): T {
     const { Date: date, performance: timer } = globalThis;
     const { hrtime } = process;
@@ -69,7 +77,7 @@ export class Machine {
     const bigint = hrtime.bigint;
     const random = Math.random;
 
-    // oxlint-disable-next-line typescript/no-this-alias -- the virtual functions are made only once
+    // oxlint-disable-next-line typescript/no-this-alias -- the virtual globals are shared, and find their machine here
     currentMachine = this;
     globalThis.Date = virtualGlobals.Date;
     timer.now = virtualGlobals.now;
@@ -90,6 +98,7 @@ export class Machine {
   /** How far the fault puts the time of day ahead of the true time. The result is negative if the clock is behind. */
   #aheadMs(): number {
     const trouble = this.#trouble;
+    // A fault of the kind "rate" changes the speed of timers, which a simulation does not support.
     if (trouble === null || trouble.how === "rate") return 0;
 
     const sinceMs = this.monotonicMs - this.#troubleSinceMs;

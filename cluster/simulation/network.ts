@@ -18,19 +18,25 @@ import { firstPauseNs, longestPauseNs, defaultRules, Link, type Connection, type
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 
+/** The size of a frame's header. */
 const frameBytes = 16;
+/** The size that each message adds to its frame. */
 const messageBytes = 64;
+/** The size of a Hello, and also of a Welcome. */
 const helloBytes = 96;
 
 /** The network's view of the nodes, which it numbers from 0. */
 export interface NetworkHosts {
-  /** The incarnation of the node's process; null while it is down. */
+  /** Which start of the node is running, counted from 1. Null while the node is down. */
   incarnation(node: number): number | null;
   /** The identity of the node's disk, which its Hello names. */
   identity(node: number): string;
   /** Runs the action now or when the node resumes. Drops it if the node dies first. */
   whenRunning(node: number, action: () => void): void;
-  /** Tells a node that its connection from ("in") or to ("out") a peer came up or went down. */
+  /**
+   * Tells a node that its connection from ("in") or to ("out") a peer came up or went down. `identity` is the peer's
+   * disk, and is given when an incoming connection comes up.
+   */
   linkChanged(node: number, peer: number, direction: "in" | "out", up: boolean, identity?: string): void;
   /** Hands messages to node `to`. `isOvertaken` means that it has already got later messages of `from`. */
   deliver(to: number, from: number, messages: readonly unknown[], isOvertaken: boolean): void;
@@ -45,6 +51,7 @@ export class SimulatedNetwork {
   messages = 0;
 
   constructor(
+    /** The number of nodes. */
     private readonly count: number,
     private readonly queue: EventQueue,
     private readonly random: Random,
@@ -81,7 +88,7 @@ export class SimulatedNetwork {
     this.#sendFrame(link, connection, frameBytes + messageBytes * messages.length, messages);
   }
 
-  /** Lets a process that has just started dial all its peers. As a receiver, it knows of no earlier connection. */
+  /** Lets a process that has just started dial all its peers. The new process knows nothing of earlier connections. */
   started(node: number): void {
     for (const link of this.links) {
       if (link.from === node) {
@@ -105,6 +112,7 @@ export class SimulatedNetwork {
     this.#close(this.link(from, to));
   }
 
+  /** Cuts a link, until `heal`. The top of this file explains the modes. */
   cut(from: number, to: number, mode: CutMode): void {
     const link = this.link(from, to);
     if (link.cut !== null) throw new Error("the link is cut already");
@@ -112,6 +120,7 @@ export class SimulatedNetwork {
     if (mode === "reset") this.#close(link);
   }
 
+  /** Gives a link more latency or less bandwidth, until `heal`. */
   shape(from: number, to: number, shape: LinkShape): void {
     this.link(from, to).shape = shape;
   }
@@ -143,6 +152,7 @@ export class SimulatedNetwork {
     link.pauseNs = Math.min(link.pauseNs, firstPauseNs * 4);
   }
 
+  /** Puts a frame on a connection, where a cut may discard or hold it. `messages` is null for a Hello. */
   #sendFrame(link: Link, connection: Connection, bytes: number, messages: readonly unknown[] | null): void {
     const position = connection.sent;
     connection.sent += 1;
@@ -183,6 +193,7 @@ export class SimulatedNetwork {
       // A cut also holds or discards the frames that were already in flight.
       if (link.cut === "drop") {
         connection.broken = true;
+        // From now on, no frame of this connection is delivered, because TCP delivers nothing after a missing byte.
         connection.lostFrom = 0;
         link.lostBytes += bytes;
       } else if (link.cut === "stall") this.#holdBack(link, connection, frame);
@@ -190,6 +201,7 @@ export class SimulatedNetwork {
     });
   }
 
+  /** Hands a frame to its receiver, unless the frame is lost, the receiver has restarted, or its gate ignores it. */
   #arrive(link: Link, connection: Connection, { position, bytes, messages }: Frame): void {
     connection.arrived = position + 1;
     if (position >= connection.lostFrom) {
@@ -209,7 +221,9 @@ export class SimulatedNetwork {
     const newest = link.newestHeard ?? connection;
     if (connection.ordinal >= newest.ordinal) link.newestHeard = connection;
 
-    // A wiped disk counts its starts anew, so a receiver cannot be expected to order the connections of two disks.
+    // The messages are overtaken if the receiver has already got some from a newer connection, which breaks an
+    // invariant. Connections of two different disks are exempt: a wiped disk counts its starts from 1 again, so the
+    // receiver cannot know which is newer.
     const isOvertaken = connection.ordinal < newest.ordinal && connection.senderIdentity === newest.senderIdentity;
     this.hosts.deliver(link.to, link.from, messages, isOvertaken);
   }
@@ -235,15 +249,22 @@ export class SimulatedNetwork {
     if (incarnation === null) return;
 
     link.dialling = true;
-    this.queue.after(link.pauseNs * (0.9 + 0.2 * this.random.unit()) + this.#drawDelayNs(null), () => {
+    // The pause varies by up to 10 % either way, and the attempt then needs one latency to reach the receiver.
+    const pauseNs = link.pauseNs * (0.9 + 0.2 * this.random.unit());
+    this.queue.after(pauseNs + this.#drawDelayNs(null), () => {
       link.dialling = false;
+
+      // The process that dialled is gone. If a new one has started, that one dials now.
+      if (this.hosts.incarnation(link.from) !== incarnation) return this.#dial(link);
+
       const receiverIncarnation = this.hosts.incarnation(link.to);
-      if (this.hosts.incarnation(link.from) !== incarnation) this.#dial(link);
-      else if (receiverIncarnation === null || link.cut === "reset") {
+      if (receiverIncarnation === null || link.cut === "reset") {
         link.refused += 1;
         link.pauseNs = Math.min(longestPauseNs, link.pauseNs * 2);
-        this.#dial(link);
-      } else this.#connect(link, incarnation, receiverIncarnation);
+        return this.#dial(link);
+      }
+
+      this.#connect(link, incarnation, receiverIncarnation);
     });
   }
 
@@ -268,6 +289,7 @@ export class SimulatedNetwork {
     this.#sendFrame(link, connection, helloBytes, null);
   }
 
+  /** Lets the receiver's gate admit or refuse a new connection. An admitted one replaces the connection before it. */
   #receiveHello(link: Link, connection: Connection): void {
     const { senderIdentity: identity, senderIncarnation: incarnation, number } = connection;
     const superseded = link.gate.current;
@@ -276,7 +298,8 @@ export class SimulatedNetwork {
       return;
     }
 
-    // If the Hello came late from the sender's earlier, wiped disk, it displaces the sender's current connection.
+    // The admitted connection usually replaces one that has ended. But a late Hello from before a wipe of the sender's
+    // disk can replace the sender's current connection. That connection then ends, so that the sender dials again.
     if (superseded !== null && superseded === link.connection) this.#close(link);
     if (superseded !== null) this.hosts.linkChanged(link.to, link.from, "in", false);
     this.hosts.linkChanged(link.to, link.from, "in", true, connection.senderIdentity);
@@ -326,6 +349,7 @@ export class SimulatedNetwork {
       if (connection.welcomed && this.hosts.incarnation(link.from) === connection.senderIncarnation)
         this.hosts.linkChanged(link.from, link.to, "out", false);
 
+      // The receiver learns of the end after a random time of up to four latencies.
       this.queue.after(this.#drawDelayNs(null) * 4 * this.random.unit(), () => {
         if (this.hosts.incarnation(link.to) !== connection.receiverIncarnation) return;
         this.hosts.whenRunning(link.to, () => {

@@ -48,8 +48,9 @@ export class SimulatedNode {
   state: "never-started" | "running" | "paused" | "exited" = "never-started";
   /** How often the node has been started. */
   incarnation = 0;
-  /** Processor time of the present process, as its turns add up. */
+  /** The virtual processor time that the turns of the current process have cost. */
   cpuNs = 0;
+  /** The number of turns in all starts, for statistics. */
   turns = 0;
   /** How the last process ended. Null while a process runs, and before the first start. */
   exit: { readonly code: number | null; readonly signal: string | null } | null = null;
@@ -60,9 +61,11 @@ export class SimulatedNode {
   readonly #identity: NodeIdentity;
   /** The time between two timer ticks, which includes this node's drift. */
   readonly #tickNs: number;
+  /** The inputs that wait for the next turn. */
   #inbox: NodeInput[] = [];
   /** Actions that wait until the paused process resumes. */
   #waiting: (() => void)[] = [];
+  /** The time at which the process has finished its last turn, and can begin the next. */
   #busyUntilNs = 0;
   #isTurnScheduled = false;
 
@@ -81,6 +84,7 @@ export class SimulatedNode {
     this.name = name;
 
     this.machine = new Machine(queue, random.fork("machine"));
+    // The node's timer runs too fast or too slow by a fixed fraction, of up to `driftPpm` parts per million.
     const drift = (2 * random.unit() - 1) * settings.driftPpm * 1e-6;
     this.#tickNs = Math.round(system.tickMs * 1e6 * (1 + drift));
 
@@ -102,19 +106,25 @@ export class SimulatedNode {
   }
 
   /**
-   * The identity that the node is given for its disk. A real node would draw a new one when it finds its disk empty.
+   * The id by which the system tells this disk from the node's earlier, wiped ones. A real node would draw a random id
+   * when it finds its disk empty. A simulated node is given this text, which changes with each wipe.
    */
   get #diskIdentity(): string {
     const { wipes } = this.disk;
     return wipes === 0 ? `disk of ${this.name}` : `disk of ${this.name}, emptied ${wipes} times`;
   }
 
-  /** The identity that the node presents to its peers. */
+  /**
+   * The id of the disk that the node names to its peers: the one that its own code reports, or else `#diskIdentity`.
+   */
   get identity(): string {
     return this.node?.identity ?? this.#diskIdentity;
   }
 
-  /** Why the node is permanently out of service; null if it is not. */
+  /**
+   * Why the node is out of service for good, or null if it is not. Either the system has refused its damaged disk, or
+   * the disk was wiped and the cluster has not taken the node back.
+   */
   get lost(): string | null {
     const { refusal, wipes } = this.disk;
     if (refusal !== null) return refusal;
@@ -144,6 +154,7 @@ export class SimulatedNode {
     }
 
     this.#runTurn();
+    // The first tick comes after a random part of the period, so that the nodes do not tick in step.
     this.#startTicking(incarnation, this.#tickNs * this.random.unit());
   }
 
@@ -212,6 +223,7 @@ export class SimulatedNode {
     try {
       const output = this.machine.run(() => node.turn(inputs, this.machine.wallMs));
       this.hooks.turned(this, output);
+      // The system numbers nodes from 1, and the simulator from 0.
       for (const { to, messages } of output.sends) this.hooks.send(this.index, to - 1, messages);
       if (output.write !== null) this.disk.write(output.write);
       for (const { connection, response } of output.answers) this.hooks.answer(connection, response);
@@ -220,11 +232,13 @@ export class SimulatedNode {
     }
   }
 
+  /** Ends the process as an uncaught error would, with exit code 1. */
   #die(error: unknown): void {
     this.crash({ code: 1, signal: null });
     this.hooks.died(this, error instanceof Error ? error : new Error(String(error)));
   }
 
+  /** Starts the node's periodic timer, first after `delayNs`. The timer stops when this start of the node ends. */
   #startTicking(incarnation: number, delayNs: number): void {
     const tick = (): void => {
       if (this.incarnation !== incarnation || this.node === null) return;

@@ -20,7 +20,7 @@ export class EventQueue {
   #lastOrder = 0;
   #doneCount = 0;
 
-  /** Nanoseconds since the world began; only grows. */
+  /** The virtual time, in nanoseconds since the simulation began. It never goes back. */
   get nowNs(): number {
     return this.#nowNs;
   }
@@ -30,7 +30,7 @@ export class EventQueue {
     return this.#doneCount;
   }
 
-  /** When the next event happens; null when nothing is event. */
+  /** The time of the next event, or null if the queue is empty. */
   get nextNs(): number | null {
     return this.#heap[0]?.timeNs ?? null;
   }
@@ -39,7 +39,7 @@ export class EventQueue {
     return this.at(this.#nowNs + delayNs, run);
   }
 
-  /** Schedules an event, at the earliest now. Times are whole nanoseconds. */
+  /** Schedules an event. The time is rounded up to whole nanoseconds, and a time in the past means now. */
   at(timeNs: number, run: () => void): ScheduledEvent {
     const heap = this.#heap;
     if (heap.length >= maxPendingEvents) throw new Error(`more than ${maxPendingEvents} events are planned`);
@@ -78,6 +78,7 @@ export class EventQueue {
         onEnd?.();
         resolve();
       };
+      // A positive delay takes at least 1 ns, so that a caller that waits in a loop always makes time advance.
       const event = this.after(ms > 0 ? Math.max(1, ms * 1e6) : 0, finish);
       signal.addEventListener("abort", finish, { once: true });
     });

@@ -1,6 +1,6 @@
-// The physical properties of a simulated world: how fast its links and disks are, how its clocks drift, and what a
-// crash does to a write. Each seed draws other values, because many bugs show only at certain ratios, such as a disk
-// that is slower than the network (swarm testing). A plan can *pin* any setting to a fixed value.
+// The physical properties of a simulated cluster, a *world*: how fast its links and disks are, how its clocks drift,
+// and what a crash does to a write. Each seed draws other values, because many bugs show only at certain ratios, such
+// as a disk that is slower than the network (swarm testing). A run's plan can *pin* any setting to a fixed value.
 import { createRandom } from "../../common/index.js";
 import { type JsonValue } from "../../history/index.js";
 
@@ -8,8 +8,9 @@ import { type JsonValue } from "../../history/index.js";
 export interface WorldSettings {
   /** The median one-way latency between nodes. */
   readonly latencyNs: number;
-  /** The chance that a message takes up to `tailFactor` times as long. */
+  /** The chance that a message is unusually slow. */
   readonly tailChance: number;
+  /** Such a message takes up to this many times as long as the others. */
   readonly tailFactor: number;
   /** The bandwidth of each link between nodes. */
   readonly linkBytesPerS: number;
@@ -28,7 +29,7 @@ export interface WorldSettings {
   readonly tornAtCrashChance: number;
   /** The maximum drift of a node's timer ticks, in parts per million. */
   readonly driftPpm: number;
-  /** The processor time that each turn of a node costs (see `node.ts`). */
+  /** The processor time of each *turn*, in which a node handles the inputs that have arrived (see `node.ts`). */
   readonly turnNs: number;
   /** The processor time that each input adds to its turn. */
   readonly inputNs: number;
@@ -49,6 +50,7 @@ const millisecondNs = 1_000_000;
 /** Draws every setting. The order of the fields is the order of the draws, and decides what a seed means. */
 function drawAll(seed: number): WorldSettings {
   const random = createRandom(seed, "world settings");
+  // Draws a number between `low` and `high`, such that each order of magnitude is equally likely.
   const logUniform = (low: number, high: number): number => low * (high / low) ** random.unit();
   const logUniformInteger = (low: number, high: number): number => Math.round(logUniform(low, high));
 

@@ -51,12 +51,14 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     initialValue,
     functions,
     peerAddressing: "per-observer",
+    // A description needs ports and a time limit for booting. Nothing listens on these ports.
     ports: { client: 7000, peer: 7001, admin: 7002 },
     timing: { electionTimeoutMs, bootTimeoutMs: 15_000, loadAfterReturnMs },
     refuses: refuses ?? requireWholeGroups,
     launch: () => throwOnlySimulated(name),
     status: () => throwOnlySimulated(name),
     connect: () => throwOnlySimulated(name),
+    // Minos checks decided logs only if `decisions` exists. A simulation reads them from the nodes, and never calls it.
     ...(hasLog === true ? { decisions: () => throwOnlySimulated(name) } : {}),
     groupOfKey: groupOfKey ?? ((_, groups) => groups[0]?.group ?? 0),
     deterministic: () => Promise.resolve(deterministic),

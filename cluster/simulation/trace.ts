@@ -17,7 +17,7 @@ import type { Link } from "./link.js";
 /** When a trace grows beyond this many events, it drops the older half. */
 const maxEvents = 100_000;
 
-/** The state of a link that decides the fate of a message. */
+/** The part of a link's state that decides what becomes of a message: whether it is sent, held back or discarded. */
 type SendingLink = Pick<Link, "connection" | "cut">;
 
 /** A message in flight. */
@@ -29,14 +29,16 @@ interface SentMessage {
 
 export class Trace {
   #events: TraceEvent[] = [];
+  /** The virtual time at which the history's clock reads 0. */
   #originNs = 0;
+  /** The number of old events that were dropped. */
   #dropped = 0;
   #lastMessageId = 0;
   /** Messages in flight, by the array in which they were sent, and then by the name of their receiver. */
   readonly #inFlight = new WeakMap<readonly unknown[], Map<string, readonly SentMessage[]>>();
   /** Each node's last traced state, as JSON. */
   readonly #states = new Map<string, string>();
-  /** The write of each node whose fsync has not returned. */
+  /** For each node, the number of its write whose fsync has not returned. */
   readonly #pendingWrites = new Map<string, number>();
 
   constructor(private readonly system: DeterministicSystem) {}
@@ -60,6 +62,7 @@ export class Trace {
     return [this.header, ...this.events()].map((line) => `${JSON.stringify(line)}\n`).join("");
   }
 
+  /** Records that `node` sends messages to `to`. `received` recognises them by the identity of the array `messages`. */
   sent(timeNs: number, node: string, to: string, messages: readonly unknown[], link: SendingLink): void {
     const fate = fateOf(link);
     const sent = messages.map((message): SentMessage => {
@@ -74,6 +77,7 @@ export class Trace {
     for (const { id, message } of sent) this.#add({ time_ns: timeNs, node, what: "send", id, to, fate, message });
   }
 
+  /** Records that messages of `from` have reached `node`. */
   received(timeNs: number, from: string, node: string, messages: readonly unknown[]): void {
     for (const { id, message } of this.#inFlight.get(messages)?.get(node) ?? []) {
       const { kind, topic, text } = message;
@@ -81,7 +85,10 @@ export class Trace {
     }
   }
 
-  /** Records a node's state if its turn has changed it, and the batch that the turn writes. */
+  /**
+   * Called after each *turn*, in which a node handles its inputs (`node.ts`). Records the node's state if it has
+   * changed, and the batch that the turn writes to the disk.
+   */
   turned(timeNs: number, { name, node }: SimulatedNode, { write }: NodeOutput): void {
     const state = node?.traceState?.() ?? null;
     const text = JSON.stringify(state);
@@ -97,6 +104,7 @@ export class Trace {
     this.#add({ time_ns: timeNs, node: name, what: "write", write: number, changes });
   }
 
+  /** Records that the fsync of a node's write with this number has returned. */
   durable(timeNs: number, node: string, write: number): void {
     this.#pendingWrites.delete(node);
     this.#add({ time_ns: timeNs, node, what: "durable", write });
@@ -172,6 +180,7 @@ function fateOf({ connection, cut }: SendingLink): SendFate {
   return cut === null ? "sent" : "discarded by a cut";
 }
 
+/** If the system does not describe a value for the trace, the trace shows this many characters of its JSON. */
 const maxJsonLength = 400;
 
 const asJson = (value: unknown): string => (JSON.stringify(value) ?? "nothing").slice(0, maxJsonLength);

@@ -1,7 +1,7 @@
-// The cluster of a simulated run. `SimulatedCluster` (`cluster.ts`) provides the faults; this subclass builds the world
-// from the run's plan, and also gives the run its clock and timers (`runtime`), a view into the nodes (`inside`), and a
-// checker for the invariants. It reads no real clock, so equal plan, build and seed give the same history, byte for
-// byte.
+// The cluster of a simulated run. `SimulatedCluster` (`cluster.ts`) provides the faults. This subclass builds the
+// *world*, the simulated nodes and network (`world.ts`), from the run's plan. It also gives the run its clock and
+// timers (`runtime`), a view into the nodes (`inside`), and a checker for the invariants. It reads no real clock, so
+// equal plan, build and seed give the same history, byte for byte.
 import type { Checker } from "../../checker/index.js";
 import type {
   CapabilityName,
@@ -15,6 +15,7 @@ import type {
 import { SimulatedCluster } from "./cluster.js";
 import { createSimulatedDriver } from "./driver.js";
 import { judgeInvariants, type InvariantViolation } from "./invariants.js";
+import type { SimulatedNode } from "./node.js";
 import { parseSettings } from "./settings.js";
 import type { Trace } from "./trace.js";
 import { World } from "./world.js";
@@ -26,7 +27,7 @@ export interface WorldClusterOptions extends Pick<ClusterOptions, "system" | "no
   readonly trace?: Trace | undefined;
 }
 
-/** The option of a plan's nemesis that pins settings of the world. */
+/** The name of the option in a plan's nemesis that fixes settings of the world, which the seed would otherwise draw. */
 export const settingsOption = "settings";
 
 /** The status of every node is sampled this often. */
@@ -37,6 +38,7 @@ const graceNs = 600e9;
 export class WorldCluster extends SimulatedCluster {
   /** The log index of the last snapshot that each node was seen to have. */
   readonly #snapshotIndexes = new Map<NodeName, number>();
+  /** The listeners that the run has set through `inside`, or null. */
   #onSnapshot: Parameters<Required<Inside>["onSnapshot"]>[0] | null = null;
   #onViolation: Parameters<Required<Inside>["onViolation"]>[0] | null = null;
   /** The world's time at which the history's clock reads 0. Null until the load begins. */
@@ -46,7 +48,8 @@ export class WorldCluster extends SimulatedCluster {
     const { system, nodes, replication, plan, deterministic, invariants = true, trace } = options;
     super(system, nodes);
 
-    // Only a disk with files has files to damage (see `disk.ts`).
+    // A simulated disk has files only in one of its two modes (see `disk.ts`). A plan that damages a file needs that
+    // mode.
     const needsFiles = plan?.nemesis.faults.some(({ kind }) => kind === "damage-file") === true;
     const pinnedByPlan = parseSettings(plan?.nemesis.options[settingsOption]);
     const pinned = needsFiles ? { ...pinnedByPlan, usesFiles: 1 } : pinnedByPlan;
@@ -61,14 +64,19 @@ export class WorldCluster extends SimulatedCluster {
       invariants,
       trace,
       onViolation: (violation) => this.#onViolation?.(violation),
-      onWrite: ({ name, node }) => {
-        if (this.#onSnapshot === null) return;
-        const { group = 0, snapshotIndex = 0 } = node?.inspect() ?? {};
-        if (snapshotIndex === (this.#snapshotIndexes.get(name) ?? 0)) return;
-        this.#snapshotIndexes.set(name, snapshotIndex);
-        this.#onSnapshot(name, group);
-      },
+      onWrite: (node) => this.#reportNewSnapshot(node),
     });
+  }
+
+  /** Tells the listener if the node's latest snapshot is another one than after its previous write. */
+  #reportNewSnapshot({ name, node }: SimulatedNode): void {
+    if (this.#onSnapshot === null) return;
+
+    const { group = 0, snapshotIndex = 0 } = node?.inspect() ?? {};
+    if (snapshotIndex === (this.#snapshotIndexes.get(name) ?? 0)) return;
+
+    this.#snapshotIndexes.set(name, snapshotIndex);
+    this.#onSnapshot(name, group);
   }
 
   override whyUnsupported(name: CapabilityName): string | null {
@@ -106,6 +114,7 @@ export class WorldCluster extends SimulatedCluster {
       for (const { name, lost } of this.world.nodes) if (lost !== null) lostNodes.push({ node: name, reason: lost });
       return lostNodes;
     },
+    // Reports a group that has elected no leader after booting, as a broken invariant of its first member.
     leaderless: ({ group, members: [member] }) => {
       const { invariants } = this.world;
       const message = `group ${group} had no leader that its members agree on ${this.system.timing.bootTimeoutMs} ms after boot, before any fault`;
@@ -148,6 +157,7 @@ export class WorldCluster extends SimulatedCluster {
     },
   };
 
+  /** A node's status and processor time right now, in the form in which a run records them. */
   #sample(name: NodeName): StatusSample {
     const { state, cpuNs } = this.world.nodeNamed(name);
     const status = this.#inside.statusOf(name);

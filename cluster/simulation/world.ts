@@ -45,14 +45,14 @@ export interface WorldOptions {
   /** Check invariants while it runs; default true. */
   readonly invariants?: boolean;
   readonly onViolation?: (violation: InvariantViolation) => void;
-  /** Called after each turn that writes. */
+  /** Called after each *turn* of a node (a call of its code, see `node.ts`) that writes to the disk. */
   readonly onWrite?: (node: SimulatedNode) => void;
   readonly trace?: Trace | undefined;
 }
 
 /**
- * Sees each message when it is sent and when it arrives. A watcher is called in the middle of a node's turn or of a
- * delivery, so it must not inject a fault at once, but schedule it on the queue.
+ * Sees each message when it is sent and when it arrives. A watcher is called while a node's output is being sent or a
+ * message is being delivered, so it must not inject a fault at once, but schedule it on the queue.
  */
 export type MessageWatcher = (
   stage: "sent" | "received",
@@ -65,7 +65,7 @@ export type MessageWatcher = (
 const logTailLength = 40;
 /** When a node's log grows beyond this many lines, the older half is dropped. */
 const maxLogLines = 10_000;
-/** `drive` lets promises continue after at most this many events. */
+/** `drive` runs at most this many events in a row before it lets promises continue. */
 const eventsPerSlice = 512;
 
 export class World {
@@ -147,6 +147,7 @@ export class World {
       identity: (index) => this.node(index).identity,
       whenRunning: (index, action) => this.node(index).whenRunning(action),
       linkChanged: (index, peer, direction, up, identity) => {
+        // Only an incoming connection that has come up names the peer's disk.
         const hello = identity === undefined ? {} : { identity };
         const input = { type: "link", peer: peer + 1, direction, up, ...hello } as const;
         this.node(index).whenRunning(() => this.node(index).post(input));
@@ -197,6 +198,7 @@ export class World {
     this.#listeners.push(listener);
   }
 
+  /** The lines of a node's log, which tell its starts, exits and faults. */
   log(name: NodeName): readonly string[] {
     return this.#logs[this.names.indexOf(name)] ?? [];
   }
@@ -213,6 +215,7 @@ export class World {
     this.#emit({ type: "started", node: name, pid: pidOf(node), incarnation: String(node.incarnation) });
   }
 
+  /** Ends a node's process at once. The signal only decides how the exit is reported: SIGTERM gives exit code 0. */
   stop(name: NodeName, signal: "SIGKILL" | "SIGTERM"): void {
     const node = this.nodeNamed(name);
     const outcome = node.crash(signal === "SIGKILL" ? { code: null, signal } : { code: 0, signal: null });
@@ -284,6 +287,7 @@ export class World {
     disk.heal();
   }
 
+  /** Cuts one direction between two nodes, until `heal` is called. `network.ts` explains the modes. */
   cut({ from, to }: DirectedLink, mode: CutMode): void {
     this.#trace?.fault(this.queue.nowNs, "cut", from, mode, to);
     this.network.cut(this.names.indexOf(from), this.names.indexOf(to), mode);
@@ -294,6 +298,7 @@ export class World {
     this.network.heal(this.names.indexOf(from), this.names.indexOf(to));
   }
 
+  /** Gives one direction between two nodes more latency or less bandwidth, until `heal` is called. */
   shape({ from, to }: DirectedLink, shape: LinkShape): void {
     this.#trace?.fault(this.queue.nowNs, "shape", from, JSON.stringify(shape), to);
     this.network.shape(this.names.indexOf(from), this.names.indexOf(to), shape);
@@ -362,7 +367,7 @@ export class World {
     promise.then(settle, settle);
 
     for (;;) {
-      // A turn of the event loop runs every promise that is due.
+      // Wait for one turn of Node's real event loop, in which every promise that can continue does so.
       await new Promise((resolve) => setImmediate(resolve));
       if (settled) return promise;
 
@@ -376,6 +381,7 @@ export class World {
     }
   }
 
+  /** Reports a process that has ended by itself, as Minos would see a real one: a FATAL line, and then an exit. */
   #onNodeDied(node: SimulatedNode, error: Error): void {
     const line = `FATAL ${error.message}`;
     this.#appendToLog(node, line);
@@ -383,7 +389,8 @@ export class World {
     this.#disconnect(node);
 
     const { name, incarnation } = node;
-    // A node is right to stop when its disk fails, and to refuse a damaged disk. So such an exit is no crash.
+    // A node is right to stop when its disk fails, and to refuse a damaged disk. So such an exit is marked as expected,
+    // until the node's next start, and does not count as a crash of the system.
     if (error instanceof DiskFailed || error instanceof DiskRefused)
       this.exits.expectExit(name, { cause: "damaged-disk", until: () => node.incarnation !== incarnation });
 
@@ -392,6 +399,7 @@ export class World {
     this.#emit({ type: "exited", node: name, ...exit, expected: false, logTail: this.log(name).slice(-logTailLength) });
   }
 
+  /** Ends all connections of a node whose process is gone, to its peers and to its clients. */
   #disconnect(node: SimulatedNode): void {
     this.network.stopped(node.index);
     this.#connections.nodeStopped(node);
@@ -408,6 +416,7 @@ export class World {
     if (log !== undefined && log.length > maxLogLines) log.splice(0, maxLogLines / 2);
   }
 
+  /** Passes an event to the listeners, after `exits` has decided whether a fault explains it. */
   #emit(event: ClusterEvent): void {
     for (const judgedEvent of this.exits.judge(event)) for (const listener of this.#listeners) listener(judgedEvent);
   }

@@ -2,8 +2,8 @@
 // Real clusters run its `node.js`, and simulations import its `simulation.js`. Minos always tests a build, and never
 // the sources, so that a patched copy (`patch.ts`) or an old commit can be tested in the same way as the shipped store.
 //
-// The manifest carries a hash that depends only on the sources. It tells whether a build is up to date, and a replay
-// file names it, because a seed repeats a run exactly only with the same code.
+// The manifest carries a hash that depends only on the sources. That hash tells whether a build is up to date. The file
+// with which a simulated run is replayed also names it, because a seed repeats a run exactly only with the same code.
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import * as fs from "node:fs/promises";
@@ -131,8 +131,8 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
     format: "esm",
     logLevel: "silent",
     sourcemap: false,
-    // A patched copy of the sources is in a temporary directory, from where packages are not
-    // found.
+    // A patched copy of the sources is in a temporary directory, from where esbuild would not find the package
+    // msgpackr. So the import is pointed at its file.
     alias: { "msgpackr/pack": msgpackrFile() },
     tsconfigRaw: { compilerOptions: { target: "ES2023", verbatimModuleSyntax: true } },
   });
@@ -150,13 +150,16 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
 const copiedCodecDirectory = (): string => join(packageInfo().root, "dist", "build", "msgpackr");
 const installedCodecDirectory = (): string => join(dirname(createRequire(import.meta.url).resolve("msgpackr")), "..");
 
-/** The codec's entry in plain JavaScript. The package's default entry would look for a native addon. */
+/** The path of msgpackr's entry in plain JavaScript. The package's default entry would look for a native addon. */
 function msgpackrFile(): string {
   const directory = existsSync(copiedCodecDirectory()) ? copiedCodecDirectory() : installedCodecDirectory();
   return join(directory, "index.js");
 }
 
-/** Copies the codec into dist/. Users then build mutants without installing msgpackr and its native addon. */
+/**
+ * Copies msgpackr into dist/, to be published with Minos. Users can then build patched copies of the store without
+ * installing msgpackr and its native addon.
+ */
 export async function copyCodec(): Promise<void> {
   for (const file of ["index.js", "pack.js", "unpack.js", "iterators.js", "LICENSE"])
     await fs.cp(join(installedCodecDirectory(), file), join(copiedCodecDirectory(), file));

@@ -24,7 +24,10 @@ import { electionTimeoutMs } from "./runtime/timing.js";
 /** What `client.js` of a build exports. */
 export type ClientModule = typeof import("./client/index.js");
 
-/** Imports the client of a build. A mutant may have its bug in the client, so the shipped sources will not do. */
+/**
+ * Imports the client of a build. A build with a deliberate bug may have that bug in the client, so the client of the
+ * shipped sources will not do.
+ */
 export async function loadClient(build: SystemBuild): Promise<ClientModule> {
   return (await import(pathToFileURL(join(build.directory, build.client)).href)) as ClientModule;
 }
@@ -41,7 +44,8 @@ export async function storeSystem(
   const lease = leaseOf(settings);
   const client = await loadClient(build);
 
-  // The settings for a simulated node: those of the plan follow the system's own, and so override them.
+  // The settings for a simulated node. Those of the run's plan come after the system's own, and so override them. The
+  // setting `bug` is removed, because it has already chosen the build.
   const settingsWith = (planSettings = ""): string => withBug(`${settings},${planSettings}`, null);
 
   const described = completeSystem({
@@ -51,7 +55,8 @@ export async function storeSystem(
     functions: ["get", "put", "cas", "transaction"],
     peerAddressing: "per-observer",
     ports: { client: 7000, peer: 7001, admin: 7002 },
-    // A deposed leader learns its state from any peer, within one election time-out.
+    // One election time-out is enough for `loadAfterReturnMs`, because within that time a deposed leader that returns
+    // learns from some peer that it has been replaced.
     timing: {
       electionTimeoutMs,
       bootTimeoutMs: 15_000,
@@ -71,13 +76,15 @@ export async function storeSystem(
     maxValueBytes: 2 ** 15,
     snapshotLines: { taken: /"snapshot-done".*"installed":false/, received: /"snapshot-done".*"installed":true/ },
     repeatsRequests: true,
-    // Only leases use the time of day, and no promise rests on a timer.
+    // Only leases use the time of day, so without them any offset is harmless. A wrong rate of the timers can slow the
+    // store down, but none of its guarantees depends on that rate.
     clockTolerance: { offsetMs: lease?.clockBoundMs ?? Infinity, drift: 0.5 },
     membership: {
       spares,
       removedNode: "serves",
       functions: ["member-add", "member-remove"],
       change: ({ how, node }, { nodes, invoke }) =>
+        // The store numbers its nodes from 1.
         invoke({ function: `member-${how}`, key: null, input: nodes.indexOf(node) + 1 }),
     },
     refuses: (nodes, replication, chosen = settings) =>
@@ -114,7 +121,10 @@ function validateGroups(nodes: number, replication: number, spares: number): str
   return null;
 }
 
-/** The `--set` argument of a node: the system's settings, and the thresholds that the run's seed has drawn. */
+/**
+ * The `--set` argument of a node. It has the system's settings, and the *thresholds*: limits, such as the distance
+ * between snapshots, that the run's seed has lowered so that rare code runs often (see `store.ts`).
+ */
 function settingArguments(settings: string, { thresholds }: NodeContext): readonly string[] {
   const thresholdPairs = Object.entries(thresholds).map(([name, value]) => `${name}=${value}`);
   const parts = [settings, ...thresholdPairs].filter((part) => part !== "");

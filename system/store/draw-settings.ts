@@ -1,6 +1,7 @@
-// Draws the store's settings for one seed of a hunt (swarm testing). A hunt's run has only a few hundred operations, so
-// with the default limits it would never take a snapshot, expire a session or overload a leader. Many seeds therefore
-// get tiny limits, and the seeds also vary how reads are served.
+// Draws the store's settings for one seed of a *hunt*, which searches for bugs by simulating many short runs, each with
+// another seed (swarm testing). Such a run has only a few hundred operations, so with the default limits it would never
+// take a snapshot, expire a session or overload a leader. Many seeds therefore get tiny limits, and the seeds also vary
+// how reads are served.
 import type { LeaseTerms, SettingsDraw } from "../../cluster/index.js";
 import { grantMsOf } from "./core/lease.js";
 import { parseSettings, settingsHelp } from "./runtime/settings.js";
@@ -11,11 +12,13 @@ const heavyLoadFactor = 10;
 const defaultOf = (name: string): string => settingsHelp.find((setting) => setting.name === name)?.usual ?? "";
 
 /**
- * Draws the settings. The result also names those that keep their default, so that a replay file still means the same
- * if a default changes.
+ * Draws the settings. `pick` chooses one element of a list at random, so an element that is listed twice is twice as
+ * likely. The result also names the settings that keep their default, so that a saved run can still be replayed if a
+ * default changes.
  */
 export function drawSettings({ pick, loadFactor }: SettingsDraw): Readonly<Record<string, string | number>> {
-  // Heavy runs are there for their long logs. So their reads go through the log, and their limits trim little of it.
+  // The purpose of a heavy run is to test a long log. So its reads go through the log too, and it keeps the default
+  // limits, under which snapshots are rare and trim little of the log.
   const isHeavy = loadFactor > heavyLoadFactor;
   const reads = isHeavy ? "log" : pick(["log", "index", "lease"]);
   // Of the other runs, a quarter keep the default limits, or half if the load is above the usual.

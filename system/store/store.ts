@@ -1,6 +1,6 @@
 // `store()`, the included store as a system under test. The user's settings do two things. The setting `bug` chooses
-// the build: the shipped one, or a patched copy with a mutant's bug (`bug-setting.ts`). All others are passed to the
-// nodes.
+// the build: the shipped one, or a *mutant*, which is a patched copy with a deliberate bug (`bug-setting.ts`). All
+// other settings are passed to the nodes.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -38,7 +38,7 @@ export interface StoreOptions {
  * ```
  */
 export async function store({ settings, ...unknownOptions }: StoreOptions = {}): Promise<System> {
-  // Otherwise `store({ bug: "M14" })` would test the correct store, and the run would be valid.
+  // Refuse unknown options. Otherwise the mistaken call `store({ bug: "M14" })` would silently test the correct store.
   if (Object.keys(unknownOptions).length > 0) {
     throw new UsageError('store() takes only { settings }, such as "bug=M14"');
   }
@@ -46,6 +46,7 @@ export async function store({ settings, ...unknownOptions }: StoreOptions = {}):
   const nodeSettings = nodeSettingsOf(settings);
   const bugName = bugOf(settings);
   const hasSettings = settings !== undefined && settings !== "";
+  // The fields of the system that depend on which settings the user gave.
   const userChoices = { thresholds: thresholdsLeftToSeed(settings), ...(hasSettings ? { settings } : {}) };
   const describeBuild = async (build: SystemBuild) => ({
     ...(await storeSystem(build, nodeSettings)),
@@ -58,6 +59,7 @@ export async function store({ settings, ...unknownOptions }: StoreOptions = {}):
   }
 
   const { patch, workload } = findMutant(bugName);
+  // Rethrows an error of building or loading the patched store as a UsageError that names the bug.
   const blamePatch = (error: unknown): never => {
     // An error of the operating system, such as a full disk, is not the fault of the patch.
     if (error instanceof Error && "syscall" in error) throw error;
@@ -70,10 +72,12 @@ export async function store({ settings, ...unknownOptions }: StoreOptions = {}):
   return {
     ...patched,
     ...userChoices,
-    // A system that has `defaults` is taken to be a single group, unless they name a replication degree.
+    // If the bug needs a certain workload, that becomes the default. Minos would run a system that has `defaults` as
+    // one group of all nodes, unless they name a replication degree, so they name the usual one.
     ...(workload === undefined ? {} : { defaults: { workload, replication: 3 } }),
     deterministic: async () => {
-      // If the patch is in code that only real nodes run, a simulation would wrongly call the bug harmless.
+      // If the patch is in code that only real nodes run, a simulation would wrongly call the bug harmless. So refuse
+      // to simulate if the simulated code is the same as without the patch.
       const patchedCode = await simulatedCode(patchedBuild);
       const shippedCode = await simulatedCode(await buildOf(null));
       if (patchedCode === shippedCode) {
@@ -90,16 +94,20 @@ export async function store({ settings, ...unknownOptions }: StoreOptions = {}):
 /** Describes a build that was made from other sources, such as those of an old commit. The setting `bug` is ignored. */
 export async function storeBuiltIn(directory: string, { settings }: StoreOptions): Promise<System> {
   const build = await readBuild(directory);
-  // The nodes of old commits refuse every setting, so those get no default settings either.
+  // The nodes of old commits refuse every setting, so they must not get `defaultSettings`. Whether a build takes
+  // settings is told by whether its program contains the name of one.
   const nodeProgram = await readFile(join(directory, build.node), "utf8");
   const knowsSettings = nodeProgram.includes("snapshot-every");
   return storeSystem(build, knowsSettings ? nodeSettingsOf(settings) : withBug(settings, null));
 }
 
-/** A run is too short to reach a node's own default for snapshots, and should test them all the same. */
+/** With a node's own default, a run would be over before the first snapshot. This setting makes runs take snapshots. */
 const defaultSettings = "snapshot-every=500";
 
-/** Settings that a run's seed may lower, each with the values to choose from, so that rare paths run often. */
+/**
+ * The *thresholds*: settings that a run may lower, so that rarely used code runs often. The run's seed chooses among
+ * the values that are listed for each.
+ */
 const thresholds = { "snapshot-every": [20, 50, 200], "piece-entries": [2, 8, 64] } as const;
 
 /** The thresholds that the user has not set. A seed never overrules a setting that the user chose. */
@@ -125,13 +133,16 @@ function nodeSettingsOf(userSettings = ""): string {
 /** A bug to plant in the store: a mutant of the catalogue, or a user's patch file, which has only `patch`. */
 export interface StoreMutant {
   readonly patch: Patch;
-  /** The workload that exposes it, which runs and hunts then default to. Default: `register`. */
+  /** The workload that exposes the bug, which then becomes the default workload. Default: `register`. */
   readonly workload?: string;
-  /** Explains the bug and how a client sees it, or why a control is harmless. */
+  /**
+   * Explains the bug and how a client sees it. For a *control*, a change that only looks like a bug, says why it is
+   * none.
+   */
   readonly description?: string;
 }
 
-/** Whether the name of a bug is the path of a patch file. Such a file holds the user's code, unlike the catalogue. */
+/** Whether the name of a bug is the path of a user's patch file, and not the id of a mutant in the catalogue. */
 export const isPatchFile = (name: string): boolean => name.endsWith(".json");
 
 /** Finds a mutant by its id, or reads it from a patch file. Throws UsageError. */
@@ -150,7 +161,7 @@ function readPatch(path: string): Patch {
   }
 }
 
-/** The builds of this process, by a hash of their patch. A hunt asks for the same build again for each seed. */
+/** The builds of this process, by a hash of their patch. A search over many seeds asks for the same build for each. */
 const builds = new Map<string, Promise<SystemBuild>>();
 
 /** Builds the store with this patch, or without any if it is null. Each is built once in a process. */

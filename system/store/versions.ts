@@ -20,6 +20,7 @@ const next: readonly Patch[] = [
   {
     file: "runtime/snapshot-file.ts",
     find: "packer.unpack(payload) as SnapshotPiece)",
+    // A piece in the new format is wrapped in `{ piece }`, and one in the old format is not.
     replace: "packer.unpack(payload)).map((read) => read.piece ?? read)",
   },
 ];
@@ -32,21 +33,23 @@ const incompatible: readonly Patch[] = [
   {
     file: "runtime/command-codec.ts",
     find: "function writeCommand(",
-    replace: `const turned = (one) => (one.function === "cas" ? { ...one, expected: one.new, new: one.expected } : one);
+    replace: `const swapCasValues = (operation) =>
+  operation.function === "cas" ? { ...operation, expected: operation.new, new: operation.expected } : operation;
 function writeCommand(`,
   },
   {
     file: "runtime/command-codec.ts",
     find: "(writer, command.operation)",
-    replace: "(writer, turned(command.operation))",
+    replace: "(writer, swapCasValues(command.operation))",
   },
   {
     file: "runtime/command-codec.ts",
     find: "= readOperationOf(reader, kind)",
-    replace: "= turned(readOperationOf(reader, kind))",
+    replace: "= swapCasValues(readOperationOf(reader, kind))",
   },
 ];
 
+/** The patches that make each later version, by the name that `--upgrade-to` takes. */
 export const laterVersions: ReadonlyMap<string, readonly Patch[]> = new Map(Object.entries({ next, incompatible }));
 
 /** The SHA-256 of a build's node program, which is also what a running node answers at /program. */
@@ -58,6 +61,7 @@ const hashOfProgram = async ({ directory, node }: SystemBuild): Promise<string> 
 /**
  * Lets a run upgrade the store from `initialBuild` to a later version. To confirm an upgrade, Minos asks a node for the
  * hash of the program that it runs, so no argument or setting can make a node pass for another version.
+ * `settings` is passed to the nodes of the later version, and `buildOf` builds the store with a list of patches.
  */
 export function upgradesOf(
   initialBuild: SystemBuild,

@@ -17,12 +17,13 @@ import { outputOf, toOperation, type MembersOperation } from "./operation-mappin
 export interface ClientTiming {
   /** An attempt without an answer for so long is repeated on the same connection. */
   readonly attemptTimeoutMs: number;
-  /** The pause before trying again after a refusal or a lost connection. It doubles each time, up to the longest. */
+  /** The first pause before trying again after a refusal or a lost connection. Each further pause is twice as long. */
   readonly firstPauseMs: number;
+  /** No pause grows beyond this. */
   readonly longestPauseMs: number;
 }
 
-/** An answer normally takes a few ms. A much slower one is lost or waits for an election. */
+/** An answer normally takes a few ms. If none has come after 100 ms, it is probably lost, or waits for an election. */
 export const defaultClientTiming: ClientTiming = { attemptTimeoutMs: 100, firstPauseMs: 10, longestPauseMs: 200 };
 
 export type ClientEvent =
@@ -42,12 +43,13 @@ export type ClientEffect =
   | { readonly type: "disconnect" }
   /** `call` is true for the first attempt of an operation. The history records that moment as the operation's call. */
   | { readonly type: "send"; readonly request: ClientRequest; readonly call: boolean }
-  /** Asks for a "timer" event at this time, in place of any earlier wish. */
+  /** Asks for a "timer" event at this time. This replaces the timer of any earlier "wake". */
   | { readonly type: "wake"; readonly atMs: number }
   | { readonly type: "complete"; readonly reply: ClientReply };
 
 type AttemptState = "open" | "refused" | "unknown";
 
+/** The operation that the client is running. */
 interface OpenOperation {
   readonly operation: KvOperation | MembersOperation;
   readonly deadlineMs: number;
@@ -57,30 +59,37 @@ interface OpenOperation {
   number: number | null;
   /** The last thing that went wrong, which a time-out reports. */
   error: string | null;
-  /** The earliest time of the next step. */
+  /** The end of the current pause. Before that time, the client neither connects nor sends. */
   notBeforeMs: number;
   /** The length of the next pause. */
   pauseMs: number;
 }
 
+/** The client's session in one group. */
 interface Session {
+  /** The session's id. */
   readonly session: number;
+  /** The number that the next operation gets. */
   nextNumber: number;
+  /** The client has got the answers to all operations with lower numbers, so the store may forget them. */
   acknowledgedBelow: number;
 }
 
-/** The pending request or connection attempt. */
+/** The request or connection attempt for which the client waits, and the time at which it stops waiting. */
 interface Awaited {
   readonly id: number;
   readonly untilMs: number;
 }
 
-/** The longest wait for a greeting, as a multiple of `attemptTimeoutMs`. More would delay the recovery after a cut. */
+/**
+ * The longest wait for a connection or for the answer to a greeting, as a multiple of `attemptTimeoutMs`. With a longer
+ * one, the client would be slow to reconnect after a partition has healed.
+ */
 const longestGreeting = 8;
 
 /** Refusals after which another attempt of the same operation is pointless. */
 const finalRefusals: ReadonlySet<RefusalReason> = new Set(["malformed", "wrong-group", "last-member"]);
-/** Refusals that end the session and say nothing about earlier attempts. */
+/** Refusals that mean that the session cannot be used. They do not tell whether an earlier attempt was applied. */
 const sessionRefusals: ReadonlySet<RefusalReason> = new Set([
   "unknown-session",
   "session-expired",
@@ -90,18 +99,25 @@ const sessionRefusals: ReadonlySet<RefusalReason> = new Set([
 export class ClientCore {
   readonly #timing: ClientTiming;
   readonly #sessions = new Map<GroupId, Session>();
-  /** The latest epoch of each group that a node has told this client. The refusal "old-table" refers to this table. */
+  /**
+   * For each group, the latest *epoch* that a node has told this client, which counts the changes of the group's
+   * members. A request with an older epoch is refused with "old-table", and that refusal names the current one.
+   */
   readonly #epochs = new Map<GroupId, number>();
   #connection: "none" | "connecting" | "greeting" | "ready" = "none";
   /** The number of groups, which the node's greeting tells. */
   #groups: number | null = null;
+  /** The id of the last request or connection attempt. */
   #lastId = 0;
   #awaited: Awaited | null = null;
   #open: OpenOperation | null = null;
   #dead = false;
   #nowMs = 0;
-  /** The time-out for a greeting. It doubles after each miss, so that slow nodes are reached. */
+  /**
+   * How long to wait for a connection or a greeting. It doubles after each time-out, so that slow nodes are reached.
+   */
   #patienceMs: number;
+  /** The effects of the event that is being handled. */
   #effects: ClientEffect[] = [];
 
   constructor(timing: ClientTiming = defaultClientTiming) {
@@ -119,10 +135,12 @@ export class ClientCore {
     return this.#dead;
   }
 
+  /** Whether an operation is open. */
   get busy(): boolean {
     return this.#open !== null;
   }
 
+  /** Handles one event, and returns the effects that the caller must carry out, in order. */
   handle(event: ClientEvent, nowMs: number): readonly ClientEffect[] {
     this.#nowMs = nowMs;
     this.#effects = [];
@@ -171,8 +189,8 @@ export class ClientCore {
 
   #connected(): void {
     if (this.#connection !== "connecting") return;
-    // Wait for the node's greeting first. A proxy accepts connections for a dead node, and sending
-    // the operation there would make its outcome unknown.
+    // Greet the node, and send the operation only when it has answered. A proxy accepts connections even for a dead
+    // node, and an operation that was sent there would end as `info` although it could have been a `fail`.
     this.#connection = "greeting";
     this.#ask({ type: "hello", id: ++this.#lastId }, false);
   }
@@ -198,7 +216,7 @@ export class ClientCore {
         this.#awaited = null;
         return;
       case "session-opened":
-        // Ignore a second session, which an abandoned attempt opened.
+        // A repeated request may open a second session in the same group. The client keeps the first.
         if (!this.#sessions.has(response.group))
           this.#sessions.set(response.group, { session: response.session, nextNumber: 1, acknowledgedBelow: 1 });
         if (answersAwaited) this.#awaited = null;
@@ -219,7 +237,7 @@ export class ClientCore {
 
   #result(response: Extract<ClientResponse, { type: "result" }>): void {
     const open = this.#open;
-    // A late answer to an operation that is over, or the second answer to one.
+    // Ignore an answer that belongs to no attempt of the open operation, such as a late one to an earlier operation.
     if (open === null || !open.attempts.has(response.id) || open.number === null) return;
     if (response.result.function !== open.operation.function) {
       this.#finish("the answer is of another operation");
@@ -231,10 +249,12 @@ export class ClientCore {
     this.#succeed(outputOf(response.result), response.result.index);
   }
 
+  /** Ends the open operation as `ok`. `systemIndex` is its index in the store's log, if it has one. */
   #succeed(output: ClientReply["output"], systemIndex: number | null): void {
     this.#complete({ outcome: "ok", output, error: null, attempts: this.#open?.attempts.size ?? 0, systemIndex });
   }
 
+  /** Handles a refusal. `answersAwaited` is true if it answers the request for which the client waits right now. */
   #refused(response: Extract<ClientResponse, { type: "refused" }>, answersAwaited: boolean): void {
     const open = this.#open;
     if (answersAwaited) this.#awaited = null;
@@ -242,21 +262,25 @@ export class ClientCore {
     if (open === null) return;
 
     const state = open.attempts.get(response.id);
-    // A refusal that names a newer epoch needs no pause: with that epoch, the next attempt can follow at once.
+    // Only the refusal "old-table" names an epoch. It needs no pause: with that epoch, the next attempt can follow at
+    // once.
     const hasNewTable = answersAwaited && response.epoch !== undefined;
     if (hasNewTable) this.#epochs.set(this.#groupOf(open), response.epoch);
 
     if (state === undefined) {
-      // A greeting or a session was refused, so the operation was not sent.
+      // The refused request is not an attempt of this operation, but for example the opening of a session. So the
+      // refusal has no bearing on the outcome.
       if (answersAwaited && !hasNewTable) this.#pause(open, `refused: ${response.reason}`);
       return;
     }
 
-    // A repeated request gets several answers. One refusal does not cancel an unknown outcome.
+    // A request that a fault has duplicated gets several answers. If one of them has left the attempt "unknown", it
+    // stays so, because a definite refusal of one copy says nothing about the others.
     if (state !== "unknown") open.attempts.set(response.id, response.definite ? "refused" : "unknown");
     open.error = `refused: ${response.reason}`;
     if (sessionRefusals.has(response.reason)) {
-      // An earlier attempt may have been applied, and a new session cannot know. So do not retry.
+      // A retry would need a new session, which could not tell whether an earlier attempt was applied, and so might
+      // apply the operation twice. So the operation ends as `info`.
       open.attempts.set(response.id, "unknown");
       this.#finish(`refused: ${response.reason}`);
     } else if (finalRefusals.has(response.reason) && (response.definite || open.operation.function === "members")) {
@@ -272,7 +296,7 @@ export class ClientCore {
     this.#hangUp();
   }
 
-  /** Takes the next possible step, and sets the timer. */
+  /** Runs after every event. Handles time-outs, does what the open operation needs next, and sets the timer. */
   #advance(): void {
     const open = this.#open;
     if (open === null || this.#dead) return;
@@ -320,29 +344,33 @@ export class ClientCore {
     this.#attempt(open, { type: "operation", id, group, epoch, session, number, acknowledgedBelow, operation });
   }
 
+  /** Sends the request as one more attempt of the open operation. */
   #attempt(open: OpenOperation, request: ClientRequest): void {
     open.attempts.set(request.id, "open");
     this.#ask(request, open.attempts.size === 1);
   }
 
+  /** Sends a request, and begins to wait for its answer. `call` is true for the first attempt of an operation. */
   #ask(request: ClientRequest, call: boolean): void {
     const patienceMs = request.type === "hello" ? this.#patienceMs : this.#timing.attemptTimeoutMs;
     this.#awaited = { id: request.id, untilMs: this.#nowMs + patienceMs };
     this.#effects.push({ type: "send", request, call });
   }
 
+  /** Notes what went wrong, and begins a pause before the next try. */
   #pause(open: OpenOperation, error: string): void {
     open.error = error;
     open.notBeforeMs = this.#nowMs + open.pauseMs;
     open.pauseMs = Math.min(this.#timing.longestPauseMs, open.pauseMs * 2);
   }
 
+  /** Sets the timer to the end of the current wait or pause, or to the operation's deadline if that comes first. */
   #wake(open: OpenOperation): void {
     const next = this.#awaited?.untilMs ?? open.notBeforeMs;
     this.#effects.push({ type: "wake", atMs: Math.min(open.deadlineMs, next) });
   }
 
-  /** Ends the open operation without a result. */
+  /** Ends the open operation without a result: as `fail` if all its attempts were refused, and otherwise as `info`. */
   #finish(error: string): void {
     const open = this.#open;
     if (open === null) return;

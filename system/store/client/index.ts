@@ -1,5 +1,5 @@
-// The store's client, as a build bundles it into `client.js`. Minos loads the client from the same build as the nodes,
-// so a mutant can also plant a bug in the client.
+// The store's client, as a build (`../build.ts`) bundles it into `client.js`. Minos loads the client from the same
+// build as the nodes, so a *mutant*, a build with a deliberate bug, can also have its bug in the client.
 import { setMaxListeners } from "node:events";
 
 import type { Address } from "../../../cluster/index.js";
@@ -20,7 +20,7 @@ export function connect(address: Address, signal: AbortSignal, timing: ClientTim
   }
 
   const close = (): void => client.close();
-  // Hundreds of clients may share one signal.
+  // Hundreds of clients may share one signal, so turn off the warning that Node.js gives beyond ten listeners.
   setMaxListeners(0, signal);
   signal.addEventListener("abort", close, { once: true });
   client.onClose(() => signal.removeEventListener("abort", close));

@@ -21,7 +21,10 @@ export interface LineEvents {
 
 export interface Line {
   send(request: ClientRequest): void;
-  /** Whether this line has a connection of its own, although the node has so many clients by now that they share. */
+  /**
+   * Whether this line has a connection of its own, although the node has so many clients by now that they share. The
+   * client then closes the line and opens a new one, which gets a seat on a shared connection.
+   */
   isWasteful(): boolean;
   /** Closes the line, after which no event follows. A connection ends when its last line is closed. */
   close(): void;
@@ -36,7 +39,7 @@ const seats = 256;
 /** All connections read into this one buffer, one after another. That is much cheaper than a stream. */
 const buffer = Buffer.allocUnsafe(2 ** 16);
 
-/** The open connections to each address. */
+/** The open connections to each address: those that one client has for its `own`, and those that are `shared`. */
 const byAddress = new Map<string, Readonly<Record<"own" | "shared", Set<Connection>>>>();
 
 /** Opens a line to a node. No event is reported before this function has returned. */
@@ -47,6 +50,7 @@ export function openLine(address: Address, events: LineEvents): Line {
 
   let connection = [...open.shared].find((one) => one.hasSeat);
   if (connection === undefined) {
+    // No shared connection has a free seat, so make a new connection. `kind` is the set that it will belong to.
     const kind = open.shared.size > 0 || open.own.size >= ownConnections ? open.shared : open.own;
     const made: Connection = new Connection(address, kind === open.own ? 1 : seats, () => {
       if (kind.delete(made) && open.own.size + open.shared.size === 0) byAddress.delete(name);
@@ -68,11 +72,14 @@ class Connection {
   readonly #clients: (LineEvents | null)[] = [];
   /** The number of clients that have left. */
   #left = 0;
+  /** The encoded requests that wait for the next write to the socket, or null if there are none. */
   #unsent: ByteWriter | null = null;
 
   constructor(
     { host, port }: Address,
+    /** How many clients the connection can take: 1, or `seats` if it is shared. */
     private readonly seatCount: number,
+    /** Called when the connection ends, possibly more than once. */
     private readonly onEnd: () => void,
   ) {
     const reader = new FrameReader(maximumResponseBytes);
@@ -83,6 +90,7 @@ class Connection {
       } catch (error) {
         this.#lose(messageOf(error));
       }
+      // Returning false would pause the socket.
       return true;
     };
 
@@ -93,8 +101,8 @@ class Connection {
   }
 
   /**
-   * Whether a new client may join. Not after any client has left, because that one may have given up on this
-   * connection.
+   * Whether a new client may join. None may once any client has left, because that client may have left after a
+   * time-out, and the connection may be dead.
    */
   get hasSeat(): boolean {
     return this.#clients.length < this.seatCount && this.#left === 0;
@@ -103,6 +111,7 @@ class Connection {
   /** Gives the next seat to a client, and returns its line. */
   seat(events: LineEvents): Omit<Line, "isWasteful"> {
     const seat = this.#clients.push(events) - 1;
+    // A client that joins an established connection has missed the socket's "connect" event, so it is told separately.
     if (!this.#socket.connecting) queueMicrotask(() => this.#clients[seat]?.connected());
     return {
       send: (request) => this.#send(request, seat),
@@ -114,6 +123,7 @@ class Connection {
     };
   }
 
+  /** Sends a request. A shared connection collects the requests of one turn of the event loop for a single write. */
   #send(request: ClientRequest, seat: number): void {
     const isShared = this.seatCount > 1;
     if (this.#unsent === null && isShared) setImmediate(() => this.#flush());
@@ -134,6 +144,7 @@ class Connection {
     else this.#clients[response.id % seats]?.response({ ...response, id: Math.floor(response.id / seats) });
   }
 
+  /** Ends the connection after a failure, and tells all its clients. */
   #lose(error: string): void {
     this.#end();
     for (const [seat, client] of this.#clients.entries()) {

@@ -14,7 +14,7 @@ import {
 } from "../core/interface.js";
 import { isValue } from "../runtime/client-codec.js";
 
-/** Reads the members of `group`, or changes those of a node's group. */
+/** Reads the members of `group` if `change` is null. Otherwise adds a node to its group, or removes it. */
 export interface MembersOperation {
   readonly function: "members";
   readonly group: GroupId;
@@ -32,6 +32,7 @@ export function toOperation(request: Invocation): MembersOperation | ReturnType<
   const { input } = request;
   if (typeof input !== "number" || !Number.isSafeInteger(input) || input < 0) return unsupported(input);
   if (action === undefined) return { function: "members", group: input, change: null };
+  // The store ignores `group` in a change, because the node determines the group.
   return { function: "members", group: 0, change: { action, node: nodeId(input) } };
 }
 
@@ -61,7 +62,9 @@ function toKvOperation(request: Invocation): KvOperation | { readonly error: str
 }
 
 /**
- * A transaction's keys must be strings, and not numbers, because its answer and the log must name the same keys again.
+ * Converts a transaction, which is a list of steps of the form [action, key, value]. The first step's key decides which
+ * group serves it. A number is not accepted as a key here, unlike in other operations: the answer repeats the keys, and
+ * would give it back as a string, which the checker would take for another key.
  */
 function toTransaction(input: JsonValue): ReturnType<typeof toKvOperation> {
   const steps: readonly unknown[] = Array.isArray(input) ? input : [];

@@ -3,7 +3,9 @@
 // the copies, and ignores their answers.
 import type { ClientReply, RequestRepeat } from "../../../cluster/index.js";
 
-/** The limit of tracked requests. Older ones are forgotten. */
+/**
+ * The repeater keeps track of at most this many requests. Beyond that, it stops repeating the oldest and forgets it.
+ */
 const mostRequests = 64;
 
 /** A request that is being repeated. */
@@ -12,7 +14,9 @@ interface Copied {
   readonly report: (what: "sent" | "answered") => void;
   /** How often the request was sent, the original included. */
   sent: number;
+  /** How many answers have come, to the original and to the copies. */
   answers: number;
+  /** The interval that sends the copies, or null once it is stopped. */
   timer: NodeJS.Timeout | null;
   /** The number of copies still to send. */
   left: number;
@@ -22,7 +26,7 @@ interface Copied {
 
 export class RequestRepeater {
   readonly #requests = new Map<number, Copied>();
-  /** The requests of the open operation. */
+  /** The repeated requests that belong to the operation which the client is running now. */
   #own: Copied[] = [];
 
   /** Begins to repeat the request `id`, which has just been sent for the first time. `again` sends one copy. */
@@ -60,8 +64,8 @@ export class RequestRepeater {
   }
 
   /**
-   * Ends the operation, and stops its copies if it failed.
-   * Returns false if a copy is unanswered and may still take effect.
+   * Called when the operation ends. Stops its copies if it failed, or if they were to last only until an answer.
+   * Returns true if every request and copy of the operation has been answered. If not, one may still take effect.
    */
   ended(outcome: ClientReply["outcome"]): boolean {
     const own = this.#own;

@@ -1,6 +1,7 @@
-// The store's `Client` for real nodes. `client-core.ts` decides what to do, and this class does it: it opens a line to
-// the node when one is first needed (`line.ts`), sends the requests, and keeps one timer. It also tells the history
-// when an operation really left and when its answer arrived, through the hooks `called` and `returned`.
+// The store's `Client` for real nodes. `client-core.ts` decides what to do, and this class does it: it opens a *line*,
+// a channel to the node over TCP, when one is first needed (`line.ts`), sends the requests, and keeps one timer. It
+// also tells the history when an operation really left and when its answer arrived, by the hooks `called` and
+// `returned`.
 import type {
   Address,
   Client,
@@ -28,6 +29,7 @@ export class TcpClient implements Client {
   /** Whether `returned` has been called for the open operation. */
   #returnStamped = false;
   readonly #repeater = new RequestRepeater();
+  /** How a fault wants the requests of the open operation to be duplicated, or null if each is sent once. */
   #repeat: RequestRepeat | null = null;
   #whenClosed: (() => void) | null = null;
 
@@ -111,19 +113,22 @@ export class TcpClient implements Client {
     });
   }
 
+  /** Closes the line, and tells the client's logic that the connection has ended. */
   #lose(error: string): void {
     this.#drop();
     this.#feed({ type: "disconnected", error });
   }
 
   #receive(response: ClientResponse): void {
-    // Record the time of return only for the final answer. A refusal before it would make the operation look too short.
+    // Only a successful answer records the time of return. After a refusal the client may try again, so the operation
+    // could take effect later than the recorded time.
     const { type, id } = response;
     if ((type === "result" || type === "members") && this.#core.awaits(id)) this.#stampReturn();
     if (type === "result" || type === "refused") this.#repeater.answered(id);
     this.#feed({ type: "response", response });
   }
 
+  /** Tells the history, once for each operation, that the answer has arrived. */
   #stampReturn(): void {
     if (this.#returnStamped) return;
     this.#returnStamped = true;
@@ -134,6 +139,7 @@ export class TcpClient implements Client {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
 
+    // `isOver` is true if every copy of the operation's requests has been answered.
     const isOver = this.#repeater.ended(reply.outcome);
     const settle = this.#settle;
     this.#settle = null;
@@ -145,6 +151,7 @@ export class TcpClient implements Client {
     );
   }
 
+  /** Closes the line, and stops the copies that were being sent on it. */
   #drop(): void {
     this.#repeater.stop();
     this.#line?.close();

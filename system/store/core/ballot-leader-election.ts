@@ -2,8 +2,8 @@
 // Sequence Paxos, and the ballot under which that node leads. Paxos stays safe whatever is chosen here; a bad choice
 // costs only availability.
 //
-// The election works in rounds of a few ticks. In each round a node sends HeartbeatReq to its peers, and each peer
-// replies with its own ballot, the ballot that it follows, and whether it is *happy*:
+// The election works in rounds of a few ticks of the node's timer. In each round a node sends HeartbeatReq to its
+// peers, and each peer replies with its own ballot, the ballot that it follows, and whether it is *happy*:
 //
 // - A follower is happy if its leader has replied in this round, and is happy itself.
 // - A leader is happy if a majority, itself included, follows no greater ballot. It is also happy if a happy peer
@@ -29,15 +29,19 @@ export class BallotLeaderElection {
   readonly #replies = new Map<NodeId, HeartbeatResp>();
   /** This node's own ballot. Its number is 0 until a takeover, so a restarted node never leads under its old ballot. */
   #ballot: Ballot;
+  /** The ballot that this node follows. */
   #leader: Ballot = bottomBallot;
   /** The greatest ballot that Sequence Paxos has promised on this node. */
   #promise: Ballot = bottomBallot;
+  /** Whether this node believes that the group has a working leader, by the rules at the top of this file. */
   #happy = false;
   /** Whether the leader became known in mid-round. This round's replies then say nothing about that leader. */
   #leaderIsNew = false;
+  /** The number of the current round. A reply counts only if it echoes this number. */
   #round = 0;
+  /** The ticks since the current round began. */
   #ticks = 0;
-  /** The number of the write that makes this node's own ballot durable. */
+  /** The number of the disk write (see `outbox.ts`) that makes this node's own ballot durable. */
   #ballotWrite = 0;
 
   constructor(
@@ -50,7 +54,7 @@ export class BallotLeaderElection {
     private readonly counters: Counters,
     /** Called when this node takes over, with its new ballot. */
     private readonly onLeader: (ballot: Ballot) => void,
-    /** True while this node has granted a lease, and so must not take over (see `lease.ts`). */
+    /** Returns true while this node has granted a lease to a leader, and so must not take over (see `lease.ts`). */
     private readonly isBound: () => boolean,
   ) {
     this.#majority = Math.floor(groupSize / 2) + 1;
@@ -62,22 +66,27 @@ export class BallotLeaderElection {
     return this.#leader;
   }
 
-  /** After a restart the durable promise is the leader that this node follows. */
+  /**
+   * Starts the election. At first, this node follows the ballot that it last promised, for example before a restart.
+   */
   restore(promise: Ballot): void {
     this.#promise = promise;
     this.#leader = promise;
     this.#newRound();
   }
 
-  /** Whenever the promise exceeds the leader, the promise becomes the leader. */
+  /**
+   * Called when Sequence Paxos has promised a ballot on this node. If that is above the followed one, it is followed.
+   */
   onPromise(promise: Ballot): void {
     this.#promise = greaterBallot(this.#promise, promise);
     this.#follow(promise, true);
   }
 
   /**
-   * Follows a greater ballot that a follower promised, but unhappily: its owner may be dead.
-   * Otherwise this node would step down and still keep the others happy as their leader.
+   * Called when a follower has refused this leader, because it has promised the greater ballot `promised`. This node
+   * then follows that ballot, but counts itself unhappy, because the ballot's owner may be dead. If this node stayed
+   * happy, its followers would stay happy too, and nobody would take over although this node no longer leads.
    */
   onNotAccepted(promised: Ballot): void {
     this.#follow(promised, false);
@@ -91,7 +100,8 @@ export class BallotLeaderElection {
       leader: this.#leader,
       happy: this.#happy,
     };
-    // Send a ballot only once it is durable. Otherwise the node could reuse it after a crash.
+    // The reply names this node's ballot, so it waits until that ballot is durable. Otherwise the node could forget
+    // the ballot in a crash, and choose the same one a second time.
     if (this.outbox.persistedWrite >= this.#ballotWrite) this.outbox.sendNow(from, reply);
     else this.outbox.sendAfterPersist(from, reply);
   }
@@ -111,17 +121,20 @@ export class BallotLeaderElection {
     this.#newRound();
   }
 
+  /** Follows `ballot` if it is greater than the one followed so far, and sets this node's happiness to `happy`. */
   #follow(ballot: Ballot, happy: boolean): void {
     if (compareBallots(ballot, this.#leader) <= 0) return;
     this.#leader = ballot;
     this.#happy = happy;
-    // Otherwise this node would judge the new leader by older replies, and depose it.
+    // The replies of this round may be older than the new leader, and would make it look dead. The flag keeps this
+    // node from taking over on account of them.
     this.#leaderIsNew = true;
   }
 
+  /** Follows the greatest ballot that a peer has named as its own in this round, if that is above the followed one. */
   #updateLeader(): void {
     for (const reply of this.#replies.values()) {
-      // Number 0 is not a claim to lead.
+      // A peer whose ballot has the number 0 has not taken over, so it is no candidate.
       if (reply.ballot.number > 0 && compareBallots(reply.ballot, this.#leader) > 0) {
         this.#leader = reply.ballot;
         this.#leaderIsNew = false;
@@ -138,6 +151,7 @@ export class BallotLeaderElection {
       return;
     }
 
+    // This node is the leader. It counts itself towards the majority, hence the `+ 1` below.
     const followers = replies.filter((reply) => compareBallots(reply.leader, this.#ballot) <= 0).length;
     const seesGreaterHappyLeader = replies.some(
       (reply) => reply.happy && compareBallots(reply.leader, this.#ballot) > 0,
@@ -156,7 +170,7 @@ export class BallotLeaderElection {
     if (!this.#happy && neighboursUnhappy && quorumConnected && !this.isBound()) this.takeOver();
   }
 
-  /** Makes this node the leader, under a ballot that is greater than all that it follows or has promised. */
+  /** Makes this node the leader, under a new ballot that is greater than the followed one and the promised one. */
   takeOver(): void {
     this.#ballot = {
       number: 1 + Math.max(this.#leader.number, this.#promise.number),

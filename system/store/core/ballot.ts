@@ -1,6 +1,6 @@
 // A ballot names one attempt of one node to lead, like a term in Raft. Ballots are totally ordered by (number,
-// priority, node), and a greater ballot overrules a lower one. The node's id makes each ballot unique, where a hash of
-// its address could collide.
+// priority, node), and a greater ballot overrules a lower one. A ballot contains the id of its node, so two nodes never
+// choose the same ballot.
 //
 // An *epoch* is the time between two changes of a group's members (see `configuration.ts`). Each epoch has its own
 // range of ballot numbers, so the epoch can be read from a ballot.
@@ -15,8 +15,8 @@ const NUMBERS_PER_EPOCH = 1_000_000_000;
 export const epochOf = (ballot: Ballot): number => Math.floor(ballot.number / NUMBERS_PER_EPOCH);
 
 /**
- * The lowest ballot of an epoch, which names no leader. Every member has promised and accepted it when the epoch
- * begins.
+ * The lowest ballot of an epoch, which names no leader. A node that enters the epoch sets both its promised ballot and
+ * its accepted ballot to this one.
  */
 export const bottomOf = (epoch: number): Ballot => ({ ...bottomBallot, number: epoch * NUMBERS_PER_EPOCH });
 

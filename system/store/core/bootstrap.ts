@@ -1,5 +1,5 @@
 // The first boot of a cluster, in which the nodes agree on the *partition table*: which nodes form which group, and
-// which disk each node has.
+// which disk each node has. A disk is known by its *identity*, a random id that it gets when it is first used.
 //
 // 1. A node without a table sends CheckIn, with the identity of its disk, to all peers, and repeats that.
 // 2. When all nodes have checked in, the node with the lowest id makes the table, stores it, and sends it in Boot.
@@ -15,6 +15,7 @@ import { assignGroups, equalTables, refuseTable } from "./partition-table.js";
 
 export class Bootstrap {
   readonly #peers: readonly NodeId[];
+  /** The node with the lowest id, which makes the table. */
   readonly #lowest: NodeId;
   #table: PartitionTable | null = null;
   /** Identities of the nodes that have checked in, this one included. */
@@ -23,12 +24,14 @@ export class Bootstrap {
   readonly #ready = new Set<NodeId>();
   /** Whether this process has made the table. If so, it repeats Boot until every peer is ready. */
   #assigned = false;
+  /** The ticks of the node's timer since the unanswered messages were last repeated. */
   #ticks = 0;
 
   constructor(
     private readonly configuration: CoreConfiguration,
     private readonly outbox: Outbox,
     private readonly counters: Counters,
+    /** Called once, as soon as this node has the table. */
     private readonly onTable: (table: PartitionTable) => void,
   ) {
     this.#peers = configuration.nodes.filter((node) => node !== configuration.node);
@@ -39,7 +42,10 @@ export class Bootstrap {
     return this.#table;
   }
 
-  /** Begins with the table from the disk. Only a node that has none checks in, so a table is never made twice. */
+  /**
+   * Starts with the table that the disk holds, or with null if it holds none. Only a node without a table checks in
+   * and may make one, so a restart does not make a second table.
+   */
   restore(table: PartitionTable | null): void {
     if (table !== null) {
       const refusal = refuseTable(table, this.configuration);
@@ -65,7 +71,8 @@ export class Bootstrap {
       return;
     }
 
-    // A node with a wiped disk gets the table too, and learns from the identities in it that it is not a member.
+    // The sender gets the table even if its disk was wiped. It then finds another identity for itself in the table,
+    // and so learns that it is not a member.
     this.#boot(from, this.#table);
   }
 
@@ -94,6 +101,7 @@ export class Bootstrap {
     if (this.#table === null) this.#checkIn([peer]);
   }
 
+  /** Once in each resend period, repeats the CheckIn or Boot messages that have had no answer. */
   onTick(): void {
     this.#ticks += 1;
     if (this.#ticks < this.configuration.timing.resend) return;
@@ -113,7 +121,10 @@ export class Bootstrap {
     );
   }
 
-  /** Waits for all configured nodes, because the table needs every node's identity. */
+  /**
+   * On the lowest node, makes the table once all configured nodes have checked in. A majority would not do, because the
+   * table holds the identity of every node's disk.
+   */
   #assignWhenComplete(): void {
     const { node, nodes, replication, spares, clusterId } = this.configuration;
     if (node !== this.#lowest || this.#checkedIn.size < nodes.length) return;
@@ -131,7 +142,10 @@ export class Bootstrap {
     this.#take(table);
   }
 
-  /** Sends Boot once the table is durable. Otherwise a restart could produce a second table. */
+  /**
+   * Sends Boot once the table is durable on this node. Otherwise this node could forget the table in a crash and make a
+   * second one, while its peers keep the first.
+   */
   #boot(to: NodeId, table: PartitionTable): void {
     this.outbox.sendAfterPersist(to, { type: "Boot", table });
   }
@@ -141,6 +155,7 @@ export class Bootstrap {
     for (const peer of to) this.outbox.sendNow(peer, { type: "CheckIn", identity, clusterId, nodes, replication });
   }
 
+  /** Adopts the table, which ends the bootstrap on this node. */
   #take(table: PartitionTable): void {
     this.#table = table;
     this.#checkedIn.clear();

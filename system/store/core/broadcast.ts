@@ -1,6 +1,6 @@
 // Best-effort broadcast: sends a message once to each other member of the group, with no acknowledgement and no retry.
-// Unlike the textbook's version, it sends nothing to the sender itself. The sender does its own part directly, in the
-// same turn and so in the same atomic write.
+// Unlike the textbook's version (Cachin, Guerraoui, Rodrigues, "Reliable and Secure Distributed Programming"), it sends
+// nothing to the sender itself, which does its own part directly.
 import type { NodeId } from "./interface.js";
 import type { UnguardedMessage } from "./messages.js";
 import type { Outbox } from "./outbox.js";
@@ -11,6 +11,7 @@ export class BestEffortBroadcast {
     private readonly peers: readonly NodeId[],
   ) {}
 
+  /** Sends the message without waiting for the disk. Its type therefore excludes messages that claim durable state. */
   broadcast(message: UnguardedMessage): void {
     for (const peer of this.peers) this.outbox.sendNow(peer, message);
   }

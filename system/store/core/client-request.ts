@@ -2,9 +2,11 @@
 // and a malformed one that reached the log would be applied by every replica.
 import { stepActions, type ClientRequest, type KvOperation } from "./interface.js";
 
+/** The longest key, in UTF-16 units. */
 const KEY_LENGTH_MAX = 4096;
+/** The longest string value, in UTF-16 units. */
 const VALUE_LENGTH_MAX = 1_000_000;
-/** The most steps that one transaction may have. */
+/** The most steps (reads, writes and appends) that one transaction may have. */
 const STEPS_MAX = 256;
 /** The greatest number of a request within its session. The log keeps these numbers in 32 bits. */
 const NUMBER_MAX = 0xffff_ffff;
@@ -34,6 +36,7 @@ export function isWellFormed(request: ClientRequest): boolean {
   }
 }
 
+/** Whether the value is a safe integer of at least 0. */
 function isNatural(value: unknown): boolean {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
@@ -57,6 +60,7 @@ function isOperation(operation: KvOperation): boolean {
 
 const isKey = (key: unknown): boolean => typeof key === "string" && key.length <= KEY_LENGTH_MAX;
 
+/** Whether this is a step of a transaction, which has the form [action, key, value]. */
 const isStep = (step: unknown): boolean =>
   Array.isArray(step) && stepActions.some((action) => action === step[0]) && isKey(step[1]) && isValue(step[2]);
 

@@ -4,23 +4,29 @@
 //     trimmed        in columns               tail
 //
 // Trimmed commands are gone, because a snapshot holds their effect. Applied commands are *compacted*: their fields
-// move into arrays, one for each field, where a command takes about 50 bytes plus its key and value, instead of several
-// hundred. The tail stays as objects, because it may still be truncated, and its clients still wait for answers.
+// move into *columns*, one array for each field, where a command takes about 50 bytes plus its key and value, instead
+// of several hundred. The commands of the tail stay objects, because a new leader may still replace them, and because
+// their clients still wait for answers.
 import { nodeId, type Command, type KvOperation, type Value, type Waiter } from "./interface.js";
 
 /** The columns are allocated in chunks of this many commands, so that trimming can free whole chunks. */
 const CHUNK_LENGTH = 1024;
 
-/** Stands in for the waiter of a compacted command. Its client was answered long ago, so the address is not kept. */
+/**
+ * Stands in for the `waiter` of a compacted command, which is the address of the client that waits for the answer.
+ * That address is not kept, because the command has already been applied.
+ */
 export const noWaiter: Waiter = { origin: nodeId(0), incarnation: 0, connection: 0, id: 0 };
 const noop: Command = { type: "noop" };
 const openSession: Command = { type: "open-session", waiter: noWaiter };
 
+/** The codes by which the column `kinds` tells the type of a command, or the function of an operation. */
 const kinds = { noop: 0, openSession: 1, get: 2, put: 3, cas: 4, transaction: 5 } as const;
 
 /** The columns of CHUNK_LENGTH commands. Each array has one element for each command. */
 interface Chunk {
   readonly kinds: Uint8Array;
+  /** `sessions`, `numbers` and `acknowledged` hold an operation's `session`, `number` and `acknowledgedBelow`. */
   readonly sessions: Float64Array;
   readonly numbers: Uint32Array;
   readonly acknowledged: Uint32Array;
@@ -54,6 +60,7 @@ export class CommandLog {
     return command;
   }
 
+  /** Returns the commands from index `from` up to, but not including, `to`. */
   slice(from: number, to: number = this.length): Command[] {
     if (from >= this.#compacted) return this.#tail.slice(from - this.#compacted, to - this.#compacted);
     const commands: Command[] = [];
@@ -65,6 +72,7 @@ export class CommandLog {
     this.#tail.push(command);
   }
 
+  /** Drops the commands from index `length` on. Throws if one of them is compacted, and therefore decided. */
   truncate(length: number): void {
     if (length < this.#compacted)
       throw new Error(`decided commands end at ${this.#compacted}, cannot truncate to ${length}`);
@@ -106,6 +114,8 @@ export class CommandLog {
     this.#compacted += 1;
 
     if (command.type !== "operation") {
+      // A stop-sign, the command that changes the members, has no code of its own. It is stored under the code
+      // `openSession`, and `#expand` recognises it by the object in `values`.
       chunk.kinds[offset] = command.type === "noop" ? kinds.noop : kinds.openSession;
       chunk.keys.push("");
       chunk.values.push(command.type === "stop-sign" ? command : null);
@@ -132,6 +142,7 @@ export class CommandLog {
     if (kind === kinds.noop) return noop;
 
     const value = chunk.values[offset] ?? null;
+    // Of the things that `values` holds, only a stop-sign has a `type`.
     if (typeof value === "object" && value !== null && "type" in value) return value;
     if (kind === kinds.openSession) return openSession;
 
@@ -143,6 +154,7 @@ export class CommandLog {
       acknowledgedBelow: chunk.acknowledged[offset] ?? 0,
       waiter: noWaiter,
     } as const;
+    // Any other object is either a whole transaction, or the pair [expected, new] of a cas.
     if (typeof value === "object" && value !== null)
       return {
         ...common,
@@ -194,6 +206,7 @@ export function splitIntoMessages(commands: readonly Command[]): readonly (reado
 /** The rough size of a value. Anything but a string counts as 8. */
 export const charactersOfValue = (value: Value): number => (typeof value === "string" ? value.length : 8);
 
+/** The rough size of a command: the characters of its keys and values. */
 function charactersOf(command: Command): number {
   if (command.type !== "operation") return 0;
   const { operation } = command;

@@ -7,7 +7,9 @@
 import type { Configuration, GroupId, KnownDisk, MemberChange, NodeId, PartitionTable } from "./interface.js";
 import { poolsOf } from "./partition-table.js";
 
+/** The configuration of a group in epoch 0, as the partition table gives it. */
 export function firstConfiguration(table: PartitionTable, group: GroupId): Configuration {
+  // The pool is all nodes that may ever be members of this group: its first members and its spares.
   const pool = poolsOf(table)[group] ?? [];
   const disks = pool.map((node) => ({ node, identity: table.identities.get(node) ?? "", since: 0 }));
   return { epoch: 0, members: table.groups[group] ?? [], disks };
@@ -18,6 +20,7 @@ export function knownDisk({ disks }: Configuration, node: NodeId, identity: stri
   return disks.find((disk) => disk.node === node && disk.identity === identity);
 }
 
+/** Whether the node is a member, and `identity` names the disk with which the group knows it. */
 export function isMember(configuration: Configuration, node: NodeId, identity: string): boolean {
   return configuration.members.includes(node) && knownDisk(configuration, node, identity) !== undefined;
 }
@@ -39,9 +42,11 @@ export function nextConfiguration(
     return others.length === 0 ? "last-member" : { epoch, members: others, disks: current.disks };
   }
 
-  // A new member that cannot be reached would only raise the majority.
+  // A new member that cannot be reached would raise the size of a majority without ever voting, so it is refused.
   if (identity === undefined) return "not-connected";
   if (isMember(current, node, identity)) return current;
+
+  // If the group knows the node with another disk, as it does after a wipe, the new disk replaces that record.
   const disk = knownDisk(current, node, identity) ?? { node, identity, since: epoch };
   const members = [...others, node].sort((left, right) => left - right);
   return { epoch, members, disks: current.disks.map((known) => (known.node === node ? disk : known)) };

@@ -2,7 +2,8 @@
 // Secure Distributed Programming", 2.7). Once in each period it sends a heartbeat request to every peer, and suspects
 // those that did not answer the previous one. It may suspect wrongly, but each false suspicion lengthens the period.
 //
-// The router uses it to refuse a request at once when the leader is suspected. The election has heartbeats of its own.
+// The router (`router.ts`) uses the detector to refuse a client's request at once when the leader is suspected. The
+// election does not use it, but has heartbeats of its own.
 import type { BestEffortBroadcast } from "./broadcast.js";
 import type { Counters } from "./counters.js";
 import type { CoreConfiguration, NodeId } from "./interface.js";
@@ -10,8 +11,8 @@ import type { HeartbeatReply, HeartbeatRequest } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
 /**
- * The period grows to at most this many times its first value. Otherwise a node that was paused again and again could
- * blind the detector for minutes.
+ * The period grows to at most this many times its first value. Otherwise a peer that was paused again and again could
+ * make the period so long that a real crash would go unnoticed for minutes.
  */
 const PERIOD_GROWTH_MAX = 20;
 
@@ -19,13 +20,16 @@ export class FailureDetector {
   /** The ticks by which a false suspicion lengthens the period. */
   readonly #step: number;
   readonly #periodMax: number;
-  /** Only the other members of this node's group. Watching all nodes would cost n² messages. */
+  /** The watched nodes: only the other members of this node's group, because watching all would cost n² messages. */
   readonly #peers: readonly NodeId[];
   /** The peers that have answered in the current period. */
   readonly #alive: Set<NodeId>;
   readonly #suspected = new Set<NodeId>();
+  /** The current length of the period, in ticks of the node's timer. */
   #period: number;
+  /** The ticks since the current period began. */
   #ticks = 0;
+  /** The number of the latest heartbeat request, which a reply echoes. */
   #sequence = 0;
 
   constructor(
@@ -59,7 +63,7 @@ export class FailureDetector {
   }
 
   onHeartbeatReply(from: NodeId, message: HeartbeatReply): void {
-    // A late answer of a suspected node also shows that it lives.
+    // A reply to an older request counts only if its sender is suspected, because it shows that the suspicion is false.
     if (message.sequence === this.#sequence || this.#suspected.has(from)) this.#alive.add(from);
   }
 
@@ -87,6 +91,7 @@ export class FailureDetector {
     this.counters.count("suspicions");
   }
 
+  /** Ceases to suspect the peer. */
   #restore(peer: NodeId): void {
     if (this.#suspected.delete(peer)) this.counters.count("restores");
   }

@@ -18,9 +18,10 @@ import type { SequencePaxos } from "./sequence-paxos.js";
 import { snapshotOf } from "./snapshot.js";
 import type { SnapshotSender } from "./snapshot-sender.js";
 
-/** While a peer fetches the current snapshot, the next one is due only after this many times as many commands. */
+/** While a peer fetches the current snapshot, the number of commands until the next one is multiplied by this. */
 const TRANSFER_FACTOR = 4;
 
+/** The other components of the node that a `GroupState` uses. */
 export interface GroupStateParts {
   readonly table: PartitionTable;
   readonly group: GroupId;
@@ -29,6 +30,7 @@ export interface GroupStateParts {
   readonly paxos: SequencePaxos;
   /** Holds the latest snapshot, and hands it out to peers. */
   readonly sender: SnapshotSender;
+  /** Sends a response to the client whose address is `waiter`. */
   answer(waiter: Waiter, response: ClientResponse): void;
 }
 
@@ -54,29 +56,36 @@ export class GroupState {
     log.compact(Math.min(replica.applied, decided), (key) => replica.stateMachine.canonicalKey(key));
   }
 
-  /** A command is due once decided: durable at a majority under the leader's ballot. */
+  /** How much of the log may be applied: the decided part, which a majority holds on disk. */
   #appliedLengthDue(paxos: SequencePaxos): number {
     return paxos.state.decided;
   }
 
-  /** Takes a snapshot if enough commands were applied, or an epoch has begun: new members start from its snapshot. */
+  /**
+   * Takes a snapshot if enough commands were applied since the last one. It also takes one after each change of the
+   * members (a new *epoch*), because a new member starts from that snapshot.
+   */
   snapshotIfDue(): void {
     const { replica, logHash } = this;
     const { table, limits, counters, paxos, sender } = this.parts;
     const last = sender.snapshot;
 
-    // A snapshot costs about as much as one command for each key. So large states wait longer.
+    // `usual` is the usual number of commands between two snapshots. A snapshot costs about as much as one command for
+    // each key, so that number is at least the number of keys.
     const usual = Math.max(limits.snapshotEvery, replica.stateMachine.size);
-    // A transfer carries the sessions too. If a newer snapshot overtook it each time, the transfer would never end.
+    // A peer that is fetching the snapshot must start over if a newer one replaces it, and might then never finish. So
+    // the distance is longer during a transfer. It grows with the sessions too, because the transfer carries them.
     const distance = sender.isBusy ? (usual + replica.sessions.size) * TRANSFER_FACTOR : usual;
     const isDue = replica.applied - last.index >= distance || replica.configuration.epoch > last.configuration.epoch;
+    // A snapshot pairs the state with the hash of the log, so both must cover the same commands.
     if (!isDue || replica.applied !== logHash.length) return;
 
     const ballot = greaterBallot(paxos.state.accepted, last.ballot);
     sender.snapshot = snapshotOf(replica, ballot, logHash.digest, limits.pieceEntries);
     paxos.state.checkpoint(table, sender.snapshot);
 
-    // Keep the commands since the snapshot before, so that a short absence costs no transfer.
+    // Trim only up to the previous snapshot. A follower that was away briefly can then catch up from the log, and need
+    // not fetch a snapshot.
     paxos.state.log.trim(last.index);
     logHash.trim(last.index);
     counters.count("snapshots_taken");
@@ -96,12 +105,13 @@ export class GroupState {
   decisions(from: number): readonly CoreDecision[] {
     const { log } = this.parts.paxos.state;
     return this.logHash.after(Math.max(from, log.start)).map(({ index, hash }) => {
-      // If a bug removed a decided command, the node must still be able to report that.
+      // A bug may have removed a decided command from the log. The node reports null for it, instead of throwing.
       const command = index <= log.length ? log.get(index - 1) : null;
       return { index, hash, command };
     });
   }
 
+  /** Creates the replica and the hash chain that start from a snapshot. */
   #load(snapshot: Snapshot): readonly [Replica, LogHash] {
     const { group, limits, counters } = this.parts;
     return [new Replica(group, limits.sessions, counters, snapshot), new LogHash(snapshot.index, snapshot.logHash)];

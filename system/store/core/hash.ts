@@ -21,13 +21,18 @@ function avalanche(lane: number): number {
 }
 
 /**
- * Feeds values into a hash, in a chain of calls. Each kind of value, operation and command begins with its own small
- * number as a tag, so that different kinds with equal contents hash differently.
+ * Feeds values into a hash, in a chain of calls. Each kind of value, operation and command first feeds a small number
+ * as its *tag*, such as `word(1)`, so that different kinds with equal contents hash differently. The tags are:
+ *
+ *   values       1 null, 2 string, 3 number, 4 true, 5 false
+ *   operations   6 get, 7 put, 8 cas, 12 transaction
+ *   commands     9 noop, 10 open-session, 11 operation, 13 stop-sign
  */
 export class Hasher {
   #high: number;
   #low: number;
 
+  /** `from` is the hash to continue, such as that of the log before the next command. */
   constructor(from: Digest = zeroDigest) {
     this.#high = from.high ^ 0x27d4eb2f;
     this.#low = from.low ^ 0x165667b1;
@@ -42,12 +47,15 @@ export class Hasher {
     return this;
   }
 
-  /** Adds a safe integer of at least 0. */
+  /** Adds a safe integer of at least 0, as its low and its high 32 bits. */
   integer(integer: number): this {
     return this.word(integer | 0).word(Math.floor(integer / 0x1_0000_0000));
   }
 
-  /** Hashes two UTF-16 units per step in local variables, because strings dominate the cost. */
+  /**
+   * Adds a string, two UTF-16 units at a time. The loop repeats the mixing of `word` on local variables, because that
+   * is faster, and most of the time of hashing goes into strings.
+   */
   text(text: string): this {
     const { length } = text;
     let high = this.#high ^ length;
@@ -84,7 +92,7 @@ export class Hasher {
     return this;
   }
 
-  /** Leaves out the waiter, which is not part of the agreed state. */
+  /** Adds a command without its `waiter`, the client's address, which is not part of the replicated state. */
   command(command: Command): this {
     if (command.type === "noop") return this.word(9);
     if (command.type === "open-session") return this.word(10);
@@ -103,13 +111,17 @@ export class Hasher {
     return this;
   }
 
+  /** Returns the hash of all that was added so far. */
   digest(): Digest {
     const high = avalanche(this.#high ^ (this.#low << 7));
     return { high, low: avalanche(this.#low ^ high) };
   }
 }
 
-/** Adds a member to the hash of a set. The sum ignores order and can be undone. */
+/**
+ * Adds the hash of one member to the hash of a set, which is the sum of its members' hashes. A sum does not depend on
+ * the order of the members, and `removeDigest` can take one out again.
+ */
 export function addDigest(set: Digest, member: Digest): Digest {
   return { high: (set.high + member.high) >>> 0, low: (set.low + member.low) >>> 0 };
 }
@@ -118,6 +130,7 @@ export function removeDigest(set: Digest, member: Digest): Digest {
   return { high: (set.high - member.high) >>> 0, low: (set.low - member.low) >>> 0 };
 }
 
+/** The two hexadecimal digits of each byte. */
 const hexadecimal = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 function formatLane(lane: number): string {

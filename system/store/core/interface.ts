@@ -6,7 +6,8 @@
 // until the write that it depends on is on disk.
 //
 // Keys are partitioned among *groups* of nodes, and each group replicates its own log. An *epoch* is the time between
-// two changes of a group's members, and an *incarnation* is one start of a node.
+// two changes of a group's members, and an *incarnation* is one start of a node. A node's *disk* is its data directory,
+// which is known by its *identity*: a random id that it gets when it is first used, and that a wipe destroys.
 import type { PeerMessage, UnguardedMessage } from "./messages.js";
 
 declare const nodeIdBrand: unique symbol;
@@ -19,7 +20,7 @@ export type GroupId = number;
 
 /**
  * One attempt of one node to lead. Ballots are totally ordered by (number, priority, node), and are unique because a
- * node never reuses a number. Each epoch has its own range of numbers (`ballot.ts`).
+ * node does not reuse a number. Each epoch has its own range of numbers (`ballot.ts`).
  */
 export interface Ballot {
   readonly number: number;
@@ -30,14 +31,16 @@ export interface Ballot {
 
 export type Value = null | boolean | number | string;
 
-/** The codecs send an action as its index in this list. */
+/** What a step of a transaction can do: read, write or append. The codecs send an action as its index in this list. */
 export const stepActions = ["r", "w", "append"] as const;
 /** A step of a transaction. The value of a read is null. */
 export type Step<Content = Value> = readonly [action: (typeof stepActions)[number], key: string, value: Content];
 /** A step in an answer. A read carries the value or the list that it has found. */
 export type AnsweredStep = Step<Value | readonly Value[]>;
 
-/** What a client asks. `key` chooses the group, which must have all keys of a transaction. */
+/**
+ * What a client asks. `key` decides which group serves the operation. All keys of a transaction must be in that group.
+ */
 export type KvOperation =
   | { readonly function: "get"; readonly key: string }
   | { readonly function: "put"; readonly key: string; readonly value: Value }
@@ -45,7 +48,8 @@ export type KvOperation =
   | { readonly function: "transaction"; readonly key: string; readonly steps: readonly Step[] };
 
 /**
- * The state machine's answer. `index` is the operation's index in the log, and `observed` is the value that a cas saw.
+ * The state machine's answer. `index` is the operation's index in the log, or the length of the applied log for a get
+ * that has no log entry. `previous` is the value that a put replaced, and `observed` is the value that a cas saw.
  */
 export type KvResult =
   | { readonly function: "get"; readonly found: boolean; readonly value: Value; readonly index: number }
@@ -70,9 +74,13 @@ export interface MemberChange {
  * "old-table". A client that does not track epochs leaves the field out.
  */
 export type ClientRequest =
+  /** The first request on a connection. The node answers with "welcome", which tells the number of groups. */
   | { readonly type: "hello"; readonly id: number }
   | { readonly type: "open-session"; readonly id: number; readonly group: GroupId; readonly epoch?: number }
-  /** Reads the members, after making the change if there is one. Repeating this is harmless, so it needs no session. */
+  /**
+   * Reads the members of a group, after making the `change` if there is one. Repeating this request is harmless, so it
+   * needs no session.
+   */
   | {
       readonly type: "members";
       readonly id: number;
@@ -90,7 +98,7 @@ export type ClientRequest =
       readonly session: number;
       /** The operation's number within its session, from 1. All attempts of one operation carry the same number. */
       readonly number: number;
-      /** Every answer below this number has reached the client. */
+      /** The client has got the answers to all its operations with lower numbers, so the session may forget them. */
       readonly acknowledgedBelow: number;
       readonly operation: KvOperation;
     };
@@ -112,20 +120,32 @@ export type ClientResponse =
 
 /** Why a node may refuse a request. The client protocol sends a reason as its index in this list. */
 export const refusalReasons = [
+  // The node has no partition table yet, or its group does not know its disk.
   "not-ready",
+  // The node knows no leader, or no connected node, to which it could forward the request.
   "no-leader",
+  // Too many commands or reads are pending, or the session holds too many unacknowledged answers.
   "overloaded",
+  // The group does not exist, or does not serve all keys of the operation.
   "wrong-group",
+  // The request has been forwarded as often as `limits.hops` allows.
   "hop-limit",
+  // The leader stepped down before it could answer.
   "lost-leadership",
   "unknown-session",
   "session-expired",
+  // The client has already acknowledged the answer to this operation, and the session has forgotten it.
   "below-acknowledged",
   "malformed",
+  // The request names an older epoch than the group's current one.
   "old-table",
+  // A change of members is under way, and the log takes no commands until it is decided.
   "reconfiguring",
+  // The requested change of members has been proposed. The client must ask again to learn whether it succeeded.
   "changing",
+  // The node that is to be added is not connected to the leader.
   "not-connected",
+  // The node that is to be removed is the group's only member.
   "last-member",
 ] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
@@ -136,10 +156,11 @@ export type ConnectionId = number;
 /** One command of a group's log. */
 export type Command =
   | { readonly type: "noop" }
-  /** The last command of a configuration. */
+  /** Changes the members. It is the last command of a configuration, and names the next (`configuration.ts`). */
   | { readonly type: "stop-sign"; readonly next: Configuration }
-  /** The waiter gets the answer. It is not part of the replicated state. */
+  /** Opens a client's session. `waiter` is the address for the answer, and is not part of the replicated state. */
   | { readonly type: "open-session"; readonly waiter: Waiter }
+  /** A client's operation. `ClientRequest` explains the fields. */
   | {
       readonly type: "operation";
       readonly session: number;
@@ -153,7 +174,10 @@ export type Command =
 export interface Waiter {
   /** The node that the client is connected to. */
   readonly origin: NodeId;
-  /** The start of that node. An answer for an earlier start is dropped, because connection numbers are reused. */
+  /**
+   * The start of that node in which the request arrived. If the node has restarted since, it drops the answer, because
+   * the number of the connection may now belong to another client.
+   */
   readonly incarnation: number;
   readonly connection: ConnectionId;
   /** The id of the request. */
@@ -165,8 +189,9 @@ export interface Waiter {
  */
 export interface PartitionTable {
   readonly clusterId: string;
+  /** The number of members with which each group begins. */
   readonly replication: number;
-  /** groups[g] are the first members of group g. The other nodes are spares. */
+  /** `groups[g]` lists the first members of group g. The nodes in no list are *spares*, which can be added later. */
   readonly groups: readonly (readonly NodeId[])[];
   /** The identity that each node's data directory drew at its first boot. */
   readonly identities: ReadonlyMap<NodeId, string>;
@@ -180,7 +205,7 @@ export interface KnownDisk {
   readonly since: number;
 }
 
-/** Who forms a group between two stop-signs. */
+/** The members of a group during one epoch. */
 export interface Configuration {
   /** 0 for the members in the partition table; each stop-sign adds 1. */
   readonly epoch: number;
@@ -222,6 +247,7 @@ export interface Snapshot extends SnapshotHeader {
 
 /** A change of durable state. A list of them is written atomically and in order. */
 export type StorageOperation =
+  /** `table`, `promised`, `accepted` and `decided` each set the field of that name in `DurableState`. */
   | { readonly type: "table"; readonly table: PartitionTable }
   | { readonly type: "promised"; readonly ballot: Ballot }
   | { readonly type: "accepted"; readonly ballot: Ballot }
@@ -250,11 +276,17 @@ export interface DurableState {
   readonly decided: number;
 }
 
-/** How a leader makes sure that a `get` is not stale: by a log entry, a quorum, or a lease. */
+/**
+ * How a leader makes sure that a `get` is not stale. With "log", the get is decided like a write. With "index", a
+ * majority confirms that the leader still leads (`read-leader.ts`). With "lease", the leader relies on `lease.ts`.
+ */
 export const readModes = ["log", "index", "lease"] as const;
 
+/** The settings of one node's core. Not to be confused with `Configuration`, the members of a group. */
 export interface CoreConfiguration {
+  /** This node. */
   readonly node: NodeId;
+  /** All nodes of the cluster, this one included. */
   readonly nodes: readonly NodeId[];
   /** The number of members with which each group begins. */
   readonly replication: number;
@@ -266,7 +298,7 @@ export interface CoreConfiguration {
     readonly clockBoundMs: number;
   };
   readonly clusterId: string;
-  /** The identity of this node's disk. The data directory draws it at its first boot, and keeps it for ever. */
+  /** The identity of this node's disk. */
   readonly identity: string;
   /** The number of this start of the node, from 1. */
   readonly incarnation: number;
@@ -276,30 +308,32 @@ export interface CoreConfiguration {
     readonly heartbeat: number;
     /** Period after which unanswered protocol messages are sent again. */
     readonly resend: number;
-    /** First period of the failure detector, and by how much it grows on a false suspicion. */
+    /** The first period of the failure detector. */
     readonly detector: number;
+    /** By how much that period grows after each false suspicion. */
     readonly detectorStep: number;
   };
   /**
-   * Limits. Requests beyond them are refused, not queued.
+   * Limits on what a node holds. A request beyond `pendingOperations` or `hops` is refused, and not queued.
    * `sessions` must be equal on all nodes, because it decides when a session expires.
    */
   readonly limits: {
-    /** The most undecided commands, and the most waiting reads, that a leader takes. */
+    /** A leader holds at most this many undecided commands, and at most this many waiting reads. */
     readonly pendingOperations: number;
     /** How often a request may be forwarded. */
     readonly hops: number;
     /** The most open sessions of a group. */
     readonly sessions: number;
-    /** Commands between two snapshots. */
+    /** The least number of commands between two snapshots. A change of members causes a snapshot sooner. */
     readonly snapshotEvery: number;
-    /** Keys and sessions in one piece of a snapshot. */
+    /** The most keys and sessions in one piece of a snapshot. */
     readonly pieceEntries: number;
   };
 }
 
 /** Everything that can happen to a node. Only `clock` may come before `restored`. */
 export type CoreEvent =
+  /** The node has started, and this is what its disk holds. */
   | { readonly type: "restored"; readonly state: DurableState }
   | { readonly type: "message"; readonly from: NodeId; readonly message: PeerMessage }
   | { readonly type: "request"; readonly connection: ConnectionId; readonly request: ClientRequest }
@@ -317,11 +351,11 @@ export type CoreEvent =
 
 /** The effects of a turn, in order. The type of `sendNow` makes it impossible to send a guarded message too early. */
 export interface CoreEffects {
-  /** Sent at once. The type cannot hold Promise, Prepare, Accepted or a reply. */
+  /** Messages that leave at once. */
   readonly sendNow: readonly { readonly to: NodeId; readonly message: UnguardedMessage }[];
-  /** One atomic write, or null. Write numbers only grow, and are not log indexes. */
+  /** One atomic write, or null. `write` is its number, counted from 1 in each start. It is not an index of the log. */
   readonly persist: { readonly write: number; readonly operations: readonly StorageOperation[] } | null;
-  /** Sent once every write up to and including `after` is durable (0: nothing to wait for). */
+  /** Messages that leave once every write up to number `after` is durable. If `after` is 0, they need not wait. */
   readonly sendAfterPersist: readonly { readonly after: number; readonly to: NodeId; readonly message: PeerMessage }[];
   /** Answers to local clients, once every write up to `after` is durable. */
   readonly replies: readonly {
@@ -345,22 +379,29 @@ export interface CoreStatus {
   /** The greatest ballot that the node has promised. */
   readonly ballot: Ballot;
   readonly role: "leader" | "follower";
+  /** The node's phase in Sequence Paxos (`sequence-paxos-state.ts`). A node that is not a member reports "none". */
   readonly phase: "recover" | "prepare" | "accept" | "none";
   /** The log in memory is trimmed below `logStart`. Its length counts from index 0. */
   readonly logStart: number;
   readonly logLength: number;
+  /** The number of commands that the node's latest snapshot covers. */
   readonly snapshotIndex: number;
+  /** The length of the decided log. */
   readonly decided: number;
   /** A hash chain over the decided commands, in hexadecimal. Replicas with equal `decided` must agree on it. */
   readonly logHash: string;
   /** A hash of the keys and sessions after `decided` commands, in hexadecimal. */
   readonly stateHash: string;
+  /** The peers that the failure detector suspects to be down. */
   readonly suspected: readonly NodeId[];
+  /** The number of open sessions. */
   readonly sessions: number;
+  /** The number of keys. */
   readonly keys: number;
   readonly counters: Readonly<Record<string, number>>;
 }
 
+/** A decided command, as a node reports it, so that Minos can compare the logs of the replicas. */
 export interface CoreDecision {
   /** The length of the log that ends with this command. */
   readonly index: number;
@@ -376,11 +417,11 @@ export interface Core {
   handle(event: CoreEvent): CoreEffects;
   /**
    * Handles many events in order as one turn, with one write and one Accept per follower.
-   * This batching gives the store its throughput. Carry out the effects before the next call.
-   * Guarded messages to one peer keep their order across calls: `after` never falls, except to 0.
+   * This batching gives the store its throughput. The caller must carry out the effects before the next call.
+   * A guarded message never waits for an earlier write than the one before it, so a FIFO queue can hold them all.
    */
   handleBatch(events: readonly CoreEvent[]): CoreEffects;
   status(): CoreStatus;
-  /** The decided commands after `from`, but no trimmed ones, each with its hash; at most 2,000. */
+  /** The decided commands after index `from` that are not trimmed, each with its hash. Returns at most 2,000. */
   decisions(from: number): readonly CoreDecision[];
 }

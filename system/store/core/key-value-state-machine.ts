@@ -1,8 +1,9 @@
 // The state machine: a map from keys to values, which only decided operations change, in the order of the log. It is
 // deterministic, so the same log gives the same map, the same answers and the same hash on every replica.
 //
-// The hash of the map, its *digest*, is the sum of one hash for each key, its *share*. A write only marks its cell as
-// stale. When the digest is asked for, the old share of each stale cell is subtracted, and the new one added.
+// Each key is kept with its content in a *cell*. The hash of the whole map, its *digest*, is the sum of one hash for
+// each cell, the cell's *share*. A write only marks its cell as stale. When the digest is asked for, the old share of
+// each stale cell is subtracted, and the new one added.
 import { Hasher, addDigest, removeDigest, zeroDigest, type Digest } from "./hash.js";
 import type { AnsweredStep, KvOperation, KvResult, Step, StoredCell, Value } from "./interface.js";
 
@@ -11,7 +12,8 @@ interface Cell {
   readonly key: string;
   value: Value;
   /**
-   * What transactions have appended since the last write. Answers share this array, so it is never changed in place.
+   * The values that transactions have appended to the key since it was last overwritten, or null if there are none.
+   * Answers and snapshots refer to this array, so an append replaces it by a copy.
    */
   list: readonly Value[] | null;
   /** The cell's contribution to the digest, as it was last computed. */
@@ -52,11 +54,12 @@ export class KeyValueStateMachine {
     return Array.from(this.#cells.values(), ({ key, value, list }) => [key, value, list]);
   }
 
+  /** Adds one cell of a snapshot to the map. */
   load([key, value, list]: StoredCell): void {
     this.#set(undefined, key, value, list);
   }
 
-  /** The stored string for a key, so that a log of many operations on one key holds it once. */
+  /** Returns the map's own string for this key, so that many commands on one key can share one string in memory. */
   canonicalKey(key: string): string {
     return this.#cells.get(key)?.key ?? key;
   }
@@ -84,11 +87,12 @@ export class KeyValueStateMachine {
     }
   }
 
-  /** Nothing runs between the steps, so the log is a serial order of all transactions. */
+  /** Runs the steps of a transaction. Nothing runs between them, so the log is a serial order of all transactions. */
   transact(steps: readonly Step[]): readonly AnsweredStep[] {
     return steps.map((step) => this.step(step));
   }
 
+  /** Runs one step: a read ("r"), a write ("w") or an append. A read returns the key's list if it has one. */
   step(step: Step): AnsweredStep {
     const [action, key, value] = step;
     const cell = this.#cells.get(key);
@@ -98,6 +102,7 @@ export class KeyValueStateMachine {
     return step;
   }
 
+  /** Sets the content of a key. `cell` is the key's existing cell, or undefined if the key is new. */
   #set(cell: Cell | undefined, key: string, value: Value, list: Cell["list"] = null): void {
     let changed = cell;
     if (changed === undefined) {
@@ -107,8 +112,10 @@ export class KeyValueStateMachine {
       changed.value = value;
       changed.list = list;
     }
+
     if (changed.stale) return;
     changed.stale = true;
+    // Reading `digest` hashes the stale cells, and empties their list.
     if (this.#stale.push(changed) >= STALE_MAX) void this.digest;
   }
 }

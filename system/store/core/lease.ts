@@ -1,5 +1,6 @@
 // A leader's lease (Gray and Cheriton, SOSP 1989), which lets the leader answer reads without asking anybody. Leases
-// are used only with the setting `reads=lease`. With each Confirmed (`read-follower.ts`), a follower grants the lease:
+// are used only with the setting `reads=lease`. The leader asks its followers with Confirm whether they still follow it
+// (`read-leader.ts`), and one such exchange is a *round*. By answering with Confirmed, a follower *grants* the lease:
 // it promises to help no other leader for a while.
 //
 //   leader     Confirm |---- trusts the lease: LEASE_MS ----|
@@ -13,14 +14,17 @@ import type { CoreConfiguration } from "./interface.js";
 const LEASE_MS = 300;
 
 /**
- * How long a follower is bound by its grant. During a lease, the leader's clock may jump back from one end of the bound
- * to the other, and a follower's clock forward. Each jump is worth twice the bound.
+ * How long a follower is bound by its grant. During a lease, the leader's clock may jump from `clockBoundMs` ahead to
+ * `clockBoundMs` behind, which makes the lease last 2 × `clockBoundMs` longer. A follower's clock may jump the other
+ * way, which ends its grant 2 × `clockBoundMs` sooner. The grant is longer than the lease by the sum of the two.
  */
 export const grantMsOf = (clockBoundMs: number): number => LEASE_MS + 4 * clockBoundMs;
 
 export class Lease {
+  /** Whether the settings ask for leases. If not, no lease is ever held or binding. */
   readonly isUsed: boolean;
   readonly #grantMs: number;
+  /** The time of day, as `onClock` was last told it. */
   #nowMs = 0;
   /** As a leader: when the latest round of confirmations began. */
   #askedMs = -Infinity;
@@ -36,7 +40,8 @@ export class Lease {
 
   onClock(wallMs: number): void {
     this.#nowMs = wallMs;
-    // A clock that went back by a day must not block elections for a day.
+    // If the clock has jumped back, the grant lies in the future. Move it to now. Otherwise a clock that went back by a
+    // day would keep this node out of elections for a day.
     this.#grantedMs = Math.min(this.#grantedMs, wallMs);
   }
 
@@ -45,6 +50,7 @@ export class Lease {
     return this.isUsed && this.#nowMs < this.#heldSinceMs + LEASE_MS;
   }
 
+  /** As a leader: whether half of the lease is over, or there is none, so that a new round should begin. */
   get needsRenewal(): boolean {
     return this.isUsed && this.#nowMs >= this.#heldSinceMs + LEASE_MS / 2;
   }
@@ -61,6 +67,7 @@ export class Lease {
     this.#heldSinceMs = this.#askedMs;
   }
 
+  /** As a leader: stops relying on the lease. */
   giveUp(): void {
     this.#heldSinceMs = -Infinity;
   }
@@ -72,11 +79,14 @@ export class Lease {
     return this.isUsed && this.#nowMs < this.#grantedMs + this.#grantMs;
   }
 
+  /** As a follower: grants the lease, counted from now. */
   grant(): void {
     this.#grantedMs = this.#nowMs;
   }
 
-  /** Ends this node's grant early. That is safe when a configuration ends, because its leader has stopped serving. */
+  /**
+   * Ends this node's grant early. That is safe after a change of members, because the old leader has stopped serving.
+   */
   release(): void {
     this.#grantedMs = -Infinity;
   }

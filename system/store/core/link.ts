@@ -3,16 +3,18 @@
 // *counts* at a time, and data on any other is discarded.
 //
 // The order of arrival cannot tell which connection is the newest. Instead, each connection begins with a Hello that
-// gives its *rank*: the sender's start, and the connection's number within that start. The greatest rank counts.
+// gives its *rank*: how often the sender has been started (its *incarnation*), and the connection's number within that
+// start. The connection with the greatest rank counts.
 import type { NodeId } from "./interface.js";
 
 /** The first frame of every connection between nodes. */
 export interface Hello {
+  /** The id of the sender's cluster. */
   readonly cluster: string;
   /** Identifies the configuration: the nodes' names in order and the replication degree. */
   readonly configuration: string;
   readonly node: NodeId;
-  /** Drawn by the sender's data directory at its first boot. */
+  /** The id of the sender's disk, which its data directory drew at its first boot. A wiped disk has a new one. */
   readonly identity: string;
   /** Grows at each start of the sender. */
   readonly incarnation: number;
@@ -20,7 +22,7 @@ export interface Hello {
   readonly connection: number;
 }
 
-/** A connection's rank among all that one node ever opened to another. */
+/** A connection's rank among all that one node ever opened to another. `Hello` explains the fields. */
 export interface ConnectionRank {
   readonly identity: string;
   readonly incarnation: number;
@@ -34,7 +36,7 @@ export type HelloJudgement =
   /** If `final` is true, a retry would be refused too, so the sender stops dialling. */
   | { readonly accepted: false; readonly reason: HelloRefusal; readonly final: boolean };
 
-/** What the receiver knows when a Hello comes. */
+/** The receiver's own cluster, configuration and id, and the ids of all nodes. A Hello is checked against these. */
 export interface HelloExpectation {
   readonly cluster: string;
   readonly configuration: string;
@@ -54,13 +56,14 @@ export function connectionNumbers(): () => number {
   return () => ++last;
 }
 
-/** A gate remembers the ranks of this many disks of its peer, and forgets the oldest beyond that. */
+/** A `ConnectionGate` remembers the ranks of this many disks of its peer, and forgets the oldest beyond that. */
 const disksAtMost = 64;
 
 /**
  * Knows which of one peer's connections counts. Real nodes use it for sockets, and simulations for their connections.
  */
 export class ConnectionGate<Connection> {
+  /** The connection that counts, or null while none does. */
   current: Connection | null = null;
   /**
    * For each disk of the peer, the greatest rank admitted so far, even if that connection has ended. The ranks are kept
@@ -68,10 +71,14 @@ export class ConnectionGate<Connection> {
    */
   readonly #greatest = new Map<string, ConnectionRank>();
 
-  /** Whether this connection counts from now on, instead of the current one. */
+  /**
+   * Makes this connection the one that counts, and returns true. Returns false, and changes nothing, if a connection of
+   * the same disk with an equal or greater rank was admitted before.
+   */
   admit(connection: Connection, rank: ConnectionRank): boolean {
     const greatest = this.#greatest.get(rank.identity);
     if (greatest !== undefined && !isNewer(rank, greatest)) return false;
+
     this.#greatest.set(rank.identity, rank);
     const [first] = this.#greatest.keys();
     if (first !== undefined && this.#greatest.size > disksAtMost) this.#greatest.delete(first);

@@ -6,12 +6,16 @@ import type { Command } from "./interface.js";
 
 /** The hashes are stored in chunks of this many, so that trimming can free whole chunks. */
 const CHUNK_LENGTH = 1024;
+/** One call of `after` returns at most this many hashes, which bounds the size of an answer on the admin port. */
 export const DECISIONS_PER_ANSWER_MAX = 2_000;
 
 export class LogHash {
-  /** The hash after each command, as two 32-bit halves. All are kept, so that a fork can be located afterwards. */
+  /**
+   * The hash after each command, as two 32-bit halves. The earlier hashes are kept until the log is trimmed, so that a
+   * fork can be located afterwards.
+   */
   readonly #chunks: Uint32Array[] = [];
-  /** The position at which the first chunk begins. */
+  /** The log index of the command whose hash comes first in the first chunk. */
   #base: number;
   #digest: Digest;
   #length: number;
@@ -29,10 +33,12 @@ export class LogHash {
     return this.#digest;
   }
 
+  /** The number of commands that the chain covers. */
   get length(): number {
     return this.#length;
   }
 
+  /** The hash of the whole chain, in hexadecimal. */
   get hash(): string {
     this.#text ??= formatDigest(this.#digest);
     return this.#text;
@@ -54,14 +60,14 @@ export class LogHash {
     this.#length += 1;
   }
 
-  /** Frees hashes of prefixes up to `length`. */
+  /** Frees the chunks that hold only hashes of the first `length` commands. */
   trim(length: number): void {
     const chunks = Math.max(0, Math.floor((length - this.#base) / CHUNK_LENGTH));
     this.#chunks.splice(0, chunks);
     this.#base += chunks * CHUNK_LENGTH;
   }
 
-  /** Hashes of the prefixes longer than `from`; at most DECISIONS_PER_ANSWER_MAX. */
+  /** The hashes of the log's prefixes that are longer than `from`. `index` is the length of each prefix. */
   after(from: number): { index: number; hash: string }[] {
     const hashes: { index: number; hash: string }[] = [];
     const end = Math.min(this.#length, from + DECISIONS_PER_ANSWER_MAX);

@@ -6,7 +6,8 @@
 //
 // A node that is not a member, such as a spare, has these components too, but only forwards requests and fetches
 // snapshots. A member also has a *seat*: the election, the failure detector and the follower's side of reads. The seat
-// is made anew in each configuration, because the peers change.
+// is made anew after each change of the members, which begins a new *configuration* with the next *epoch* as its number
+// (`configuration.ts`).
 import { epochOf } from "./ballot.js";
 import { BallotLeaderElection } from "./ballot-leader-election.js";
 import { BestEffortBroadcast } from "./broadcast.js";
@@ -46,7 +47,7 @@ export interface NodeParts {
   readonly lease: Lease;
   /** Peers to which this node has an outgoing connection. */
   readonly linked: ReadonlySet<NodeId>;
-  /** The disk that each peer named in the Hello of its open connection. */
+  /** The identity of each peer's disk, as the peer named it when it opened its current connection to this node. */
   readonly identities: ReadonlyMap<NodeId, string>;
 }
 
@@ -57,6 +58,7 @@ interface Seat {
   readonly readFollower: ReadFollower;
 }
 
+/** Every message between nodes, except those of the first boot (`bootstrap.ts`). */
 export type GroupMessage = Exclude<PeerMessage, { readonly type: "CheckIn" | "Boot" | "Ready" }>;
 
 /**
@@ -70,6 +72,7 @@ export class Member implements LocalGroup {
   readonly paxos: SequencePaxos;
   readonly state: GroupState;
   readonly router: Router;
+  /** Holds this node's latest snapshot, and sends it to peers. */
   readonly sender: SnapshotSender;
   configuration: Configuration;
   /** Null while this node is not a member. */
@@ -81,6 +84,7 @@ export class Member implements LocalGroup {
   readonly #receiver: SnapshotReceiver;
   readonly #reads: ReadLeader;
   readonly #requests: Requests;
+  /** The ticks of the node's timer since unanswered messages were last repeated. */
   #ticks = 0;
 
   constructor(
@@ -91,6 +95,7 @@ export class Member implements LocalGroup {
     const { settings, outbox, counters, lease, linked } = parts;
     const group = groupOfNode(table, settings.node);
     const snapshot = restored.snapshot ?? emptySnapshot(firstConfiguration(table, group));
+    // The current members are those of the last decided stop-sign, the command that changes them, if the log has one.
     const stopSign = restored.log.slice(0, restored.decided - snapshot.index).findLast(isStopSign);
     this.group = group;
     this.configuration = stopSign?.next ?? snapshot.configuration;
@@ -154,6 +159,7 @@ export class Member implements LocalGroup {
       case "RoutedReply":
         return this.router.onRoutedReply(from, message.answers);
       case "SnapshotOffer":
+        // Apply the decided commands first, because they may begin a new epoch and so make the snapshot useless.
         this.#applyDecided();
         if (message.needed || message.epoch > this.configuration.epoch) this.#receiver.onOffer(from, message);
         return;
@@ -169,12 +175,14 @@ export class Member implements LocalGroup {
 
   /** Handles the messages that count only between members of the current configuration, and drops all others. */
   #onVote(from: NodeId, message: GroupMessage): void {
-    // A Prepare of the next epoch may come in the same turn as the Decide of the stop-sign, so enter that epoch first.
+    // A Prepare of the next epoch may arrive together with the Decide of the stop-sign that begins that epoch. Apply
+    // the stop-sign first. Otherwise the Prepare would be dropped below as a message of another epoch.
     if (message.type === "Prepare" && epochOf(message.ballot) > this.configuration.epoch) this.#applyDecided();
 
     const { seat, paxos } = this;
     if (seat === null || !this.#mayVote(from)) return;
-    // In a heartbeat, `ballot` has number 0 until a takeover. The election checks its epoch.
+    // A HeartbeatResp skips the check of the epoch below, because its `ballot` has the number 0 until its sender takes
+    // over. The election checks the epoch of its field `leader` instead.
     if (message.type === "HeartbeatResp") return seat.election.onHeartbeatResp(from, message);
     if ("ballot" in message && epochOf(message.ballot) !== this.configuration.epoch) return;
 
@@ -196,7 +204,9 @@ export class Member implements LocalGroup {
     }
   }
 
-  /** Whether the peer is a member, with the disk that its open connection has named, if it has one. */
+  /**
+   * Whether the peer is a member. If the peer's connection has named a disk, it must be the one that the group knows.
+   */
   #mayVote(peer: NodeId): boolean {
     const identity = this.parts.identities.get(peer);
     if (identity === undefined) return this.configuration.members.includes(peer);
@@ -218,12 +228,14 @@ export class Member implements LocalGroup {
     this.#ticks = (this.#ticks + 1) % this.parts.settings.timing.resend;
     if (this.#ticks > 0) return;
 
+    // A resend period is over.
     this.#reads.onResendTimer();
     this.sender.onResendTimer();
     this.#receiver.onResendTimer();
     this.#announce();
   }
 
+  /** Called at the end of each *turn*, in which the node has handled a list of events (`interface.ts`). */
   endTurn(): void {
     this.paxos.endTurn();
     this.#applyDecided();
@@ -245,7 +257,8 @@ export class Member implements LocalGroup {
   }
 
   /**
-   * Enters the configuration that the replica has reached. The new ballots and the decided stop-sign share one write.
+   * Enters the configuration that the replica has reached. The decided length is stored in the same atomic write as the
+   * ballots of the new epoch, so that a restart cannot find those ballots without the decided stop-sign.
    */
   #enter(): void {
     this.configuration = this.state.replica.configuration;
@@ -263,12 +276,17 @@ export class Member implements LocalGroup {
       if (node !== this.parts.settings.node) this.sender.offer(node, false);
   }
 
-  /** Whether to fetch a snapshot. In the phase "accept" of the same epoch, the leader's log brings what is missing. */
+  /**
+   * Whether to fetch a snapshot of this epoch, which covers `index` commands. One of a later epoch is always needed.
+   * One of the current epoch must be ahead of the decided log, and is not needed in the phase "accept", in which the
+   * leader sends this node the missing commands.
+   */
   #isUseful(epoch: number, index: number): boolean {
     if (epoch !== this.configuration.epoch) return epoch > this.configuration.epoch;
     return index > this.paxos.state.decided && this.paxos.state.phase !== "accept";
   }
 
+  /** Installs a snapshot that was fetched from a peer. `snapshot` is null while pieces of it are still missing. */
   #install(snapshot: Snapshot | null): void {
     if (snapshot === null) return;
     this.state.install(snapshot);
@@ -311,6 +329,7 @@ export class Member implements LocalGroup {
     election.restore(promised);
   }
 
+  /** The identity of a node's disk, or undefined unless that node is this one or is connected in both directions. */
   #identityOf(node: NodeId): string | undefined {
     const { settings, linked, identities } = this.parts;
     if (node === settings.node) return settings.identity;

@@ -2,7 +2,7 @@
 // `transcripts/` shows them in action.
 //
 // A *guarded* message vouches for durable state, so it may leave only after the sender's earlier writes are on disk.
-// The type of `Outbox.sendNow` excludes such messages.
+// The type of `Outbox.sendNow` excludes such messages. An *epoch* is the time between two changes of a group's members.
 //
 // Several messages describe a log by three fields: `accepted` is the ballot under which the log was last accepted,
 // `length` is its number of commands, and `decided` is the length of its decided prefix.
@@ -33,16 +33,19 @@ export interface RoutedAnswer {
   readonly response: ClientResponse;
 }
 
-/** Sent by a node without a table. Any node that has the table answers with Boot. */
+/** Sent by a node that has no partition table yet (`bootstrap.ts`). Any node that has the table answers with Boot. */
 export interface CheckIn {
   readonly type: "CheckIn";
+  /** The id of the sender's disk. The other fields are its settings, which must equal those of the receiver. */
   readonly identity: string;
   readonly clusterId: string;
   readonly nodes: readonly NodeId[];
   readonly replication: number;
 }
 
-/** Many requests in one message: those of one turn that go to the same node. */
+/**
+ * Forwards clients' requests. Those that the sender handles together, and that go to the same node, share a message.
+ */
 export interface Route {
   readonly type: "Route";
   readonly requests: readonly RoutedRequest[];
@@ -66,7 +69,7 @@ export interface HeartbeatReq {
 export interface HeartbeatResp {
   readonly type: "HeartbeatResp";
   readonly round: number;
-  /** The replier's own ballot; number 0 as long as it never took over in this incarnation. */
+  /** The replier's own ballot. Its number is 0 until the replier first tries to lead, in this start and this epoch. */
   readonly ballot: Ballot;
   /** The ballot that the replier follows. */
   readonly leader: Ballot;
@@ -74,7 +77,7 @@ export interface HeartbeatResp {
   readonly happy: boolean;
 }
 
-/** Asks for a new Prepare, after a follower's restart, gap or reconnection. */
+/** Asks the leader for a new Prepare, after a follower has restarted, reconnected or noticed a lost message. */
 export interface PrepareReq {
   readonly type: "PrepareReq";
 }
@@ -90,8 +93,8 @@ export interface Prepare {
 
 /**
  * A follower's promise, with the state of its log.
- * `suffix` begins at `base`. It is empty unless the follower's (accepted, length) exceeds the
- * leader's. A long suffix travels in numbered parts.
+ * `suffix` is the follower's log from index `base` on. It is empty unless the follower's (accepted, length) exceeds the
+ * leader's. A long suffix travels in several messages, which `part` numbers from 0, and of which one is the `last`.
  */
 export interface Promise {
   readonly type: "Promise";
@@ -106,8 +109,9 @@ export interface Promise {
 }
 
 /**
- * Replaces a follower's log from index `base` on by `suffix`, and starts a new session of Accept and Decide messages.
- * A long suffix travels in numbered parts, which take effect together when the last one arrives.
+ * Replaces a follower's log from index `base` on by `suffix`. It also starts a *session*: the series of Accept and
+ * Decide messages that follow it, and carry the same `session` number. A long suffix travels in parts, as in a Promise,
+ * which take effect together when the last one arrives.
  */
 export interface AcceptSync {
   readonly type: "AcceptSync";
@@ -121,7 +125,8 @@ export interface AcceptSync {
 }
 
 /**
- * Appends commands to a follower's log. `counter` numbers the Accepts and Decides of a session, so that a loss shows.
+ * Appends commands to a follower's log. `counter` numbers the Accepts and Decides of a session from 1, so that the
+ * follower notices when one is lost.
  */
 export interface Accept {
   readonly type: "Accept";
@@ -148,15 +153,18 @@ export interface Decide {
 }
 
 /**
- * The sender has promised the greater `ballot`.
- * It is guarded, because the receiver must not follow a ballot that a crash erased.
+ * Refuses a leader, because the sender has promised the greater `ballot`. The receiver will follow that ballot, so the
+ * message is guarded: the sender must not forget the promise in a crash.
  */
 export interface NotAccepted {
   readonly type: "NotAccepted";
   readonly ballot: Ballot;
 }
 
-/** Asks whether the receiver still follows this ballot. Reads and leases wait for a majority. */
+/**
+ * Asks whether the receiver still follows this ballot. If so, it answers with Confirmed, which echoes `round`. A leader
+ * needs the confirmations of a majority to serve a read or to renew its lease (`read-leader.ts`).
+ */
 export interface Confirm {
   readonly type: "Confirm";
   readonly ballot: Ballot;
@@ -169,8 +177,8 @@ export interface Confirmed {
 }
 
 /**
- * The sender has a snapshot, which a receiver in an older epoch fetches. If `needed` is true, so does a receiver in the
- * same epoch, because the sender has trimmed commands that the receiver lacks.
+ * The sender has a snapshot of the first `index` commands, which a receiver in an older epoch than `epoch` fetches. If
+ * `needed` is true, so does a receiver in the same epoch, because the sender has trimmed commands that it lacks.
  */
 export interface SnapshotOffer {
   readonly type: "SnapshotOffer";
@@ -184,7 +192,7 @@ export interface SnapshotRequest {
   readonly index: number;
   readonly position: number;
 }
-/** The piece that was asked for, or the first piece of a newer snapshot. */
+/** The piece that was asked for, or the first piece of a newer snapshot. `count` is the snapshot's number of pieces. */
 export interface SnapshotPart {
   readonly type: "SnapshotPart";
   readonly header: SnapshotHeader;
@@ -199,7 +207,7 @@ export interface Boot {
   readonly table: PartitionTable;
 }
 
-/** The sender's table is durable. */
+/** Answers Boot: the partition table is on the sender's disk. */
 export interface Ready {
   readonly type: "Ready";
 }
@@ -210,6 +218,7 @@ export interface RoutedReply {
   readonly answers: readonly RoutedAnswer[];
 }
 
+/** The messages that may leave without waiting for the sender's disk. */
 export type UnguardedMessage =
   | CheckIn
   | Route
@@ -227,6 +236,10 @@ export type UnguardedMessage =
   | SnapshotRequest
   | SnapshotPart;
 
+/**
+ * The messages that `Outbox.sendNow` does not take. All but RoutedReply wait for the sender's disk. RoutedReply does
+ * not, because a decision is already durable on a majority.
+ */
 export type GuardedMessage = Boot | Ready | Prepare | Promise | Accepted | NotAccepted | RoutedReply;
 
 export type PeerMessage = UnguardedMessage | GuardedMessage;

@@ -1,6 +1,6 @@
-// The core of one node. It takes the events of a turn (`interface.ts`), and hands each to the bootstrap or, once the
-// node has the partition table, to its part in its group (`member.ts`). The components put their effects into one
-// outbox, and the turn ends by returning what has collected there.
+// The core of one node. It works in *turns*: each turn takes a list of events, and returns effects (`interface.ts`).
+// The core hands each event to the bootstrap or, once the node has the partition table, to its part in its group
+// (`member.ts`). The components put their effects into one outbox, and the turn returns what has collected there.
 import { bottomBallot } from "./ballot.js";
 import { Bootstrap } from "./bootstrap.js";
 import { isWellFormed } from "./client-request.js";
@@ -35,9 +35,11 @@ class Node implements Core {
   readonly #lease: Lease;
   /** The peers to which this node has an outgoing connection. */
   readonly #linked = new Set<NodeId>();
-  /** The disk that each peer has named on its open connection to this node. */
+  /** The identity of each peer's disk, as the peer named it when it opened its current connection to this node. */
   readonly #identities = new Map<NodeId, string>();
+  /** What the disk held at the start. Null until the event "restored". */
   #restored: DurableState | null = null;
+  /** Null until the node has the partition table. */
   #member: Member | null = null;
 
   constructor(configuration: CoreConfiguration) {
@@ -92,7 +94,8 @@ class Node implements Core {
         return;
       case "link-down":
         if (event.direction === "out") this.#linked.delete(event.peer);
-        // The peer may return with another disk, and the old one must not be added in its place.
+        // Forget the peer's disk. The peer may return with a wiped one, and a change of members that adds the peer must
+        // not record the old disk.
         else this.#identities.delete(event.peer);
         return;
     }
@@ -116,9 +119,11 @@ class Node implements Core {
     }
 
     const member = this.#member;
+    // `knownSince` is null if the group does not know this node's disk, as after a wipe.
     if (member === null || member.knownSince === null) return this.#refuse(connection, request, "not-ready");
     const waiter: Waiter = { origin: node, incarnation: member.incarnation, connection, id: request.id };
     const change = request.type === "members" ? request.change : null;
+    // A change of members goes to the one group that its node may join, whatever group the request names.
     const group = change === null ? request.group : member.router.groupOf(change.node);
     member.router.route({ hops: 0, group, waiter, request });
   }

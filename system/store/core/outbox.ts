@@ -1,6 +1,7 @@
-// Collects the effects of one turn of the core: messages, answers and changes of durable state. A turn may handle many
-// events. All their storage operations become one atomic write, and every guarded message of the turn (`messages.ts`)
-// waits for that write. Writes are numbered from 1, and the runtime reports up to which number they are durable.
+// Collects the effects of one *turn* of the core, in which the core handles a list of events: messages, answers and
+// changes of durable state. All storage operations of a turn become one atomic write. A message that vouches for
+// durable state, such as a promise, is *guarded*: it waits for that write. Writes are numbered from 1, and the runtime
+// reports up to which number they are durable.
 import type { ClientResponse, Command, ConnectionId, CoreEffects, NodeId, StorageOperation } from "./interface.js";
 import type { GuardedMessage, PeerMessage, RoutedAnswer, RoutedRequest, UnguardedMessage } from "./messages.js";
 
@@ -10,15 +11,18 @@ type Reply = CoreEffects["replies"][number];
 export class Outbox {
   /** Messages that leave at once. */
   #now: { to: NodeId; message: UnguardedMessage }[] = [];
+  /** Messages that wait until all writes up to the end of this turn are durable. */
   #guarded: { to: NodeId; message: PeerMessage }[] = [];
   #operations: StorageOperation[] = [];
   /** The last operation, if it is an append that can take more commands. */
   #openAppend: { index: number; commands: Command[] } | null = null;
+  /** Answers for this node's own clients. */
   #replies: Reply[] = [];
   /** Forwarded requests, by receiver. Those for one node leave as one message. */
   #routes = new Map<NodeId, RoutedRequest[]>();
   /** Answers for the clients of other nodes, by node. Those for one node leave as one message. */
   #answers = new Map<NodeId, RoutedAnswer[]>();
+  /** The number of the last write that a finished turn has asked for. */
   #lastWrite = 0;
   #persistedWrite = 0;
 
@@ -32,10 +36,12 @@ export class Outbox {
     return this.#persistedWrite;
   }
 
+  /** Whether this turn has stored anything so far, and so will end with a write. */
   get hasOperations(): boolean {
     return this.#operations.length > 0;
   }
 
+  /** Notes that all writes up to this number are durable. */
   persisted(write: number): void {
     if (write > this.#lastWrite)
       throw new Error(`write ${write} is durable but only ${this.#lastWrite} were asked for`);
@@ -51,6 +57,7 @@ export class Outbox {
     this.#guarded.push({ to, message });
   }
 
+  /** Adds an operation to this turn's write. */
   store(operation: StorageOperation): void {
     this.#openAppend = null;
     this.#operations.push(operation);
@@ -69,6 +76,7 @@ export class Outbox {
     this.#operations.push({ type: "append", ...append });
   }
 
+  /** Forwards a client's request to another node. */
   route(to: NodeId, request: RoutedRequest): void {
     const requests = this.#routes.get(to);
     if (requests === undefined) this.#routes.set(to, [request]);
@@ -76,7 +84,8 @@ export class Outbox {
   }
 
   /**
-   * Answers a client of another node. The answer need not wait for this disk, because a decision is already durable.
+   * Answers a client of the node `to`. The answer does not wait for this node's disk, because a decided command is
+   * already durable on a majority.
    */
   answer(to: NodeId, answer: RoutedAnswer): void {
     const answers = this.#answers.get(to);
@@ -84,7 +93,7 @@ export class Outbox {
     else answers.push(answer);
   }
 
-  /** Answers a local client. Neither a decision nor a refusal needs to wait for the disk. */
+  /** Answers a client of this node. As in `answer`, the response does not wait for the disk, so its `after` is 0. */
   reply(connection: ConnectionId, response: ClientResponse): void {
     this.#replies.push({ after: 0, connection, response });
   }

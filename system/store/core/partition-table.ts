@@ -1,6 +1,6 @@
 // How the store is partitioned. The nodes are divided into groups of equal size, each group replicates a log of its
 // own, and a hash of a key decides which group serves it. For example, seven nodes with a replication degree of 3 and
-// one spare form the groups [1, 2, 3] and [4, 5, 6], and node 7 may later join the first.
+// one *spare* form the groups [1, 2, 3] and [4, 5, 6]. The spare, node 7, may later join the first group.
 import type { CoreConfiguration, GroupId, NodeId, PartitionTable } from "./interface.js";
 
 /** A sentence that says why a cluster of this size cannot be partitioned, or null. */
@@ -44,14 +44,15 @@ export function groupOfKey(key: string, groups: number): GroupId {
 
 /**
  * The *pool* of each group: the nodes that may ever be its members. These are its first members and its share of the
- * spares, which are dealt out in turn. So two groups never compete for a node, and need not learn of each other's
- * changes.
+ * spares, which are dealt out to the groups like cards. So two groups never compete for a node, and need not learn of
+ * each other's changes.
  */
 export function poolsOf({ groups, identities }: PartitionTable): readonly (readonly NodeId[])[] {
   const spares = [...identities.keys()].filter((node) => !groups.some((members) => members.includes(node)));
   return groups.map((members, group) => [...members, ...spares.filter((_, at) => at % groups.length === group)]);
 }
 
+/** The group in whose pool the node is, whether or not it is a member. */
 export function groupOfNode(table: PartitionTable, node: NodeId): GroupId {
   const group = poolsOf(table).findIndex((pool) => pool.includes(node));
   if (group < 0) throw new Error(`node ${node} is in no group of the partition table`);

@@ -18,7 +18,11 @@ export class ReadFollower {
     private readonly lease: Lease,
   ) {}
 
-  /** The answer need not wait for the disk: a promise on disk is never above the one in memory. */
+  /**
+   * Confirms the leader's ballot if it is the one that this node has promised, and refuses a lower one.
+   * Confirmed only says that this node has promised no greater ballot. That is also true of the disk, which never holds
+   * a greater promise than the memory. So the message need not wait for a write.
+   */
   onConfirm(from: NodeId, { ballot, round }: Confirm): void {
     const { promised, outbox } = this.paxos.state;
     const order = compareBallots(ballot, promised);
@@ -31,6 +35,7 @@ export class ReadFollower {
     outbox.sendNow(from, { type: "Confirmed", ballot, round });
   }
 
+  /** Passes a Prepare on to Sequence Paxos, unless it has a greater ballot and must wait for the lease to run out. */
   onPrepare(from: NodeId, prepare: Prepare): void {
     const mustWait = this.lease.isBinding && compareBallots(prepare.ballot, this.paxos.state.promised) > 0;
     if (mustWait) this.#deferred = { from, prepare };

@@ -21,6 +21,7 @@ export interface ReadHooks {
 }
 
 interface Round {
+  /** The reads that are answered when a majority has confirmed this round. */
   readonly reads: readonly RoutedRequest[];
   readonly confirmedBy: Set<NodeId>;
 }
@@ -30,6 +31,7 @@ export class ReadLeader {
   #ballot: Ballot = bottomBallot;
   /** The number of the latest round. Only confirmations that echo it count. */
   #number = 0;
+  /** The round that is under way, or null. */
   #round: Round | null = null;
   /** The reads that wait for the next round. */
   #waiting: RoutedRequest[] = [];
@@ -40,6 +42,7 @@ export class ReadLeader {
     private readonly hooks: ReadHooks,
   ) {}
 
+  /** The number of reads that have not been answered yet. */
   get pending(): number {
     return this.#waiting.length + (this.#round?.reads.length ?? 0);
   }
@@ -58,13 +61,15 @@ export class ReadLeader {
   }
 
   /**
-   * Answers the reads that are safe now, and starts a round for the others. The decided commands must be applied first.
+   * Answers the reads that are safe now, and starts a round for the others. This is called whenever the node has
+   * handled a list of events (a *turn*), and after it has applied the decided commands.
    */
   endTurn(): void {
     const { state, isLeader, isCurrent } = this.paxos;
     if (!isLeader || !equalBallots(state.promised, this.#ballot)) this.#forgetBallot();
     if (!isLeader) return this.#drop(this.#take());
     if (!isCurrent) return;
+
     this.#finishRound();
     if (this.lease.isHeld)
       for (const read of this.#take()) {
@@ -77,10 +82,11 @@ export class ReadLeader {
     this.#round = { reads: this.#take(), confirmedBy: new Set() };
     this.lease.asked();
     this.#ask(this.#round);
-    // The only member of a group needs no answer.
+    // If the leader is the group's only member, it is a majority by itself, and the round is already complete.
     this.#finishRound();
   }
 
+  /** If a majority, this leader included, has confirmed the round, renews the lease and answers the round's reads. */
   #finishRound(): void {
     const round = this.#round;
     if (round === null || round.confirmedBy.size + 1 < this.paxos.state.majority) return;
@@ -90,6 +96,7 @@ export class ReadLeader {
     for (const read of round.reads) this.hooks.serve(read);
   }
 
+  /** Sends Confirm to each peer that has not confirmed the round yet. */
   #ask({ confirmedBy }: Round): void {
     const { peers, outbox } = this.paxos.state;
     for (const peer of peers)
@@ -111,6 +118,7 @@ export class ReadLeader {
     return reads;
   }
 
+  /** Refuses the reads, because this node no longer leads under the ballot for which it took them. */
   #drop(reads: readonly RoutedRequest[]): void {
     for (const read of reads) this.hooks.lost(read);
   }

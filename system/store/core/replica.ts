@@ -1,6 +1,6 @@
 // The replicated state of a group: the keys (`key-value-state-machine.ts`), the clients' sessions (`sessions.ts`) and
-// the configuration. A replica starts from a snapshot, which holds all three, and then applies the decided commands one
-// by one. Applying a client's command also produces the answer to it.
+// the configuration, which names the group's members. A replica starts from a snapshot, which holds all three, and then
+// applies the decided commands one by one. Applying a client's command also produces the answer to it.
 import type { Counters } from "./counters.js";
 import { Hasher, formatDigest } from "./hash.js";
 import type { ClientResponse, Command, Configuration, GroupId, Snapshot, Waiter } from "./interface.js";
@@ -17,6 +17,7 @@ export class Replica {
   /** The cached hash, and the number of commands that it covers. */
   #stateHash = { applied: -1, text: "" };
 
+  /** `sessionLimit` is the most open sessions, and `from` is the snapshot from which the replica starts. */
   constructor(group: GroupId, sessionLimit: number, counters: Counters, from: Snapshot) {
     this.#group = group;
     this.#counters = counters;
@@ -63,13 +64,14 @@ export class Replica {
     return { waiter, response: this.#operation(command, index) };
   }
 
+  /** Applies a client's operation, unless its session shows that it is a duplicate or must be refused. */
   #operation(command: Extract<Command, { type: "operation" }>, index: number): ClientResponse {
     const { session, number, acknowledgedBelow, operation } = command;
     const { id } = command.waiter;
     const admission = this.sessions.admit(session, number, acknowledgedBelow);
     switch (admission.type) {
       case "refused":
-        // The refusal is not definite, because an earlier attempt of this operation may have been applied.
+        // `definite: false` tells the client that the operation may have taken effect, in an earlier attempt.
         return { type: "refused", id, definite: false, reason: admission.reason };
       case "answered":
         this.#counters.count("answered_from_session");

@@ -1,6 +1,6 @@
 // What the leader does with a client's request once the router has brought it here. Writes and new sessions become
-// commands in the log, and a change of members becomes a stop-sign (`configuration.ts`). A get goes to
-// `read-leader.ts`, unless the setting `reads=log` sends it through the log too.
+// commands in the log. So does a change of members, whose command is the *stop-sign* (`configuration.ts`). A get goes
+// to `read-leader.ts`, unless the setting `reads=log` sends it through the log too.
 import { nextConfiguration } from "./configuration.js";
 import type { GroupState } from "./group-state.js";
 import type { ClientResponse, Command, CoreConfiguration, MemberChange, NodeId, RefusalReason } from "./interface.js";
@@ -24,12 +24,13 @@ export class Requests {
     if (request.type === "members")
       return request.change === null ? this.#read(routed) : this.#change(routed, request.change);
     if (request.type === "open-session") return this.#propose({ type: "open-session", waiter });
+
     const { session, number, acknowledgedBelow, operation } = request;
     if (operation.function === "get" && this.settings.reads.mode !== "log") return this.#read(routed);
     return this.#propose({ type: "operation", session, number, acknowledgedBelow, operation, waiter });
   }
 
-  /** The answer to a read, from the applied state. A read changes nothing, not even its session. */
+  /** The answer to a read of a key or of the members, from the applied state. A read does not change its session. */
   answerTo({ request, waiter: { id } }: RoutedRequest): ClientResponse {
     const { configuration, sessions, stateMachine, applied } = this.state.replica;
     if (request.type !== "operation")
@@ -41,12 +42,14 @@ export class Requests {
     return { type: "result", id, result: stateMachine.apply(request.operation, applied) };
   }
 
+  /** Queues a read, which is answered once this node is sure that it still leads. Returns a refusal, or null. */
   #read(routed: RoutedRequest): RefusalReason | null {
     if (this.reads.pending >= this.settings.limits.pendingOperations) return "overloaded";
     this.reads.add(routed);
     return null;
   }
 
+  /** Proposes a command for the log. Returns a refusal, or null. */
   #propose(command: Command): RefusalReason | null {
     if (this.paxos.state.isStopped) return "reconfiguring";
     if (this.paxos.pending >= this.settings.limits.pendingOperations) return "overloaded";
@@ -55,13 +58,15 @@ export class Requests {
   }
 
   /**
-   * Proposes a stop-sign, and answers "changing". The client asks again, and the leader of the
-   * next configuration finds nothing left to change. So success means that a majority of the new
-   * members has the state, and a removed node's disk is no longer needed.
+   * Proposes a stop-sign, and returns "changing", upon which the client asks again. The leader of the next
+   * configuration then finds nothing left to change, and treats the request as a read of the members, which a majority
+   * must confirm. So success means that a majority of the new members has the state, and that a removed node's disk is
+   * no longer needed.
    */
   #change(routed: RoutedRequest, change: MemberChange): RefusalReason | null {
     const { configuration } = this.state.replica;
     const next = nextConfiguration(configuration, change, this.identityOf(change.node));
+    // A string is the reason for a refusal.
     if (typeof next === "string") return next;
     return next === configuration ? this.#read(routed) : (this.#propose({ type: "stop-sign", next }) ?? "changing");
   }

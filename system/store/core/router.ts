@@ -14,12 +14,13 @@ import { groupOfKey } from "./partition-table.js";
 /** The router's view of this node's group. */
 export interface LocalGroup {
   readonly group: GroupId;
+  /** The group's members. `epoch` counts how often they have changed. */
   readonly configuration: { readonly epoch: number; readonly members: readonly NodeId[] };
   readonly isMember: boolean;
   readonly isLeader: boolean;
   /** The number of this start of the node, as the addresses of its clients carry it (`Waiter.incarnation`). */
   readonly incarnation: number;
-  /** The believed leader; null if it is unknown, suspected or this node. */
+  /** The node that this one takes for the leader. Null if there is none, if it is suspected, or if it is this node. */
   readonly leader: NodeId | null;
   /** Hands a request to the leader, which is this node. Returns why it is refused, or null. */
   submit(request: RoutedRequest): RefusalReason | null;
@@ -28,7 +29,7 @@ export interface LocalGroup {
 /** The node that gets the requests for a group in which this node is not a member. */
 interface Hint {
   node: NodeId;
-  /** The ticks since the node was sent a request that it has not answered. Null if no request is open. */
+  /** The ticks since the node was sent a request that it has not answered. Null if it owes no answer. */
   silentTicks: number | null;
 }
 
@@ -61,9 +62,11 @@ export class Router {
     return this.groups.findIndex((pool) => pool.includes(node));
   }
 
+  /** Passes the answers to forwarded requests on to this node's clients. */
   onRoutedReply(from: NodeId, answers: readonly RoutedAnswer[]): void {
     for (const { waiter, response } of answers) {
-      // Clients of earlier incarnations are gone, and their connection numbers may be reused.
+      // Drop an answer to a request from before this node's restart. That client is gone, and the number of its
+      // connection may belong to another one by now.
       if (waiter.origin !== this.configuration.node || waiter.incarnation !== this.local.incarnation) continue;
       this.outbox.reply(waiter.connection, response);
     }
@@ -74,28 +77,35 @@ export class Router {
     for (const [group, hint] of this.#hints) {
       if (hint.silentTicks === null) continue;
       hint.silentTicks += 1;
-      // The failure detector watches only our group. For other groups, rely on silence.
+      // The failure detector watches only the members of this node's group. So a hinted node is replaced when it has
+      // been silent for as long as that detector's first period.
       if (hint.silentTicks > this.configuration.timing.detector) this.#turn(group, hint);
     }
   }
 
   /** Sends an answer to the client that waits for it, wherever it is. */
   answer(waiter: Waiter, response: ClientResponse): void {
+    // The log has dropped the address of this command's client (see `noWaiter`), so nobody can be answered.
     if (waiter.origin === noWaiter.origin) return;
     if (waiter.origin !== this.configuration.node) this.outbox.answer(waiter.origin, { waiter, response });
     else if (waiter.incarnation === this.local.incarnation) this.outbox.reply(waiter.connection, response);
   }
 
-  /** Refuses a request. The refusal is definite only if the request never left the client's node. */
+  /**
+   * Refuses a request. The refusal is *definite*, which means that this attempt can never take effect, only if the
+   * request never left the client's node.
+   */
   refuse(request: RoutedRequest, reason: RefusalReason): void {
     this.counters.count("refused");
     const isLocal = request.hops === 0 && request.waiter.origin === this.configuration.node;
-    // "changing" is never definite, because the request's stop-sign is in the log and may be decided.
+    // "changing" is never definite, because it means that the requested change of members has been proposed.
     const definite = isLocal && reason !== "changing";
+    // "old-table" means that the client's epoch is out of date, so the refusal tells it the current one.
     const table = reason === "old-table" ? { epoch: this.local.configuration.epoch } : {};
     this.answer(request.waiter, { type: "refused", id: request.waiter.id, definite, reason, ...table });
   }
 
+  /** Returns why the request does not fit its group or that group's epoch, or null if it does. */
   #refusal({ group, request }: RoutedRequest): RefusalReason | null {
     if (this.groups[group] === undefined) return "wrong-group";
     if (group === this.local.group && (request.epoch ?? Infinity) < this.local.configuration.epoch) return "old-table";
@@ -107,6 +117,7 @@ export class Router {
     return operation.steps.every(([, key]) => groupOfKey(key, this.groups.length) === group) ? null : "wrong-group";
   }
 
+  /** Routes a request for this node's own group: submits it if this node leads, and forwards it otherwise. */
   #routeHere(request: RoutedRequest): void {
     const { local } = this;
     if (!local.isLeader) return this.#forward(request, local.isMember ? local.leader : this.#memberOf(local.group));
@@ -114,10 +125,12 @@ export class Router {
     if (refusal !== null) this.refuse(request, refusal);
   }
 
+  /** The nodes that a hint may name: the members of this node's own group, or all possible members of another. */
   #candidatesOf(group: GroupId): readonly NodeId[] {
     return group === this.local.group ? this.local.configuration.members : (this.groups[group] ?? []);
   }
 
+  /** Sends the request on to `to`. Refuses it if `to` is null, or if it has been forwarded too often. */
   #forward(request: RoutedRequest, to: NodeId | null): void {
     if (to === null) this.refuse(request, "no-leader");
     else if (request.hops >= this.configuration.limits.hops) this.refuse(request, "hop-limit");
@@ -144,7 +157,7 @@ export class Router {
     return hint.node;
   }
 
-  /** Moves a hint on to the next connected candidate. */
+  /** Moves a hint on to the next candidate that is connected, going round the list. */
   #turn(group: GroupId, hint: Hint): void {
     const members = this.#candidatesOf(group);
     const position = members.indexOf(hint.node);
@@ -158,8 +171,8 @@ export class Router {
   }
 
   /**
-   * Updates a hint from answers. A result comes from the leader itself, so keep its sender. After refusals, try
-   * another.
+   * Updates the hint for the group of `from`, which has sent these answers. Only a leader sends anything but refusals,
+   * so such a sender becomes the hint. If the hinted node has sent only refusals, the hint moves on to the next node.
    */
   #learn(from: NodeId, answers: readonly RoutedAnswer[]): void {
     const group = this.groupOf(from);

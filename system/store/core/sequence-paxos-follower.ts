@@ -4,10 +4,12 @@
 //
 // In "prepare" it has promised a ballot, and waits for the leader's log. In "accept" it appends what the leader sends.
 //
-// The lecture notes assume links that lose nothing, but a broken connection loses messages. So each AcceptSync starts
-// a numbered *session* (unrelated to the sessions of clients), in which the leader counts its Accepts and Decides. A
-// missing number is a *gap*. After a gap, a reconnection or a restart, the follower returns to "recover": it takes
-// nothing but a Prepare, and asks for one with PrepareReq.
+// The lecture notes that the store follows assume links that lose nothing, but a broken connection loses messages. So
+// each AcceptSync starts a numbered *session* (unrelated to the sessions of clients), in which the leader numbers its
+// Accepts and Decides with a *counter*. A missing number is a *gap*. After a gap, a reconnection or a restart, the
+// follower returns to "recover": it takes nothing but a Prepare, and asks for one with PrepareReq.
+//
+// The node handles events in batches, called *turns*. All that it stores in one turn is one atomic write to the disk.
 import { compareBallots } from "./ballot.js";
 import { splitIntoMessages } from "./command-log.js";
 import type { Command, NodeId } from "./interface.js";
@@ -27,7 +29,7 @@ export class FollowerRole {
   #session = 0;
   /** The counter of the last message taken in that session. */
   #counter = 0;
-  /** The greatest session seen in this ballot, taken or not. */
+  /** The greatest session that any message of this ballot has named, even one that this node ignored. */
   #seenSession = 0;
   #parts: SynchronisationParts | null = null;
   /** Whether this turn must end with an Accepted. One message then acknowledges all Accepts of the turn. */
@@ -38,7 +40,8 @@ export class FollowerRole {
   #recoverFrom: readonly NodeId[] = [];
   /**
    * The value of `#counter` when the leader repeated its Prepare in the phase "accept", or null if it has not done so
-   * since the last resend timer. If the counter has not moved by the next timer, the leader has forgotten our promise.
+   * since the last resend timer. If the counter has not moved by the next timer, no Accept or Decide has come since
+   * that Prepare, and `onResendTimer` concludes that the leader has forgotten this node's promise.
    */
   #counterAtPrepare: number | null = null;
 
@@ -46,20 +49,24 @@ export class FollowerRole {
     this.#state = state;
   }
 
-  /** Asks all peers for a Prepare, because messages were lost during the restart. */
+  /** Enters "recover" after a restart, which may have lost messages. Any peer may lead by now, so all are asked. */
   restart(): void {
     this.#recover(this.#state.peers);
   }
 
+  /** Promises the leader's ballot. The caller has already refused a ballot that is below the promised one. */
   onPrepare(from: NodeId, message: Prepare): void {
     const state = this.#state;
+    // `order` is 0 if this node has already promised this ballot, and positive if the ballot is new.
     const order = compareBallots(message.ballot, state.promised);
     this.#counterAtPrepare = order === 0 && state.phase === "accept" ? this.#counter : null;
 
-    // The leader may have installed a snapshot since its first Prepare.
+    // A repeated Prepare replaces the stored one, because the leader may have installed a snapshot in between, and then
+    // describes a longer log. The next repetition of the promise thus leaves out what the leader no longer lacks.
     if (order === 0 && state.phase === "prepare" && this.#prepare !== null) this.#prepare = message;
-    // Outside "recover", a Prepare of the promised ballot is a duplicate. The first answer is in
-    // flight, or the timer resends it.
+
+    // Outside "recover", a Prepare of the promised ballot is a duplicate, and needs no answer: the first promise is
+    // still on its way, or `onResendTimer` will repeat it.
     if (order === 0 && (state.phase !== "recover" || state.role === "leader")) return;
 
     if (order > 0) {
@@ -77,24 +84,28 @@ export class FollowerRole {
     this.#sendPromise(from, message);
   }
 
+  /** Makes this node's log equal to the leader's, once all parts of the AcceptSync are there, and enters "accept". */
   onAcceptSync(from: NodeId, message: AcceptSync): void {
     const state = this.#state;
+    // The message either begins a session that this node has not seen yet, or is a further part of the one under way.
     const newer = message.session > this.#seenSession;
     const continues = this.#parts?.session === message.session && message.part > 0;
     this.#seenSession = Math.max(this.#seenSession, message.session);
 
-    // Take an AcceptSync only as the answer to a promise that described the current log, and each session only once.
+    // The leader chose the suffix to fit the log that this node's promise described. That is still the current log only
+    // in the phase "prepare". So ignore an AcceptSync in any other phase, and also one of an old session.
     if (state.phase !== "prepare" || !(newer || continues)) return;
 
     const suffix = this.#assemble(message);
     if (suffix === null) return;
-    // The leader's log can end below our decided index, if we have installed a snapshot since the promise.
+    // Start over if a part was lost, or if the suffix does not fit this log: it begins beyond the log's end, or it ends
+    // below the decided length. The latter happens if this node has installed a snapshot since its promise.
     if (suffix === "gap" || message.base > state.log.length || message.base + suffix.length < state.decided) {
       this.#gap(from);
       return;
     }
 
-    // Truncation, suffix, accepted ballot and decided index are one turn, hence one atomic write.
+    // The next four calls happen in one turn, so a crash keeps all of their changes or none.
     state.replaceTail(message.base, suffix);
     state.accept(message.ballot);
     state.decide(Math.min(message.decided, state.log.length));
@@ -114,13 +125,20 @@ export class FollowerRole {
     this.#acceptedDue = true;
   }
 
+  /**
+   * Takes the leader's decided length, but *clamps* it to the length of this node's log. An index beyond the log must
+   * not count as decided, because this node does not have the decided command, and might later put another one there.
+   */
   onDecide(from: NodeId, message: Decide): void {
     if (!this.#isNext(from, message)) return;
     // Clamped: other commands may later fill the indices beyond our log.
     this.#state.decide(Math.min(message.decided, this.#state.log.length));
   }
 
-  /** Recovers after a reconnection in either direction, because messages may be lost. */
+  /**
+   * Called when a connection to or from a peer has come up. The old connection may have lost messages, so if the peer
+   * is the leader, this node enters "recover". If it is in "recover" already, it repeats its PrepareReq.
+   */
   onLinkUp(peer: NodeId): void {
     const { phase, promised } = this.#state;
     if (phase === "none") return;
@@ -129,6 +147,9 @@ export class FollowerRole {
     } else if (peer === promised.node) this.#recover([peer]);
   }
 
+  /**
+   * Called periodically. Repeats the message of the current phase, which may be lost: PrepareReq, Promise or Accepted.
+   */
   onResendTimer(): void {
     const { phase, promised } = this.#state;
     // A late PrepareReq makes the leader forget a promise that it has already answered. It then
@@ -146,7 +167,7 @@ export class FollowerRole {
     if (!this.#acceptedDue) return;
     this.#acceptedDue = false;
     const { promised, log, outbox } = this.#state;
-    // Guarded: accepted means on disk.
+    // Accepted tells the leader that the log is on this node's disk, so the message waits until that is true.
     outbox.sendAfterPersist(promised.node, { type: "Accepted", ballot: promised, length: log.length });
   }
 
@@ -158,8 +179,9 @@ export class FollowerRole {
   }
 
   /**
-   * Whether this is the next message of the current session. Older sessions are ignored.
-   * A skipped counter is a gap. So is a newer session, whose AcceptSync must have been lost.
+   * Whether this is the next message of the current session. If so, `#counter` advances to it. A message of an older
+   * session is ignored. A skipped counter is a gap, and so is a newer session, whose AcceptSync must have been lost.
+   * After a gap, `#recover` returns to the phase "recover", and asks the leader for a new Prepare.
    */
   #isNext(from: NodeId, message: { readonly session: number; readonly counter: number }): boolean {
     const { phase } = this.#state;
@@ -196,22 +218,29 @@ export class FollowerRole {
     for (const peer of this.#recoverFrom) this.#state.outbox.sendNow(peer, { type: "PrepareReq" });
   }
 
-  /** Sends a promise. If our log is greater than the leader's, it includes the differing suffix. */
+  /**
+   * Sends a promise. This node's log is *greater* than the leader's if it was accepted under a greater ballot, or under
+   * the same one and is longer. The promise then includes the suffix in which the two logs may differ.
+   */
   #sendPromise(to: NodeId, prepare: Prepare): void {
     const { accepted, log, decided, promised, outbox } = this.#state;
     this.#state.storeDecided();
 
     const order = compareBallots(accepted, prepare.accepted);
+    // Two logs of the same ballot agree up to the end of the shorter. Other logs agree only in what is decided.
     const base = order === 0 ? Math.min(prepare.length, log.length) : Math.min(prepare.decided, log.length);
     const greater = order > 0 || (order === 0 && log.length > prepare.length);
 
-    // The leader must not choose a log without this promise's commands. So it gets no promise yet.
+    // The leader may need the suffix, but this node has trimmed its beginning. A promise without the suffix would let
+    // the leader adopt a log that lacks decided commands. So offer a snapshot instead, and promise once the leader has
+    // installed it.
     if (greater && base < log.start) return this.#state.hooks.needsSnapshot(to);
+
     const parts = splitIntoMessages(greater ? log.slice(base) : []);
     for (const [part, suffix] of parts.entries()) {
       // The ballot, and all that the promise reports, must be durable before the promise leaves.
-      // `decided` is this node's own index, and not the leader's as in the lecture notes: the leader chooses by it
-      // where its AcceptSync begins.
+      // `decided` is this node's own decided length. The lecture notes send the leader's, but the leader uses this
+      // field to choose where its AcceptSync begins, and must not skip commands that this node has not decided.
       outbox.sendAfterPersist(to, {
         type: "Promise",
         ballot: promised,

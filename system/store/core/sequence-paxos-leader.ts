@@ -6,13 +6,16 @@
 // In the phase "accept", it first *synchronises* each follower that has promised, by replacing the part of its log that
 // may differ. Then it appends and replicates new commands, and decides as much of the log as a majority holds on disk.
 // The leader is part of each majority only with what its own disk has made durable.
+//
+// The node handles events in batches, called *turns*. All that it stores in one turn is one atomic, numbered write to
+// the disk (`outbox.ts`). The leader decides and replicates once for each turn, in `endTurn`.
 import { compareBallots, equalBallots } from "./ballot.js";
 import { splitIntoMessages } from "./command-log.js";
 import type { Ballot, Command, NodeId } from "./interface.js";
 import type { Accepted, NotAccepted, Promise } from "./messages.js";
 import type { PaxosState } from "./sequence-paxos-state.js";
 
-/** What a node reported of its log. */
+/** What a node reported of its log: the ballot under which it accepted the log, its length, and its decided length. */
 interface LogReport {
   readonly accepted: Ballot;
   readonly length: number;
@@ -29,11 +32,14 @@ interface PeerPromise extends LogReport {
 interface Peer {
   /** Null until the follower has promised, and again while it recovers or fetches a snapshot. */
   promise: PeerPromise | null;
-  /** Parts of a long promise, as far as they have come. */
+  /** The parts of a long promise that have arrived so far. `count` is their number. */
   parts: { readonly count: number; readonly suffix: Command[] } | null;
-  /** The number of the last AcceptSync of this ballot to this peer; 0 before the first. */
+  /**
+   * The number of the last AcceptSync of this ballot to this peer, or 0 before the first. That AcceptSync and the
+   * Accepts and Decides after it form a *session* (see `sequence-paxos-follower.ts`).
+   */
   session: number;
-  /** The last counter used in that session. */
+  /** The number of the last Accept or Decide in that session. */
   counter: number;
   /** The peer was sent the log up to here in that session. */
   sentLength: number;
@@ -56,21 +62,23 @@ export class LeaderRole {
   readonly #state: PaxosState;
   #peers = new Map<NodeId, Peer>();
   #ballot: Ballot;
-  /** The write that makes this leader's promise durable. */
+  /** The number of the write that makes this leader's promise to itself durable. */
   #promiseWrite = 0;
   /** Whether that write is durable, so that the leader's own promise counts towards the majority. */
   #ownPromise = false;
-  /** The chosen promise's accepted ballot and length, before new proposals were appended. */
+  /**
+   * The log that this leader adopted: the ballot under which it was accepted before, and its length. Null until then.
+   */
   #greatest: { readonly accepted: Ballot; readonly length: number } | null = null;
-  /** Proposals made before the accept phase. */
+  /** The commands that were proposed in the phase "prepare". They are appended once a log has been adopted. */
   #buffer: Command[] = [];
-  /** Writes under way and the log's length that each makes durable under this ballot. */
+  /** The writes that are not durable yet, oldest first, each with the length of the log that it will make durable. */
   #ownWrites: { readonly write: number; readonly length: number }[] = [];
   /** The leader's own log is durable under this ballot up to this length. */
   #ownAcceptedLength = 0;
   /** The greatest length for which `#ownWrites` has had an entry, or -1 before the first. */
   #ownStoredLength = -1;
-  /** Whether an acceptance has grown in this turn, so that more may be decided at its end. */
+  /** Whether some node has accepted more of the log in this turn, so that more may be decided at the turn's end. */
   #mayDecide = false;
 
   constructor(state: PaxosState) {
@@ -83,7 +91,7 @@ export class LeaderRole {
     return this.#state.log.length - this.#state.decided + this.#buffer.length;
   }
 
-  /** Whether the adopted log is decided. That log holds all that was chosen under earlier ballots. */
+  /** Whether the adopted log is decided. If so, this leader has decided all that earlier leaders may have decided. */
   get isCurrent(): boolean {
     return this.#greatest !== null && this.#state.decided >= this.#greatest.length;
   }
@@ -98,7 +106,7 @@ export class LeaderRole {
     state.phase = "prepare";
     state.promise(ballot);
 
-    // Acceptances and promises of an earlier round of this node count for nothing in this one.
+    // This node may have led before. The promises and acceptances of that ballot do not count for the new one.
     this.#peers = new Map(state.peers.map((peer) => [peer, newPeer()]));
     this.#promiseWrite = state.outbox.nextWrite;
     this.#ownPromise = false;
@@ -121,7 +129,7 @@ export class LeaderRole {
   onPromise(from: NodeId, message: Promise): void {
     const peer = this.#peers.get(from);
     if (peer === undefined || !equalBallots(message.ballot, this.#ballot)) return;
-    // A repeated promise: the AcceptSync that answers the first one is under way.
+    // Ignore a repeated promise. The first one has been answered with an AcceptSync, or will be when a log is adopted.
     if (peer.promise !== null) return;
 
     const suffix = assemble(peer, message);
@@ -141,7 +149,10 @@ export class LeaderRole {
     this.#mayDecide = true;
   }
 
-  /** Lets a recovering peer start over. Its promise is void, but its acceptances are durable and still count. */
+  /**
+   * Lets a recovering peer start over with a new Prepare. The peer's promise is dropped, because its log may have
+   * changed since. Its `acceptedLength` stays, because what it has accepted is on its disk.
+   */
   onPrepareReq(from: NodeId): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
@@ -156,7 +167,10 @@ export class LeaderRole {
     this.#state.hooks.refused(message.ballot);
   }
 
-  /** Gives up buffered proposals. The next leader may still decide and answer appended ones. */
+  /**
+   * Ceases to lead. The commands in `#buffer` are reported as lost. Those in the log are not, because the next leader
+   * may still decide and answer them.
+   */
   stepDown(): void {
     const state = this.#state;
     state.role = "follower";
@@ -166,6 +180,7 @@ export class LeaderRole {
     this.#buffer = [];
   }
 
+  /** Called when a write has become durable. The leader's own promise and acceptances count only from then on. */
   onPersisted(): void {
     const state = this.#state;
     const { persistedWrite } = state.outbox;
@@ -176,7 +191,7 @@ export class LeaderRole {
       return;
     }
 
-    // The leader's own acceptance counts only after its own fsync.
+    // Count the writes that are durable now, and remove them from the list.
     let done = 0;
     for (const { write, length } of this.#ownWrites) {
       if (write > persistedWrite) break;
@@ -187,7 +202,10 @@ export class LeaderRole {
     if (done > 0) this.#ownWrites.splice(0, done);
   }
 
-  /** Repeats Prepare or Decide, because the loss of a last message leaves no visible gap. */
+  /**
+   * Called periodically. Repeats Prepare to each peer that has not promised, and Decide to the others. A follower
+   * notices a lost message only by the counter of a later one, so there must always be a later one.
+   */
   onResendTimer(): void {
     for (const [id, peer] of this.#peers) {
       if (peer.promise === null) this.#sendPrepare(id);
@@ -203,6 +221,7 @@ export class LeaderRole {
     const state = this.#state;
     if (state.phase !== "accept") return;
 
+    // If the log has grown, note which write will make it durable. `onPersisted` then counts the leader's acceptance.
     if (state.log.length !== this.#ownStoredLength) {
       this.#ownStoredLength = state.log.length;
       this.#ownWrites.push({ write: state.outbox.nextWrite, length: state.log.length });
@@ -245,13 +264,14 @@ export class LeaderRole {
     }
     if (chosen !== null) state.replaceTail(chosen.base, chosen.suffix);
 
-    // Accept the adopted log under our own ballot, because a later leader must prefer it to all older logs.
-    // The ballot, the log and the decided index form one atomic write.
+    // Accept the adopted log under this leader's own ballot, because a later leader must prefer it to all older logs.
+    // The ballot, the log and the decided length are stored in one turn, so a crash keeps all of them or none.
     state.accept(this.#ballot);
     for (const promise of promises) state.decide(Math.min(promise.decided, state.log.length));
     this.#greatest = { accepted: greatest.accepted, length: state.log.length };
     state.phase = "accept";
 
+    // No command may follow a change of members in the log. If the log ends with one, the proposals are given up.
     for (const command of this.#buffer) {
       if (state.isStopped) state.hooks.lost(command);
       else this.#append(command);
@@ -264,7 +284,7 @@ export class LeaderRole {
   /**
    * Sends a follower the log from the first index at which it may differ.
    * If the follower accepted under the same ballot as the adopted log, both agree up to the shorter of them. Otherwise
-   * only its decided prefix is known to agree, even if it accepted under this leader's ballot.
+   * the leader relies only on the follower's decided prefix, even if the follower accepted under this leader's ballot.
    */
   #synchronise(id: NodeId, peer: Peer, promise: PeerPromise): void {
     const state = this.#state;
@@ -275,7 +295,8 @@ export class LeaderRole {
       ? Math.min(Math.max(greatest.length, promise.decided), promise.length)
       : promise.decided;
     if (base < state.log.start) {
-      // The follower promises again when it has the snapshot. Until then, the others go on without it.
+      // The follower lacks commands that this leader has trimmed, so it is offered a snapshot. It promises again when
+      // it has installed that. Until then, the others go on without it.
       peer.promise = null;
       state.hooks.needsSnapshot(id);
       return;
@@ -285,7 +306,8 @@ export class LeaderRole {
     peer.counter = 0;
     peer.sentLength = state.log.length;
     peer.sentDecided = state.decided;
-    // Free the memory of the suffix, but keep the promise for the rest of this ballot.
+    // The promise's suffix is no longer needed, so free its memory. A promise that is not null marks the peer as one
+    // that gets Accepts.
     peer.promise = { ...promise, suffix: [] };
     state.counters.count("accept_syncs");
 
@@ -310,7 +332,8 @@ export class LeaderRole {
    */
   #replicate(): void {
     const { log, decided } = this.#state;
-    // Followers at the same position get the same arrays, so that the runtime encodes the commands only once.
+    // `shared` holds the commands from index `from` on, cut into messages. Followers that lack the same commands get
+    // the very same arrays, so that the runtime encodes them only once.
     let shared: { readonly from: number; readonly parts: readonly (readonly Command[])[] } | null = null;
     for (const [id, peer] of this.#peers) {
       if (peer.promise === null) continue;
@@ -340,7 +363,10 @@ export class LeaderRole {
     });
   }
 
-  /** Sends Prepare once the promise is durable. So a restart cannot reuse the ballot. */
+  /**
+   * Sends Prepare once this leader's promise to itself is durable. Otherwise the node could forget the ballot in a
+   * crash, and lead under it a second time.
+   */
   #sendPrepare(to: NodeId): void {
     const { accepted, log, decided } = this.#state;
     this.#state.outbox.sendAfterPersist(to, {

@@ -3,6 +3,9 @@
 //
 // Only the methods here change them. Each hands its change to the outbox in the same step, so memory and disk differ
 // only by the writes under way. The exception is the decided length, which is stored lazily (see `storeDecided`).
+// The node handles events in batches, called *turns*, and the changes of one turn are one atomic write.
+//
+// A *stop-sign* is a command that changes the group's members. It ends an *epoch*, and names the members of the next.
 import { bottomBallot, bottomOf, compareBallots, epochOf } from "./ballot.js";
 import { CommandLog } from "./command-log.js";
 import type { Counters } from "./counters.js";
@@ -10,7 +13,8 @@ import type { Ballot, Command, DurableState, NodeId, PartitionTable, Snapshot, S
 import type { Outbox } from "./outbox.js";
 
 /**
- * "none": the node has promised nothing yet, or has just stepped down. The files of the two roles explain the others.
+ * The phase of a node, which the files of the two roles explain. It is "none" if the node has promised nothing yet, or
+ * has just stepped down as the leader.
  */
 export type Phase = "none" | "recover" | "prepare" | "accept";
 export type Role = "leader" | "follower";
@@ -20,7 +24,7 @@ export interface PaxosHooks {
   promised(ballot: Ballot): void;
   /** Called when a follower has refused this leader, with the greater ballot that the follower has promised. */
   refused(promised: Ballot): void;
-  /** This node lost its leadership and cannot answer the command, whose outcome is unknown. */
+  /** Called for a proposed command that this node gives up without having appended it, as when it ceases to lead. */
   lost(command: Command): void;
   /** Called when a peer lacks commands that this node has trimmed. */
   needsSnapshot(peer: NodeId): void;
@@ -29,6 +33,7 @@ export interface PaxosHooks {
 export class PaxosState {
   /** The other members of the group. */
   peers: readonly NodeId[] = [];
+  /** The number of members that form a majority. */
   majority = 1;
   readonly log = new CommandLog();
   role: Role = "follower";
@@ -36,7 +41,7 @@ export class PaxosState {
   #promised: Ballot = bottomBallot;
   #accepted: Ballot = bottomBallot;
   #decided = 0;
-  /** The decided index of the last write. */
+  /** The decided length that was last handed to the outbox to be stored. */
   #storedDecided = 0;
 
   constructor(
@@ -81,19 +86,21 @@ export class PaxosState {
     this.#storedDecided = state.decided;
   }
 
-  /** Begins an epoch. Its log is the decided one, up to the stop-sign or a snapshot. */
+  /** Begins an epoch with these members. The promised and the accepted ballot both become the epoch's lowest ballot. */
   enter(epoch: number, members: readonly NodeId[]): void {
     this.#setMembers(members);
     this.promise(bottomOf(epoch));
     this.accept(bottomOf(epoch));
   }
 
-  /** Replaces the log below a snapshot. A checkpoint must follow in the same turn. */
+  /** Lets the log begin at the end of a peer's snapshot. The caller must call `checkpoint` in the same turn. */
   skipTo({ index, configuration }: SnapshotHeader): void {
-    // A majority may count on the commands that this node has accepted beyond the snapshot.
+    // Keep the commands that this node has accepted beyond the snapshot, because a leader may have counted them towards
+    // a majority. A snapshot of a later epoch supersedes them, and then they are dropped.
     const keepsTail = configuration.epoch === epochOf(this.#promised) && index < this.log.length;
     this.log.restartAt(index, keepsTail ? this.log.slice(index) : []);
-    // The checkpoint will store the decided index. Before that, the log on disk is too short for it.
+    // Mark the decided length as stored, because the checkpoint will store it. A separate operation before the
+    // checkpoint would name a length beyond the end of the log on disk.
     this.#decided = index;
     this.#storedDecided = index;
   }
@@ -102,6 +109,7 @@ export class PaxosState {
   checkpoint(table: PartitionTable, snapshot: Snapshot): void {
     const { promised, accepted, decided } = this;
     const log = this.log.slice(snapshot.index);
+    // The log begins exactly at the snapshot only after `skipTo`, which means that the snapshot came from a peer.
     const installed = this.log.start === snapshot.index;
     this.outbox.store({ type: "checkpoint", installed, state: { table, promised, accepted, snapshot, log, decided } });
   }
@@ -142,15 +150,15 @@ export class PaxosState {
     this.appendAll(from === base ? suffix : suffix.slice(from - base));
   }
 
-  /** Decided commands stay decided: the index never shrinks. */
+  /** Raises the decided length to `length`. A lower value is ignored, because decided commands stay decided. */
   decide(length: number): void {
     this.#decided = Math.max(this.#decided, length);
   }
 
   /**
-   * Adds the decided index to this turn's write.
-   * The index rarely needs a write of its own, because after a crash the node only learns the same decisions again.
-   * But the index that a Promise reports must be on disk.
+   * Adds the decided length to this turn's write, if it has changed. That length need not be stored at once, because a
+   * node that forgets it in a crash only learns the same decisions again. So it mostly waits for a turn that writes
+   * anyway. The exceptions call this method, such as a Promise, which must report only what is on disk.
    */
   storeDecided(): void {
     if (this.#storedDecided === this.#decided) return;
@@ -158,6 +166,7 @@ export class PaxosState {
     this.outbox.store({ type: "decided", length: this.#decided });
   }
 
+  /** Adds the decided length to this turn's write, if the turn writes anything. */
   endTurn(): void {
     if (this.outbox.hasOperations) this.storeDecided();
   }

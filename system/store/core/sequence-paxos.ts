@@ -29,11 +29,13 @@ export class SequencePaxos {
   readonly state: PaxosState;
   readonly #leader: LeaderRole;
   #follower: FollowerRole;
+  /** The ticks of the node's timer since unanswered messages were last repeated. */
   #ticks = 0;
 
   constructor(
     self: NodeId,
     members: readonly NodeId[],
+    /** The ticks between two repetitions of unanswered messages. */
     private readonly resendPeriod: number,
     outbox: Outbox,
     counters: Counters,
@@ -58,20 +60,22 @@ export class SequencePaxos {
     return this.isLeader && this.#leader.isCurrent;
   }
 
+  /** Loads what the disk held. A node that has promised before may have missed messages, so it asks for a Prepare. */
   restore(state: DurableState): void {
     this.state.restore(state);
     if (state.promised.number > 0) this.#follower.restart();
   }
 
-  /** Begins the next configuration with these members; with none if this node is not one of them. */
+  /** Begins the next epoch after a change of members. `members` is empty if this node is not one of the new members. */
   enter(epoch: number, members: readonly NodeId[]): void {
     this.state.enter(epoch, members);
     this.#startOver();
   }
 
   /**
-   * Promises a snapshot's ballot. Otherwise an older leader could learn this node's decided index,
-   * and apply it to a log that was never chosen.
+   * Called after a peer's snapshot was installed. Promises the snapshot's ballot, if it is greater than the promised
+   * one. Otherwise this node could still promise to an older leader, and report its new decided length. That leader
+   * would then take that much of its own log for decided, although the group chose other commands.
    */
   follow({ ballot }: SnapshotHeader): void {
     if (compareBallots(ballot, this.state.promised) > 0) {
@@ -80,7 +84,7 @@ export class SequencePaxos {
     } else if (!this.isLeader) this.#follower.restart();
   }
 
-  /** Forgets all that belongs to an older ballot, like a restart. */
+  /** Steps down if this node leads, and lets it recover as a new follower, as it would after a restart. */
   #startOver(): void {
     if (this.isLeader) this.#leader.stepDown();
     this.#follower = new FollowerRole(this.state);
@@ -122,6 +126,7 @@ export class SequencePaxos {
     }
   }
 
+  /** Called when one of this node's writes has become durable. */
   onPersisted(): void {
     if (this.isLeader) this.#leader.onPersisted();
   }
@@ -142,6 +147,7 @@ export class SequencePaxos {
     else this.#follower.onResendTimer();
   }
 
+  /** Called when the node has handled a batch of events, which is called a *turn* (`interface.ts`). */
   endTurn(): void {
     if (this.isLeader) this.#leader.endTurn();
     else this.#follower.endTurn();
@@ -162,7 +168,8 @@ export class SequencePaxos {
       return;
     }
 
-    // Ignore a ballot above the promise: its sender never got a promise from this disk.
+    // Apart from Prepare, a message counts only under exactly the promised ballot. One with a greater ballot is
+    // ignored, because the disk that this node has now has never promised that ballot.
     if (this.isLeader || !equalBallots(message.ballot, promised)) return;
     if (message.type === "AcceptSync") this.#follower.onAcceptSync(from, message);
     else if (message.type === "Accept") this.#follower.onAccept(from, message);

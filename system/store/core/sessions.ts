@@ -3,11 +3,12 @@
 // for that number. A second copy then gets the stored answer, and is not applied again. A client *acknowledges* the
 // answers that it has got, so that the session can forget them.
 //
-// Only the decided log changes sessions, so all replicas expire a session at the same index. Their hash is updated
-// lazily, like that of the keys (see `key-value-state-machine.ts`).
+// Only the decided log changes sessions, so all replicas expire a session at the same index. Replicas compare their
+// sessions by a hash, the *digest*, which is the sum of one hash for each session, the session's *share*. A change only
+// marks its session as stale, and the share is computed anew when the digest is asked for.
 //
-// Source: Ongaro, "Consensus: Bridging Theory and Practice", 6.3. Unlike there, a session's id is the log index of the
-// command that opened it, and sessions expire by count, the least recently used first.
+// Source: Ongaro, "Consensus: Bridging Theory and Practice", 6.3. Here, a session's id is the log index of the command
+// that opened it. The number of sessions is limited, and the least recently used one expires first.
 import { Hasher, addDigest, removeDigest, zeroDigest, type Digest } from "./hash.js";
 import type { KvResult, RefusalReason, StoredSession } from "./interface.js";
 
@@ -16,7 +17,10 @@ export const UNACKNOWLEDGED_MAX = 65_536;
 /** The digest is brought up to date when this many sessions have changed. */
 const STALE_MAX = 4096;
 
-/** A session's stored answers, by number. A sequential client has only one at a time, and that needs no map. */
+/**
+ * A session's stored answers, by the number of their operation. Most clients leave only one answer unacknowledged at a
+ * time. So the latest answer has fields of its own, and a map is made only if there are older ones.
+ */
 class Answers {
   #latestNumber = 0;
   #latest: KvResult | null = null;
@@ -36,7 +40,7 @@ class Answers {
     this.#latest = result;
   }
 
-  /** Forgets the answers with numbers in [from, below); there are none with lower ones. */
+  /** Forgets the answers with numbers below `below`. The caller guarantees that none has a number below `from`. */
   forget(from: number, below: number): void {
     if (this.#latestNumber < below) this.#latest = null;
     const older = this.#older;
@@ -61,8 +65,9 @@ interface Session {
   share: Digest;
   /** Whether the session has changed since `share` was computed. */
   stale: boolean;
+  /** Set when the session expires, so that `digest` skips it if it is still in the list of stale sessions. */
   expired: boolean;
-  /** Neighbours in the order of last use. */
+  /** The session's neighbours in a linked list, which orders all sessions by their last use. */
   older: Session | null;
   newer: Session | null;
 }
@@ -81,7 +86,10 @@ const admitted: Admission = { type: "apply" };
 export class Sessions {
   readonly #limit: number;
   readonly #sessions = new Map<number, Session>();
-  /** The ends of the LRU list. Reordering a map would rebuild it all the time. */
+  /**
+   * The two ends of the list that orders the sessions by their last use. A Map could keep that order too, but deleting
+   * and inserting a key at each use would make it rebuild its table all the time.
+   */
   #oldest: Session | null = null;
   #newest: Session | null = null;
   #greatestExpired: number;
@@ -95,6 +103,7 @@ export class Sessions {
     this.#greatestExpired = greatestExpired;
   }
 
+  /** The greatest id of an expired session, or -1. It tells an expired session from one that was never opened. */
   get greatestExpired(): number {
     return this.#greatestExpired;
   }
@@ -110,7 +119,7 @@ export class Sessions {
     return stored;
   }
 
-  /** Takes the sessions in the order of `save`. */
+  /** Restores one session of a snapshot. The calls must come in the order of `save`, which is that of the last use. */
   load([id, acknowledgedBelow, answers]: StoredSession): void {
     this.open(id, acknowledgedBelow);
     for (const [number, result] of answers) this.remember(id, number, result);
@@ -159,7 +168,10 @@ export class Sessions {
     if (this.#sessions.size > this.#limit && this.#oldest !== null) this.#expire(this.#oldest);
   }
 
-  /** Chooses whether to apply, answer or refuse a decided request. */
+  /**
+   * Chooses whether to apply, answer or refuse the decided operation `number` of session `id`. It also marks the
+   * session as just used, and forgets its answers below `acknowledgedBelow`.
+   */
   admit(id: number, number: number, acknowledgedBelow: number): Admission {
     const session = this.#sessions.get(id);
     if (session === undefined) return { type: "refused", reason: this.refusal(id) ?? "unknown-session" };
@@ -170,7 +182,8 @@ export class Sessions {
     }
 
     this.#acknowledge(session, acknowledgedBelow);
-    // The answer to this operation is forgotten, and the operation must not be applied twice.
+    // The client has acknowledged this operation, so this is a late copy. It must not be applied again, and its answer
+    // is forgotten, so it can only be refused.
     if (number < session.acknowledgedBelow) return { type: "refused", reason: "below-acknowledged" };
     const earlier = this.#earlierAnswer(session, number);
     if (earlier !== undefined) return { type: "answered", result: earlier };
@@ -178,6 +191,7 @@ export class Sessions {
     return admitted;
   }
 
+  /** Stores the answer to operation `number` of session `id`, for later copies of that operation. */
   remember(id: number, number: number, result: KvResult): void {
     const session = this.#sessions.get(id);
     if (session === undefined) throw new Error(`session ${id} was admitted and is gone`);
@@ -197,10 +211,12 @@ export class Sessions {
     this.#changed(session);
   }
 
+  /** Marks a session's share of the digest as stale. */
   #changed(session: Session): void {
     if (session.stale) return;
     session.stale = true;
-    // The limit keeps each update short, and frees expired sessions.
+    // Reading `digest` empties the list of stale sessions. Doing that now and then keeps each update short, and lets
+    // go of the expired sessions in the list.
     if (this.#stale.push(session) >= STALE_MAX) void this.digest;
   }
 
@@ -212,6 +228,7 @@ export class Sessions {
     this.#greatestExpired = Math.max(this.#greatestExpired, session.id);
   }
 
+  /** Puts a session at the newest end of the list. */
   #append(session: Session): void {
     session.older = this.#newest;
     if (this.#newest === null) this.#oldest = session;
@@ -232,6 +249,7 @@ export class Sessions {
 
 /** A session's contribution to the digest: the hash of its own fields, plus those of the answers that it holds. */
 function sessionDigest({ id, acknowledgedBelow, answers }: Session): Digest {
+  // `word(1)` is a tag that marks the hash as a session's. An answer's hash has the tag 2.
   let digest = new Hasher().word(1).integer(id).integer(acknowledgedBelow).digest();
   answers.each((number, result) => {
     digest = addDigest(digest, answerDigest(id, number, result));
@@ -239,8 +257,12 @@ function sessionDigest({ id, acknowledgedBelow, answers }: Session): Digest {
   return digest;
 }
 
-/** Leaves out the values, which follow from the index and the separately hashed map. */
+/**
+ * The hash of one stored answer. It leaves out the answer's values, because they follow from the log up to the answer's
+ * index, which replicas compare separately.
+ */
 function answerDigest(id: number, number: number, result: KvResult): Digest {
+  // The three statuses of a cas ("ok", "mismatch", "not-found") differ in length, so the length serves as their code.
   const status = result.function === "cas" ? result.status.length : 0;
   return new Hasher().word(2).integer(id).integer(number).integer(result.index).word(status).digest();
 }

@@ -1,18 +1,24 @@
-// Fetches a snapshot from a peer, for a node that lacks commands which its peers have trimmed, or is in an old epoch.
-// After a SnapshotOffer, the receiver asks for one piece at a time. After a lost connection it goes on at the missing
-// piece. It can even go on with another sender, because snapshots of the same index have equal pieces on all nodes.
+// Fetches a snapshot from a peer, for a node that lacks commands which its peers have trimmed, or that has missed a
+// change of the group's members, and so is in an old *epoch*. A snapshot is cut into pieces, and after a SnapshotOffer
+// the receiver asks for one at a time. After a lost connection it goes on at the missing piece. It can even go on with
+// another sender, because snapshots of the same index have equal pieces on all nodes.
 import type { NodeId, Snapshot, SnapshotPiece } from "./interface.js";
 import type { SnapshotOffer, SnapshotPart } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
-/** When the sender has been silent for this many resend periods, the receiver takes the next offer from any node. */
+/**
+ * When the sender has been silent for this many periods of the resend timer (`timing.resend`), the receiver takes the
+ * next offer from any node.
+ */
 const PATIENCE_PERIODS = 3;
 
 /** A snapshot that is being fetched. */
 interface Transfer {
   from: NodeId;
   readonly epoch: number;
+  /** The number of commands that the snapshot covers. */
   readonly index: number;
+  /** The pieces that have arrived so far. */
   readonly pieces: SnapshotPiece[];
   /** The resend periods since the last request. */
   silentPeriods: number;
@@ -27,7 +33,10 @@ export class SnapshotReceiver {
     private readonly isUseful: (epoch: number, index: number) => boolean,
   ) {}
 
-  /** Senders repeat their offers for as long as this node is behind. So offers drive the retries. */
+  /**
+   * Starts a transfer, or resumes one whose sender has fallen silent. The receiver has no timer for retries, because
+   * senders repeat their offers for as long as this node is behind.
+   */
   onOffer(from: NodeId, { epoch, index }: SnapshotOffer): void {
     const running = this.#running();
     if (!this.isUseful(epoch, index) || (running !== null && running.silentPeriods < PATIENCE_PERIODS)) return;
@@ -41,7 +50,7 @@ export class SnapshotReceiver {
     if (running?.from !== from || header.index < running.index || !this.isUseful(epoch, header.index)) return null;
 
     const transfer = this.#turnTo(from, epoch, header.index);
-    // A repeated request brings a piece twice.
+    // Ignore any piece but the next one. A piece can arrive twice, because a request may have been repeated.
     if (position !== transfer.pieces.length) return null;
     transfer.pieces.push(piece);
 
@@ -64,7 +73,9 @@ export class SnapshotReceiver {
     if (running !== null) running.silentPeriods += 1;
   }
 
-  /** The transfer under way, or null. A transfer that the log has overtaken is dropped here. */
+  /**
+   * The transfer under way, or null. If the node has caught up in another way, the useless transfer is dropped here.
+   */
   #running(): Transfer | null {
     if (this.#transfer !== null && !this.isUseful(this.#transfer.epoch, this.#transfer.index)) this.#transfer = null;
     return this.#transfer;
@@ -77,6 +88,7 @@ export class SnapshotReceiver {
     return this.#transfer;
   }
 
+  /** Asks the sender for the first piece that is missing. */
   #ask(transfer: Transfer): void {
     transfer.silentPeriods = 0;
     const { from, index, pieces } = transfer;

@@ -5,10 +5,13 @@ import type { NodeId, Snapshot } from "./interface.js";
 import type { SnapshotRequest } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
-/** A transfer counts as under way for this many resend periods after its last request. */
+/**
+ * A transfer counts as under way for this many periods of the resend timer (`timing.resend`) after its last request.
+ */
 const BUSY_PERIODS = 5;
 
 export class SnapshotSender {
+  /** For how many more periods a transfer counts as under way. */
   #busyPeriods = 0;
 
   constructor(
@@ -25,12 +28,19 @@ export class SnapshotSender {
     return this.#busyPeriods > 0;
   }
 
+  /**
+   * Tells a peer of the snapshot. With `needed`, the peer lacks commands that this node has trimmed. Without it, the
+   * peer fetches the snapshot only if it has missed a change of the group's members.
+   */
   offer(to: NodeId, needed: boolean): void {
     const { index, configuration } = this.snapshot;
     this.outbox.sendNow(to, { type: "SnapshotOffer", epoch: configuration.epoch, index, needed });
   }
 
-  /** Sends a piece. The piece need not wait for this disk, because it holds only what a majority has decided. */
+  /**
+   * Sends the requested piece, or the first piece if the request is for another snapshot than the one held now. The
+   * piece need not wait for this node's disk, because it holds only what a majority has decided.
+   */
   onRequest(from: NodeId, request: SnapshotRequest): void {
     const { pieces, ...header } = this.snapshot;
     const position = request.index === header.index ? request.position : 0;

@@ -6,7 +6,10 @@ import { zeroDigest, type Digest } from "./hash.js";
 import type { Ballot, Configuration, KvResult, Snapshot, StoredCell, StoredSession, Value } from "./interface.js";
 import type { Replica } from "./replica.js";
 
-/** A piece ends at this size, so that it delays heartbeats on its link only briefly. */
+/**
+ * A piece takes no further entry once its keys and values have this many characters. Heartbeats share the connection
+ * with the pieces, and a larger piece would delay them for too long.
+ */
 const PIECE_CHARACTERS = 256 * 1024;
 
 /** The state before the first command. */
@@ -33,10 +36,13 @@ export function snapshotOf(replica: Replica, ballot: Ballot, logHash: Digest, pi
     return piece;
   };
 
+  // A cell is [key, value, list], and its content is the list if it has one. A session is [id, acknowledgedBelow,
+  // answers]. Each goes into the piece that `pieceFor` returns for its size in characters.
   for (const cell of replica.stateMachine.save())
     pieceFor(cell[0].length + charactersIn(cell[2] ?? cell[1])).cells.push(cell);
   for (const session of replica.sessions.save())
     pieceFor(session[2].reduce((sum, [, result]) => sum + charactersOfResult(result), 0)).sessions.push(session);
+
   const { applied: index, configuration, sessions } = replica;
   return { index, ballot, configuration, logHash, greatestExpired: sessions.greatestExpired, pieces };
 }

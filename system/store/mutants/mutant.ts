@@ -1,8 +1,12 @@
-// A mutant is only data: a patch to the text of the store's sources, and the story of the bug that it plants.
-// `../patch.ts` builds the patched store, and docs/mutants.md lists all mutants.
+// A *mutant* is the store with one deliberate bug, with which Minos' own power to find bugs is tested. It is defined by
+// data only: a patch to the text of the store's sources, and a description of the bug. `../patch.ts` builds the patched
+// store, and docs/mutants.md lists all mutants.
 import type { Patch } from "../patch.js";
 
-/** Minos `must` find the first kind of bug, and `should` find the second. A `control` is harmless, and must pass. */
+/**
+ * What is expected of a *hunt*, Minos' search for bugs over many seeds. It has to find a bug of the kind `must`, and
+ * may miss one of the kind `should`. A `control` only looks like a bug, so no check may report it.
+ */
 export type MutantKind = "must" | "should" | "control";
 
 export interface Mutant {
@@ -15,7 +19,7 @@ export interface Mutant {
   readonly description: string;
   /** The sequence of events that exposes the bug. */
   readonly schedule: string;
-  /** The workload that exposes it, which runs and hunts then default to. Default: `register`. */
+  /** The workload that exposes the bug, which then becomes the default workload. Default: `register`. */
   readonly workload?: string;
   readonly patch: Patch;
 }

@@ -34,7 +34,8 @@ export class AdminServer {
     this.#server = http.createServer({ requestTimeout: requestTimeoutMs }, (request, response) =>
       answer(source, request, response),
     );
-    // A run asks several times a second, and a jump of the clock must not end its connection.
+    // Minos polls several times a second on one connection. Turn off the idle time-out, because a fault that makes the
+    // node's clock jump could trigger it.
     this.#server.keepAliveTimeout = 0;
     this.#server.maxConnections = maximumConnections;
   }
@@ -65,7 +66,8 @@ function answer(source: AdminSource, request: http.IncomingMessage, response: ht
       reply(response, 200, "text/plain; version=0.0.4", prometheus(source.metrics()));
       return;
     case "/program":
-      // The hash of the running bundle confirms an upgrade.
+      // This file is bundled into the node's program, so `import.meta.url` names that whole program. By its hash, Minos
+      // confirms that an upgrade has taken effect.
       reply(
         response,
         200,
@@ -83,6 +85,7 @@ function answer(source: AdminSource, request: http.IncomingMessage, response: ht
   }
 }
 
+/** Answers `/decisions?group=GROUP&from=INDEX`. */
 function decisions(source: AdminSource, url: URL, response: http.ServerResponse): void {
   const from = Number(url.searchParams.get("from") ?? "0");
   if (!Number.isSafeInteger(from) || from < 0) {
@@ -92,11 +95,12 @@ function decisions(source: AdminSource, url: URL, response: http.ServerResponse)
 
   const { group } = source.core.status();
   const asked = url.searchParams.get("group");
-  // A node knows the log of its own group only.
+  // A node knows only the log of its own group, so it answers with an empty list for any other.
   const body = asked !== null && Number(asked) !== group ? [] : decisionsOf(source.core, from);
   reply(response, 200, "application/json", `${JSON.stringify(body)}\n`);
 }
 
+/** Formats the metrics in the text format of Prometheus. */
 function prometheus(metrics: Readonly<Record<string, number>>): string {
   const lines: string[] = [];
   for (const [name, value] of Object.entries(metrics)) {

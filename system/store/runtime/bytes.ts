@@ -33,6 +33,7 @@ export class ByteWriter {
 
   /** Writes a safe integer of at least 0. */
   integer(value: number): void {
+    // A safe integer has 53 bits, which take at most 8 bytes of 7 bits.
     this.#reserve(8);
     let rest = value;
     // Bit operations work on 32 bits only, so large values need division.
@@ -52,6 +53,7 @@ export class ByteWriter {
     this.#at = this.#bytes.writeDoubleLE(value, this.#at);
   }
 
+  /** Writes a string: 4 bytes with its length, and then its UTF-8. */
   text(text: string): void {
     // A UTF-16 unit takes at most three bytes of UTF-8.
     this.#reserve(4 + text.length * 3);
@@ -74,6 +76,7 @@ export class ByteWriter {
     return crc32c(this.#bytes, from, this.#at);
   }
 
+  /** Overwrites the 4 bytes at offset `place` with a little-endian u32. */
   set32(place: number, value: number): void {
     this.#bytes.writeUInt32LE(value, place);
   }
@@ -91,6 +94,7 @@ export class ByteWriter {
     return text.length;
   }
 
+  /** Grows the buffer if necessary, so that `count` more bytes fit. */
   #reserve(count: number): void {
     if (this.#at + count <= this.#bytes.length) return;
     const larger = Buffer.allocUnsafe(Math.max(this.#bytes.length * 2, this.#at + count));
@@ -110,9 +114,11 @@ export class BytesError extends Error {
 }
 
 /**
- * A cache of short keys, indexed by a hash of their bytes. Reusing a string saves an allocation, and speeds up maps.
+ * A cache of short keys of the store, indexed by a hash of their bytes. Reusing a string saves an allocation. It also
+ * speeds up lookups in a Map, because V8 remembers the hash of a string.
  */
 const knownStrings: string[] = Array.from({ length: 4096 }, () => "");
+/** Only keys of up to this many bytes are cached. */
 const knownTextBytesMax = 32;
 
 /**
@@ -183,6 +189,7 @@ export class ByteReader {
     const start = this.#at;
     this.#at = start + length;
 
+    // Hash the key's bytes in the manner of FNV-1a. The lowest 12 bits choose one of the cache's 4,096 slots.
     let mixed = length;
     for (let at = start; at < this.#at; at++) mixed = Math.imul(mixed ^ (bytes[at] ?? 0), 0x0100_0193);
     const place = (mixed ^ (mixed >>> 15)) & 4095;
@@ -205,7 +212,7 @@ export class ByteReader {
   }
 }
 
-/** Throws for invalid UTF-8, which Node.js silently replaces with U+FFFD. */
+/** Decodes UTF-8, and throws BytesError if it is invalid. Node.js alone would silently put U+FFFD in such places. */
 function decodeText(bytes: Buffer, start: number, end: number): string {
   const text = bytes.toString("utf8", start, end);
   if (text.includes("\uFFFD") && !isUtf8(bytes.subarray(start, end))) throw new BytesError("a text is not UTF-8");

@@ -24,11 +24,15 @@ import { beginFrame, endFrame } from "./frame.js";
 
 /** Longest key or string value, in UTF-16 units, that a client may send. */
 const maximumTextLength = 64 * 1024;
-/** Half of a surrogate pair is refused. UTF-8 would turn it into U+FFFD, so two different keys could become one. */
+/**
+ * Matches half of a surrogate pair that stands alone. A string with one is refused, because UTF-8 would turn it into
+ * U+FFFD, and so two different keys could become one.
+ */
 const loneSurrogate = /\p{Surrogate}/u;
 
 const requestKinds = ["hello", "open-session", "operation", "members"] as const;
 const responseKinds = ["welcome", "session-opened", "result", "refused", "members"] as const;
+/** What a "members" request does. Null means that it only reads the members. */
 const changeActions = [null, "add", "remove"] as const;
 const functions = ["get", "put", "cas", "transaction"] as const;
 const casStatuses = ["ok", "mismatch", "not-found"] as const;
@@ -93,7 +97,10 @@ function readRequest(reader: ByteReader): ClientRequest | null {
   }
 }
 
-/** Writes an optional epoch as the epoch plus 1, so that 0 can stand for none. */
+/**
+ * Writes an optional epoch, which is the number of changes of a group's members so far. It is written plus 1, so that 0
+ * can stand for none.
+ */
 const writeEpoch = (writer: ByteWriter, epoch = -1): void => writer.integer(epoch + 1);
 
 function readEpoch(reader: ByteReader): number | undefined {
@@ -101,6 +108,7 @@ function readEpoch(reader: ByteReader): number | undefined {
   return written === 0 ? undefined : written - 1;
 }
 
+/** Adds the field `epoch` to a request or a response, unless the epoch is undefined. */
 const withEpoch = <T extends object>(fields: T, epoch: number | undefined): T =>
   epoch === undefined ? fields : { ...fields, epoch };
 
@@ -113,6 +121,7 @@ function isAllowed(operation: KvOperation): boolean {
   return operation.function === "get" || (isValue(operation.expected) && isValue(operation.new));
 }
 
+/** Whether the protocol can carry this value unchanged. */
 export function isValue(value: unknown): value is Value {
   if (typeof value === "string") return value.length <= maximumTextLength && !loneSurrogate.test(value);
   return value === null || typeof value === "boolean" || (typeof value === "number" && Number.isFinite(value));
@@ -200,7 +209,9 @@ function writeResult(writer: ByteWriter, result: KvResult): void {
   }
 }
 
-/** Writes what a step of a transaction has read: a flag, and then one value or a list of values. */
+/**
+ * Writes the value in an answered step of a transaction: a byte that is 1 for a list, and then the list or the value.
+ */
 function writeContent(writer: ByteWriter, content: Value | readonly Value[]): void {
   const isList = typeof content === "object" && content !== null;
   writer.byte(isList ? 1 : 0);

@@ -83,7 +83,7 @@ export class ClientServer {
       try {
         reader.read(chunk, take);
       } catch {
-        // Whatever follows in the stream cannot be trusted either.
+        // After a bad frame or request, the rest of the stream cannot be trusted either, so the connection ends.
         socket.destroy();
       }
     });

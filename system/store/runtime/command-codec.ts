@@ -47,7 +47,7 @@ function writeCommand(writer: ByteWriter, command: Command): void {
       return;
     case "stop-sign":
       writer.byte(kinds.stopSign);
-      // A stop-sign is rare and small, so JSON will do.
+      // A stop-sign, which names the group's next members, is rare and small, so JSON will do.
       writer.text(JSON.stringify(command.next));
       return;
     case "open-session":
@@ -77,6 +77,7 @@ function readCommand(reader: ByteReader): Command {
   return { type: "operation", session, number, acknowledgedBelow, operation, waiter };
 }
 
+/** Writes the address of the client that waits for a command's answer. */
 function writeWaiter(writer: ByteWriter, waiter: Waiter): void {
   writer.integer(waiter.origin);
   writer.integer(waiter.incarnation);
@@ -104,6 +105,7 @@ export function readOperation(reader: ByteReader): KvOperation {
   return readOperationOf(reader, reader.byte());
 }
 
+/** Reads the rest of an operation whose first byte, `kind`, has already been read. */
 function readOperationOf(reader: ByteReader, kind: number): KvOperation {
   switch (kind) {
     case kinds.get:
@@ -119,6 +121,10 @@ function readOperationOf(reader: ByteReader, kind: number): KvOperation {
   }
 }
 
+/**
+ * Writes the steps of a transaction. `write` writes the third element of each step, which is a value in a request, and
+ * may also be a list in an answer.
+ */
 export function writeSteps<Content>(
   writer: ByteWriter,
   steps: readonly Step<Content>[],

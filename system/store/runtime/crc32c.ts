@@ -33,7 +33,8 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
   let crc = ~seed;
   let at = start;
 
-  // The casts are safe, because `at + 7 < end <= length`.
+  // Take eight bytes at a time. The first is looked up in table 7 (at offset 7 × 256 = 1792), the second in table 6,
+  // and so on. The casts to `number` are safe, because `at + 7 < end <= length`.
   for (; at + 8 <= end; at += 8) {
     const low =
       crc ^
@@ -52,6 +53,7 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
       (table[bytes[at + 7] as number] as number);
   }
 
+  // Take the remaining bytes one by one, with table 0.
   for (; at < end; at++) crc = (table[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
   return ~crc >>> 0;
 }

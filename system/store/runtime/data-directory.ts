@@ -2,9 +2,9 @@
 // which node of which cluster owns the directory, and holds the disk's identity and the number of starts. It has one
 // line of JSON and one line with a checksum, and every start replaces it atomically.
 //
-// A node that had lost a part of its state, and voted all the same, would break its promises. So it refuses to start if
-// only one of the log and `node.json` is left. An empty directory is safe: it gets a new identity, which no group
-// knows.
+// A node that had lost a part of its state, and voted all the same, would break the promises that it made in Paxos. So
+// it refuses to start if only one of the log and `node.json` is left. An empty directory is safe: it gets a new
+// identity, and a group counts the votes of a node only if it knows the identity of that node's disk.
 import { randomBytes, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -27,6 +27,7 @@ export interface OpenedDirectory {
   readonly identity: string;
   /** The number of this start, from 1. */
   readonly incarnation: number;
+  /** The log and the snapshots, with the state that was recovered from them. */
   readonly opened: OpenedStorage;
 }
 
@@ -37,7 +38,10 @@ interface NodeRecord extends Owner {
   readonly identity: string;
   /** A random number that enters every checksum of the write-ahead log (see `wal-format.ts`). */
   readonly salt: number;
-  /** The number of starts. It stays 0 until the write-ahead log exists, so after that a missing log means lost data. */
+  /**
+   * The number of starts. The first start raises it from 0 only after it has created the write-ahead log. So a missing
+   * log is harmless while this is 0, and means lost data afterwards.
+   */
   readonly incarnation: number;
 }
 

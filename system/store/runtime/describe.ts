@@ -28,13 +28,17 @@ import type { PeerMessage } from "../core/messages.js";
 /** A trace keeps only this many commands from the end of a list. */
 const tracedMax = 64;
 
-/** Formats a ballot as number and node, such as "3.n2". A priority of 0 is left out. */
+/**
+ * Formats a ballot as number and node, such as "3.n2". A priority of 0 is left out. A ballot that names no leader is
+ * "none", followed by its epoch if the group's members have changed before.
+ */
 export function ballotText(ballot: Ballot): string {
   const { number, priority, node } = ballot;
   if (node === 0 || number === 0) return epochOf(ballot) === 0 ? "none" : `none in epoch ${epochOf(ballot)}`;
   return priority === 0 ? `${number}.n${node}` : `${number}.${priority}.n${node}`;
 }
 
+/** Formats the steps of a transaction, such as `r x, append y 3`. */
 const stepsText = (steps: readonly AnsweredStep[]): string =>
   steps
     .map(([action, key, value]) => `${action} ${key}${value === null ? "" : ` ${JSON.stringify(value)}`}`)
@@ -53,7 +57,10 @@ function operationText(operation: KvOperation): string {
   }
 }
 
-/** The id of an attempt, or null if no client waits for it. */
+/**
+ * The id of an attempt, or null if the command has lost its client's address (`noWaiter`, whose connection is 0). The
+ * remainder by STARTS_PER_DISK turns the address' `incarnation` back into the plain number of the node's start.
+ */
 const attempt = ({ origin, incarnation, connection, id }: Waiter): string | null =>
   connection === 0 ? null : `n${origin}/${incarnation % STARTS_PER_DISK}/${connection}/${id}`;
 
@@ -69,16 +76,20 @@ function describeCommand(command: Command): TracedCommand {
   return describeOperation(command, id);
 }
 
+/** Describes a client's operation. `id` is the id of its attempt. An operation that only reads gets the kind "read". */
 function describeOperation(
   { session, number, operation }: Pick<Extract<Command, { type: "operation" }>, "session" | "number" | "operation">,
   id: string | null,
 ): TracedCommand {
   const traced = { id, request: `${session}/${number}`, key: operation.key, text: operationText(operation) };
   if (operation.function !== "transaction") return operation.function === "get" ? { ...traced, kind: "read" } : traced;
+
+  // A transaction has several keys, which the trace takes in `keys` instead of `key`.
   const whole = { ...traced, key: null, keys: operation.steps.map(([, key]) => key) };
   return operation.steps.every(([action]) => action === "r") ? { ...whole, kind: "read" } : whole;
 }
 
+/** Describes the last `tracedMax` commands of a list. `count` is the length of the whole list. */
 const describeCommands = (
   commands: readonly Command[],
 ): { readonly count: number; readonly commands: readonly TracedCommand[] } => ({
@@ -121,7 +132,7 @@ function describeResponse(response: ClientResponse, id: string | null): TracedCo
   }
 }
 
-/** The topic of the messages of Sequence Paxos and of snapshots. */
+/** The `topic` of the messages of Sequence Paxos and of snapshots. A topic is a category of messages in a trace. */
 const agreement = "agreement";
 
 /** Describes a message between nodes. Its `text` adds the details that kind, ballot and commands do not show. */
@@ -158,7 +169,8 @@ function describeMessage(message: PeerMessage): TracedMessage {
     case "PrepareReq":
       return { kind, topic: agreement, text: kind };
     case "SnapshotOffer":
-      // Offers that are not `needed` are repeated all the time, so they are filed with the heartbeats.
+      // An offer that is not `needed` only announces the current members, and is repeated all the time. So it gets the
+      // topic of the failure detector's heartbeats.
       return {
         kind,
         topic: message.needed ? agreement : "liveness",
@@ -178,6 +190,7 @@ function describeMessage(message: PeerMessage): TracedMessage {
 /** The messages that carry a ballot. */
 type Agreement = Extract<PeerMessage, { readonly ballot: Ballot }>;
 
+/** Describes a message of Sequence Paxos, or a confirmation of the leader. In a text, "mine" is the sender's log. */
 function describeAgreement(message: Exclude<Agreement, { readonly type: "HeartbeatResp" }>): TracedMessage {
   const { type: kind } = message;
   const ballot = ballotText(message.ballot);
@@ -261,7 +274,7 @@ function describeChanges(operation: StorageOperation): readonly TracedChange[] {
   return [describeChange(operation), { type: "append", index: 0, ...describeCommands(log), count }];
 }
 
-/** The id of an attempt, as the client's side sees it. It equals what `attempt` makes of the same request's waiter. */
+/** The id of an attempt, from its connection and the id of its request. `attempt` gives the same id from a `Waiter`. */
 const place = ({ node, incarnation, connection }: TracedConnection, id: number): string =>
   `${node}/${incarnation}/${connection}/${id}`;
 

@@ -10,6 +10,7 @@ import { encodeBatch, scanLog, segmentHeader, segmentHeaderBytes } from "./wal-f
 /** The state that the log of a disk adds up to. */
 export type Disk = LoggedState;
 
+/** The storage operations that one write makes durable together. */
 export type Batch = readonly StorageOperation[];
 
 /** The salt of the checksums (`wal-format.ts`). A real node draws it, but a simulation must be repeatable. */
@@ -35,6 +36,7 @@ export function recoverTorn(disk: Disk, batch: Batch, share: number): void {
 /** Segments are small, so that even a short run fills, creates and deletes many of them. */
 const segmentBytes = 4096;
 
+/** The store's storage code, in the form in which the simulator runs it on simulated files. */
 export const realStorage: DeterministicStorage = {
   open: (files, listener) => {
     const { storage, state } = Storage.open({ files, salt, segmentBytes });

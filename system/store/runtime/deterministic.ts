@@ -1,6 +1,7 @@
 // The store as a `DeterministicSystem`, which the simulator runs (docs/simulation.md). A simulated node has the same
-// core and the same engine as a real one (`node.ts`). Only the engine's ports differ: instead of writing to sockets and
-// files, they collect the output of a turn, which the simulator then carries out.
+// core and the same engine as a real one (`node.ts`). The simulator calls it in *turns*, each with the inputs that have
+// arrived since the last. Only the engine's ports differ from a real node's: instead of writing to sockets and files,
+// they collect the output of a turn, which the simulator then carries out.
 import type {
   Decision,
   DeterministicNode,
@@ -33,12 +34,15 @@ import { MessageDecoder, MessageEncoder } from "./wire.js";
 class SimulableNode implements DeterministicNode {
   readonly #options: DeterministicNodeOptions;
   readonly #engine: Engine;
+  /** The id of the node's disk. */
   readonly identity: string;
+  /** The simulated time of day in the current turn. */
   #wallMs = 0;
   /** The engine's work for the end of this turn. A real node would run it with `setImmediate`. */
   #turnEnd: (() => void) | null = null;
   /** Whether a batch is being written, and its fsync has not returned. */
   #busy = false;
+  /** What the engine has put out in the current turn. */
   #output: {
     sends: NodeOutput["sends"][number][];
     write: NodeOutput["write"];
@@ -77,6 +81,8 @@ class SimulableNode implements DeterministicNode {
     this.#wallMs = wallMs;
     for (const input of inputs) this.#take(input);
 
+    // So far, the engine has only queued the inputs. Its work for the end of the turn handles them, and fills
+    // `#output`.
     this.#output = { sends: [], write: null, answers: [] };
     const end = this.#turnEnd;
     this.#turnEnd = null;
@@ -84,6 +90,7 @@ class SimulableNode implements DeterministicNode {
     return this.#output;
   }
 
+  /** Queues one input of the simulator as an event in the engine. */
   #take(input: NodeInput): void {
     const engine = this.#engine;
     switch (input.type) {
@@ -211,7 +218,8 @@ export const deterministicSystem: DeterministicSystem = {
   changeMessageNames: ["Accept", "Accepted", "Decide", "Prepare", "SnapshotOffer", "SnapshotPart"],
   sparesSetting: "spares",
   nameOf: (message) => (message as PeerMessage).type,
-  // Use a new encoder, so that each text can be decoded alone.
+  // An encoder leaves out the field names that it has sent before. So each call uses a new one, and its text can be
+  // decoded without the earlier texts.
   encode: (messages) =>
     new MessageEncoder()
       .encode(messages as readonly PeerMessage[])

@@ -1,12 +1,15 @@
-// Keeps a second process out of a data directory. The kernel holds the lock, and no file records
-// it. So a paused owner keeps it, a dead owner loses it, and a copy of the directory is free.
+// Keeps a second process out of a data directory. The kernel holds the lock, and no file records it. So a paused
+// process keeps its lock, a dead one loses it, and a copy of the directory is not locked.
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as net from "node:net";
 
 /** `O_EXLOCK` in macOS' <sys/fcntl.h>: `open` also takes a `flock`. Node.js has no name for it. */
 const exclusiveLockFlag = 0x20;
-/** The size of `sun_path` in unix(7). Only some releases of Node.js pad a shorter name. */
+/**
+ * The size of `sun_path` in unix(7). Only some releases of Node.js pad a shorter name with zeros, and so would bind
+ * another name than the rest. A name of exactly this size is the same for all.
+ */
 const socketNameBytes = 108;
 
 /**
@@ -30,7 +33,8 @@ export async function lockDirectory(directory: string): Promise<void> {
  * Locks a directory on Linux. Node.js has no `flock` there, but only one process can bind an abstract socket's name.
  */
 async function bindNameOf(directory: string): Promise<void> {
-  // The directory stays open, so no other directory can get its inode number.
+  // The name is made of the directory's device and inode. The directory is left open, so that no other directory can
+  // get the same inode number. The leading zero byte makes the name abstract: it is no file, and ends with the process.
   const { dev, ino } = fs.fstatSync(fs.openSync(directory, "r"), { bigint: true });
   const name = `\0minos-store-${dev}-${ino}`.padEnd(socketNameBytes, "-");
   const server = net.createServer((socket) => socket.destroy());

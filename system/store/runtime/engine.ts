@@ -2,7 +2,7 @@
 // event loop, hands them to the core together, and carries out the core's effects in a safe order:
 //
 // - The messages for one peer leave together, as one frame.
-// - A guarded message (`core/messages.ts`) waits in a queue until the write that it depends on is durable.
+// - A *guarded* message, one that vouches for durable state, waits in a queue until its write is durable.
 // - One write is on its way to the disk at a time. What the core wants written meanwhile is merged into the next batch
 //   (group commit), so a slow disk makes batches larger instead of queues longer.
 //
@@ -20,7 +20,10 @@ import type {
 } from "../core/interface.js";
 import type { PeerMessage } from "../core/messages.js";
 
-/** The limit of messages and answers that wait for the disk. The core's own limit is far lower. */
+/**
+ * If more messages and answers than this wait for the disk, the engine throws instead of filling the memory. The core
+ * refuses requests long before that (`limits.pendingOperations`).
+ */
 const maximumWaiting = 4_000_000;
 
 /** Where the engine's output goes. */
@@ -29,7 +32,7 @@ export interface EnginePorts {
   answer(answers: readonly Answer[]): void;
   /** Whether the log still waits for its last fdatasync. */
   logBusy(): boolean;
-  /** Encodes and writes the operations as one batch. */
+  /** Encodes and writes the operations as one batch. `write` is the number of the core's last write in it. */
   commit(write: number, operations: readonly StorageOperation[]): void;
   /** The time of day in Unix milliseconds. Only a node with leases needs it. */
   readonly wallMs?: (() => number) | undefined;
@@ -45,6 +48,7 @@ type Guarded = CoreEffects["sendAfterPersist"][number];
  */
 class Queue<T extends { readonly after: number }> {
   #items: T[] = [];
+  /** The index of the first item that has not been taken. */
   #head = 0;
 
   get length(): number {
@@ -72,8 +76,11 @@ class Queue<T extends { readonly after: number }> {
 }
 
 export class Engine {
+  /** The events that wait for the end of this turn. */
   #inbox: CoreEvent[] = [];
+  /** Whether the timer has ticked in this turn. */
   #tickDue = false;
+  /** Whether `#flush` is already set to run at the end of this turn. */
   #scheduled = false;
   #stopped = false;
   /** All of the core's writes up to this number are durable. */
@@ -82,13 +89,15 @@ export class Engine {
   #lastWrite = 0;
   /** The storage operations that wait for the next batch. */
   #operations: StorageOperation[] = [];
-  /** The greatest promise that is on disk. */
+  /** The greatest ballot whose promise (in Paxos) is on disk. */
   #durablePromise: Ballot = bottomBallot;
-  /** The greatest promise that was sent to a peer. */
+  /** The greatest ballot that this node has promised in a message to a peer. */
   #sentPromise: Ballot = bottomBallot;
   /** The promises whose writes are not yet durable. */
   readonly #promises = new Queue<{ readonly after: number; readonly ballot: Ballot }>();
+  /** The messages that wait for a write. */
   readonly #guarded = new Queue<Guarded>();
+  /** The answers to clients that wait for a write. */
   readonly #answers = new Queue<Answer>();
   /** The messages that may leave, by peer. */
   readonly #outgoing = new Map<NodeId, PeerMessage[]>();
@@ -109,8 +118,8 @@ export class Engine {
   push(event: CoreEvent): void {
     if (this.#stopped) return;
     if (event.type === "tick") {
-      // Handle a tick after the turn's messages, so that a late timer does not find peers silent.
-      // Several ticks in one turn (a paused or starved process) count as one.
+      // The tick is handled after the turn's messages. Otherwise a node that wakes from a pause would take its peers
+      // for silent, although their heartbeats wait in the inbox. Several ticks in one turn count as one.
       this.#tickDue = true;
     } else {
       if (event.type === "restored") this.#durablePromise = event.state.promised;
@@ -203,6 +212,7 @@ export class Engine {
     this.#answers.release(this.#durable, (answer) => this.#ready.push(answer));
   }
 
+  /** Adds a message to those that leave for this peer. */
   #sendTo(to: NodeId, message: PeerMessage): void {
     if (message.type === "Promise") this.#sentPromise = greaterBallot(this.#sentPromise, message.ballot);
     const list = this.#outgoing.get(to);
@@ -211,9 +221,9 @@ export class Engine {
   }
 
   /**
-   * Sends one frame to each peer, in order.
-   * A lone Decide is not urgent, because the leader has already answered. It waits for the next
-   * message or tick, which saves both ends a turn.
+   * Sends the waiting messages of each peer as one frame, and then the answers to clients. `ticked` says whether the
+   * timer has ticked in this turn. If a peer has only Decide messages waiting, they are held until its next other
+   * message or the next tick, which saves both nodes a turn. No client waits for them, because the leader answers.
    */
   #send(ticked: boolean): void {
     for (const [peer, messages] of this.#outgoing) {

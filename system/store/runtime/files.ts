@@ -36,11 +36,14 @@ export function runNow(files: Files, steps: Steps): void {
  * what the page cache and the disk hold.
  */
 export class Background {
+  /** Once this is true, no work is started or resumed. */
   stopped = false;
+  /** Called with the first error. */
   failed: (error: Error) => void = () => undefined;
 
   constructor(private readonly files: Files) {}
 
+  /** Runs the work up to its next slow call, starts that call, and goes on when it is done. */
   run(steps: Steps): void {
     if (this.stopped) return;
 
@@ -59,6 +62,7 @@ export class Background {
     });
   }
 
+  /** Stops all work, and reports the error. `what` names the call that failed, such as "write". */
   #fail(what: string, error: unknown): void {
     if (this.stopped) return;
     this.stopped = true;
@@ -66,7 +70,7 @@ export class Background {
   }
 }
 
-/** The numbers in the names of the files with this ending, lowest first. "00000007.wal" gives 7. */
+/** The numbers of the files that are named by digits and this ending, lowest first. "00000007.wal" gives 7. */
 export function numbersOf(names: readonly string[], ending: string): number[] {
   return names
     .filter((name) => name.endsWith(ending) && /^\d+\.\w+$/.test(name))

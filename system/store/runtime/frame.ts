@@ -8,7 +8,7 @@ import type { ByteWriter } from "./bytes.js";
 import { crc32c } from "./crc32c.js";
 
 export const frameHeaderBytes = 8;
-/** The longest payload that is sent or accepted. The longest real one is an AcceptSync of a long log. */
+/** The longest payload that is sent or accepted. Long ones occur when a leader sends a follower much of its log. */
 export const maximumFrameBytes = 512 * 1024 * 1024;
 
 export function encodeFrame(payload: Uint8Array): Buffer {
@@ -48,9 +48,11 @@ export class FrameReader {
   maximumBytes: number;
   /** A header that was cut by the end of a chunk. */
   readonly #header = Buffer.allocUnsafe(frameHeaderBytes);
+  /** How many bytes of `#header` have arrived. */
   #headerFilled = 0;
   /** A payload that was cut by the end of a chunk. */
   #payload: Buffer | null = null;
+  /** How many bytes of `#payload` have arrived. */
   #payloadFilled = 0;
   /** The checksum that the header of that payload has announced. */
   #checksum = 0;
@@ -74,6 +76,7 @@ export class FrameReader {
       else if (this.#headerFilled > 0 || at + frameHeaderBytes > chunk.length)
         at += this.#continueHeader(chunk, at, take);
       else {
+        // The whole header is in this chunk. If the payload is too, it is handed over in place, without a copy.
         const length = this.#allowed(chunk.readUInt32LE(at));
         const checksum = chunk.readUInt32LE(at + 4);
         const start = at + frameHeaderBytes;
@@ -100,11 +103,13 @@ export class FrameReader {
     return taken;
   }
 
+  /** Allocates the buffer for a payload that must be collected from further chunks. */
   #beginPayload(length: number, checksum: number, take: PayloadTaker): void {
     const payload = Buffer.allocUnsafe(length);
     this.#checksum = checksum;
     this.#payloadFilled = 0;
     this.#payload = payload;
+    // An empty payload is already complete, and no further byte would come to deliver it.
     if (length === 0) this.#continuePayload(payload, payload, 0, take);
   }
 
@@ -128,6 +133,7 @@ export class FrameReader {
   }
 }
 
+/** Throws FrameError unless `bytes[start, end)` has this checksum. */
 function check(bytes: Buffer, start: number, end: number, checksum: number): void {
   if (crc32c(bytes, start, end) !== checksum) throw new FrameError("a frame's checksum does not match");
 }

@@ -1,6 +1,6 @@
 // The peer port, on which other nodes send to this one. A connection begins with a Hello, which this node answers with
-// Welcome or Refused, and then carries messages in one direction only. For each peer at most one connection counts, the
-// one that `core/link.ts` ranks greatest. The bytes of every other are discarded unread.
+// Welcome or Refused, and then carries messages in one direction only. To keep a peer's messages in order, only its
+// newest connection *counts* (`core/link.ts`). The bytes of every other are discarded unread.
 import * as net from "node:net";
 
 import type { NodeId } from "../core/interface.js";
@@ -11,11 +11,16 @@ import { FrameReader, maximumFrameBytes } from "./frame.js";
 import { takeOver } from "./ports.js";
 import { decodeGreeting, encodeGreeting, maximumGreetingBytes, MessageDecoder } from "./wire.js";
 
-/** A *stranger* is a connection whose Hello has not been accepted. Further strangers are turned away at once. */
+/**
+ * A *stranger* is a connection whose Hello has not been accepted. While there are this many, further connections are
+ * closed at once.
+ */
 const maximumStrangers = 256;
+/** A connection is closed if it is still a stranger after this time. */
 const helloTimeoutMs = 10_000;
 
 export interface InboundExpectation extends HelloExpectation {
+  /** The number of this start of the node, which its Welcome tells the peer. */
   readonly incarnation: number;
 }
 
@@ -30,8 +35,9 @@ export class InboundLinks {
   readonly #expectation: InboundExpectation;
   readonly #listener: InboundListener;
   readonly #server: net.Server;
+  /** For each peer, the gate that knows which of its connections counts. */
   readonly #gates = new Map<NodeId, ConnectionGate<net.Socket>>();
-  /** The disk that each peer's last admitted Hello named. */
+  /** The identity of each peer's disk, as the peer's last accepted Hello named it. */
   readonly #identities = new Map<NodeId, string>();
   readonly #strangers = new Set<net.Socket>();
   /** The refusals that were logged, so that a peer that keeps dialling does not flood the log. */
@@ -48,6 +54,7 @@ export class InboundLinks {
     await takeOver(this.#server, bound);
   }
 
+  /** Whether the peer has a connection that counts. */
   up(peer: NodeId): boolean {
     return this.#gate(peer).current !== null;
   }
@@ -106,6 +113,7 @@ export class InboundLinks {
     return hello.node;
   }
 
+  /** Answers a Hello with Refused, and ends the connection. `final` tells the peer not to dial again. */
   #refuse(socket: net.Socket, hello: Hello, reason: HelloRefusal, final: boolean): null {
     const key = `${hello.node} ${hello.identity} ${reason}`;
     if (!this.#refusedFrom.has(key) && this.#refusedFrom.size < maximumStrangers) {
@@ -120,6 +128,7 @@ export class InboundLinks {
     if (peer !== null && this.#gate(peer).close(socket)) this.#down(peer);
   }
 
+  /** Tells the listener that the link from this peer is down. */
   #down(peer: NodeId): void {
     this.#listener.link(peer, false, this.#identities.get(peer) ?? "");
   }
@@ -132,12 +141,15 @@ export class InboundLinks {
 }
 
 interface ConnectionListener extends Pick<InboundListener, "messages" | "log"> {
+  /** Answers the connection's Hello. Returns the peer if the connection is accepted, and otherwise null. */
   hello(hello: Hello): NodeId | null;
+  /** Whether this is still the connection of the peer that counts. */
   counts(peer: NodeId): boolean;
 }
 
 /** One accepted connection: a Hello, then messages for as long as it is the one that counts. */
 class InboundConnection {
+  /** The sender, or null until its Hello has been accepted. */
   peer: NodeId | null = null;
   readonly #socket: net.Socket;
   readonly #listener: ConnectionListener;

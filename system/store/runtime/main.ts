@@ -33,8 +33,9 @@ async function main(): Promise<void> {
   process.on("uncaughtException", fatal);
   process.on("unhandledRejection", fatal);
 
-  // Trimmed commands are garbage in V8's old generation. By default, V8 lets the heap grow to four times the live data
-  // before it collects there. This flag makes that twice.
+  // Commands live in the log long enough to reach V8's old generation, and become garbage there when the log is
+  // trimmed. By default, V8 lets the heap grow to up to four times the live data before it collects that generation.
+  // With this flag, it collects at twice the live data.
   setFlagsFromString("--heap-growing-percent=100");
 
   const options = readOptions();

@@ -40,6 +40,7 @@ export class StoreNode {
     this.#options = options;
     this.#listener = listener;
 
+    // This text, such as "n1,n2,n3/3", must equal the one in the data directory and those that the peers send.
     const configuration = `${options.nodes.join(",")}/${options.replication}`;
     const owner = { cluster: options.cluster, configuration, node: options.node };
     const { identity, incarnation, opened } = openDataDirectory(options.data, owner);
@@ -132,6 +133,7 @@ export class StoreNode {
     const sum = (field: keyof (typeof links)[number]): number => links.reduce((total, each) => total + each[field], 0);
     const memory = process.memoryUsage();
     const processor = process.cpuUsage();
+    // A metric's name in Prometheus may not hold punctuation, so any becomes an underscore.
     const counters = Object.fromEntries(
       Object.entries(core.counters).map(([name, value]) => [`${name.replace(/[^a-zA-Z0-9]/g, "_")}_total`, value]),
     );
@@ -191,6 +193,7 @@ export class StoreNode {
     });
   }
 
+  /** Creates the server for the peers' connections. `configuration` is the text that a peer's Hello must match. */
   #makeInbound(configuration: string): InboundLinks {
     const { node: self, nodes, clusterId: cluster, incarnation } = this.#configuration;
     return new InboundLinks(
@@ -204,6 +207,7 @@ export class StoreNode {
     );
   }
 
+  /** Creates the link on which this node sends to a peer. `configuration` is the text that goes into its Hello. */
   #makeOutbound(peer: NodeId, configuration: string): OutboundLink {
     const name = this.#nameOf(peer);
     const address = this.#options.peers.get(name);

@@ -1,5 +1,5 @@
-// Parses the command line of a node's process. Every unknown, repeated or missing option is an error, because a node
-// that runs with a wrong idea of its cluster would look like a bug of the protocol.
+// Parses the command line of a node's process. An unknown or missing option is an error, and so is a repeated one other
+// than `--peer`, because a node that runs with a wrong idea of its cluster would look like a bug of the protocol.
 import { parseSettings, type StoreSettings } from "./settings.js";
 
 export interface SocketAddress {
@@ -22,7 +22,10 @@ export interface NodeOptions {
   readonly listenClient: SocketAddress;
   readonly listenPeer: SocketAddress;
   readonly listenAdmin: SocketAddress;
-  /** The address at which this node reaches each other node. In a run, that is a proxy for this one direction. */
+  /**
+   * The address at which this node reaches each other node. When Minos runs the node, that is a proxy which carries
+   * only the messages from this node to that one, so that a partition can cut each direction separately.
+   */
   readonly peers: ReadonlyMap<string, SocketAddress>;
 }
 
@@ -87,6 +90,7 @@ export function parseOptions(args: readonly string[]): NodeOptions {
   };
 }
 
+/** The names of all options. */
 const known = new Set([
   "--node",
   "--nodes",
@@ -100,6 +104,7 @@ const known = new Set([
   "--set",
 ]);
 
+/** Parses HOST:PORT. `name` is the option, for the error message. */
 function parseAddress(name: string, text: string): SocketAddress {
   const at = text.lastIndexOf(":");
   const host = text.slice(0, at);
@@ -109,6 +114,7 @@ function parseAddress(name: string, text: string): SocketAddress {
   return { host, port };
 }
 
+/** Splits the value of `--peer` at the first `separator`, into the peer's name and its address. */
 function split(text: string, separator: string): [string, string] {
   const at = text.indexOf(separator);
   if (at <= 0) throw new Error(`--peer: "${text}" is not NAME=HOST:PORT`);

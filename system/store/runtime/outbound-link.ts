@@ -1,6 +1,6 @@
 // The connection on which this node sends to one peer. Whenever it ends, the node dials again, with growing pauses.
-// Each new connection carries a greater number in its Hello, so that the peer can tell it from older ones
-// (`core/link.ts`).
+// Each new connection begins with a Hello that carries a greater number, so that the peer can tell it from older ones
+// (`core/link.ts`). The peer answers with Welcome or Refused.
 //
 // Messages that are sent while there is no connection are dropped. The protocol recovers from lost messages by itself,
 // and a second layer of retries here would only deliver stale ones.
@@ -16,7 +16,10 @@ import { decodeGreeting, encodeGreeting, maximumGreetingBytes, MessageEncoder } 
 const firstPauseMs = 20;
 const longestPauseMs = 500;
 const connectTimeoutMs = 2_000;
-/** If more bytes than this wait in a connection, beyond the size of its longest frame, the peer is too slow. */
+/**
+ * If more bytes than this wait in a connection, the peer is too slow, and the connection is ended. The size of the
+ * connection's longest frame is added to the limit, so that one huge frame cannot exceed it alone.
+ */
 const maximumQueuedBytes = 32 * 1024 * 1024;
 
 export interface OutboundListener {
@@ -26,14 +29,21 @@ export interface OutboundListener {
 }
 
 export class OutboundLink {
+  /**
+   * Totals for the node's metrics. `dropped` counts the messages that were never sent, and `overflows` the connections
+   * that were ended because the peer was too slow.
+   */
   readonly counters = { connections: 0, frames: 0, messages: 0, bytes: 0, dropped: 0, overflows: 0 };
   readonly #nextNumber = connectionNumbers();
   #socket: net.Socket | null = null;
+  /** The encoder of the current connection. Null until that is established. */
   #encoder: MessageEncoder | null = null;
+  /** The size in bytes of the longest frame on the current connection. */
   #longestFrame = 0;
   #welcomed = false;
   #refused = false;
   #stopped = false;
+  /** The pause before the next attempt to connect. */
   #pauseMs = firstPauseMs;
   #timer: NodeJS.Timeout | null = null;
 
@@ -43,6 +53,7 @@ export class OutboundLink {
     private readonly listener: OutboundListener,
   ) {}
 
+  /** Whether the peer has welcomed the current connection. */
   get up(): boolean {
     return this.#welcomed;
   }
@@ -112,6 +123,7 @@ export class OutboundLink {
     socket.write(encodeGreeting({ type: "Hello", hello: { ...this.hello, connection: this.#nextNumber() } }));
   }
 
+  /** Reads the peer's answer to the Hello, which is all that a peer sends on this connection. */
   #receive(socket: net.Socket, reader: FrameReader, chunk: Buffer): void {
     if (this.#socket !== socket) return;
     try {

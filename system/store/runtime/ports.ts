@@ -12,7 +12,7 @@ export async function bindPort({ host, port }: SocketAddress): Promise<net.Serve
   return bound;
 }
 
-/** Passes a port from `bindPort` to `server`, which serves it and closes it. */
+/** Hands the port that `bound` has reserved (see `bindPort`) to `server`. Closing `server` later frees the port. */
 export async function takeOver(server: net.Server, bound: net.Server): Promise<void> {
   await once(server.listen(bound), "listening");
 }

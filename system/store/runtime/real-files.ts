@@ -25,7 +25,9 @@ export class RealFiles implements Files {
     return fs.writeSync(this.#descriptor(name), bytes, 0, bytes.length, position);
   }
 
-  /** Overwrites the beginning of a file that is never synced, so that a power cut may undo the write. */
+  /**
+   * Overwrites the beginning of a file that is only a hint. The caller never syncs it, so a power cut may undo this.
+   */
   writeHint(name: string, bytes: Uint8Array): void {
     this.write(name, bytes, 0);
   }
@@ -52,6 +54,7 @@ export class RealFiles implements Files {
     for (const name of this.#open.keys()) this.#close(name);
   }
 
+  /** Returns the file's descriptor. At the first use it opens the file, and creates it if it does not exist. */
   #descriptor(name: string): number {
     let file = this.#open.get(name);
     if (file === undefined) {

@@ -9,10 +9,13 @@ import { asBuffer } from "./bytes.js";
 import { decodeCommands, encodeCommands } from "./command-codec.js";
 import { CorruptLogError } from "./wal.js";
 
-// msgpackr's "records" store the keys of similar objects once. Each batch has its own, so it can be read by itself.
+/**
+ * The MessagePack codec of the log and the snapshots. With `useRecords`, msgpackr stores the field names of similar
+ * objects only once. It does so anew in each batch, so a batch can be read without the others.
+ */
 export const packer = new Packr({ useRecords: true, mapsAsObjects: false });
 
-/** Encodes a batch. Lists of commands reuse the bytes from the network. */
+/** Encodes a batch. A list of commands that was already encoded for the network is not encoded again. */
 export function encodeOperations(operations: readonly StorageOperation[]): Uint8Array {
   return packer.pack(
     operations.map((operation) =>
@@ -82,6 +85,7 @@ export function applyOperations(state: LoggedState, operations: readonly Storage
         state.decided = Math.max(state.decided, operation.length);
         break;
       case "checkpoint":
+        // A checkpoint holds the whole state. Its log is copied, because later operations change the log in place.
         Object.assign(state, operation.state, { log: [...operation.state.log] });
         break;
       default:

@@ -34,6 +34,7 @@ export function parseSettings(text = ""): StoreSettings {
     given.set(name, value.join("="));
   }
 
+  // Returns the value of a numeric setting. Up to 12 digits are allowed, so the number is always a safe integer.
   const number = (name: NumberName): number => {
     const { usual, least } = numbers[name];
     const value = given.get(name) ?? String(usual);

@@ -1,12 +1,14 @@
 // The format of a snapshot file. The file holds all durable state as it is after one batch of the write-ahead log, and
 // is named after that batch's sequence number. It consists of batches in the log's own format (`wal-format.ts`): first
-// a head with the ballots, the snapshot's header and the commands behind it, then one batch for each piece.
+// a *head* with the ballots, the snapshot's header and the commands after the snapshot, then one batch for each
+// *piece*, which is a part of the snapshot's keys and sessions.
 import type { SnapshotPiece, StorageOperation } from "../core/interface.js";
 import { chunkBytes, syncFolder, writeWhole, type Steps } from "./files.js";
 import { applyOperations, decodeOperations, emptyLog, encodeOperations, packer, type LoggedState } from "./replay.js";
 import { encodeBatch, readBatch, type Batch } from "./wal-format.js";
 import type { LogPlace } from "./wal.js";
 
+/** The storage operation by which the core asks for a snapshot file. It carries the whole durable state. */
 export type Checkpoint = Extract<StorageOperation, { readonly type: "checkpoint" }>;
 
 export const snapshotName = (sequence: number): string => `${String(sequence).padStart(12, "0")}.snapshot`;
@@ -29,6 +31,9 @@ export function* writeSnapshot(
   const name = snapshotName(sequence);
   const { snapshot, log } = checkpoint.state;
   const pieces = snapshot?.pieces ?? [];
+
+  // The head holds the checkpoint without its pieces, which follow in batches of their own. The log is moved into an
+  // "append" operation, because only those get the compact encoding of commands.
   const head = encodeOperations([
     { ...checkpoint, state: { ...checkpoint.state, snapshot: snapshot && { ...snapshot, pieces: [] }, log: [] } },
     { type: "append", index: snapshot?.index ?? 0, commands: log },
@@ -46,6 +51,7 @@ export function* writeSnapshot(
     );
     writeWhole(files, name, batch, size);
     size += batch.length;
+    // Sync after the last batch, and whenever `chunkBytes` have been written since the last sync.
     if (at < pieces.length && size - synced < chunkBytes) continue;
     yield { call: "fdatasync", name };
     synced = size;

@@ -8,7 +8,10 @@ import { compareBallots, epochOf } from "../core/ballot.js";
 import type { Ballot, Command, Core, CoreStatus, NodeId } from "../core/interface.js";
 import type { Engine } from "./engine.js";
 
-/** The node's view of its group. Returns null until the node has the partition table, and its group knows its disk. */
+/**
+ * The node's view of its group. Returns null until the node has the partition table, and its group knows its disk.
+ * `bindingPromise` is the greatest ballot whose promise is on this node's disk or was sent to a peer.
+ */
 function groupStatus(
   core: CoreStatus,
   self: NodeId,
@@ -16,9 +19,12 @@ function groupStatus(
   nameOf: (node: NodeId) => NodeName,
 ): GroupStatus | null {
   if (core.group === null || !core.ready) return null;
-  // The node's admission is not yet durable. A crash would make it a wiped node again, with a ballot that may be below
-  // that of its old disk.
+
+  // The group has known this disk since the epoch `knownSince`, but no promise of that epoch is durable yet. After a
+  // crash the node would be an unknown, wiped node again, whose ballot may be lower. So it reports no group yet.
   if (epochOf(bindingPromise) < core.knownSince) return null;
+
+  // `ahead` means that the promise in memory is greater than the binding one, so that a crash could still undo it.
   const ahead = compareBallots(core.ballot, bindingPromise) > 0;
   const ballot = ahead ? bindingPromise : core.ballot;
   return {
@@ -67,6 +73,7 @@ export function decisionsOf(core: Core, from: number): readonly Decision[] {
 function decided(command: Command | null): DecidedCommand | null {
   if (command?.type !== "operation") return null;
   const { session, number, operation } = command;
+  // All attempts of one operation have the same session and number, and so the same id.
   const id = `${session}/${number}`;
   const { function: name, key } = operation;
   switch (operation.function) {

@@ -1,6 +1,7 @@
 // A node's durable state: the write-ahead log (`wal.ts`), and the last two snapshot files (`snapshot-file.ts`) beside
-// it. A start loads the newest intact snapshot, and replays the batches after it. The log reaches back to the older
-// snapshot, so that the node survives damage to the newer.
+// it. The log is a series of numbered *batches*, one for each commit, and a snapshot file has the number of the last
+// batch that it includes. A start loads the newest intact snapshot, and replays the batches after it. The log reaches
+// back to the older snapshot, so that the node survives damage to the newer, unless the newer came from a peer.
 //
 // The core asks for a snapshot with a "checkpoint" operation, and there are two cases:
 //
@@ -16,7 +17,10 @@ import { decodeSnapshot, snapshotName, writeSnapshot, type Checkpoint } from "./
 import { CorruptLogError, WriteAheadLog, type LogPlace } from "./wal.js";
 
 export interface Listener extends StorageListener {
-  /** Called when work on a snapshot file begins, and when it is done, trimming included. `installed` means a peer's. */
+  /**
+   * Called when work on a snapshot file begins, and when it is done, which includes trimming the log. `installed` is
+   * true if the snapshot came from a peer.
+   */
   snapshot?(stage: "begun" | "done", file: string, installed: boolean): void;
 }
 
@@ -35,10 +39,11 @@ const seeSnapshot = Buffer.alloc(0);
 export class Storage {
   /** True from a commit until it is durable. */
   busy = false;
+  /** For the node's metrics: how many snapshot files were written, and the size of the last one. */
   readonly counters = { snapshots: 0, snapshotBytes: 0 };
   #listener: Listener | null = null;
   #isSaving = false;
-  /** The snapshot that waits for the one under way. A newer one takes its place. */
+  /** The work of saving a snapshot that waits for the one under way. A newer snapshot takes its place. */
   #nextSave: Steps | null = null;
 
   private constructor(
@@ -62,12 +67,14 @@ export class Storage {
       throw new CorruptLogError(
         `the write-ahead log ends before batch ${log.nextSequence}, but there was a batch ${newest}`,
       );
-    // A snapshot without its batch was never acknowledged.
+    // A peer's snapshot is written before its batch. If the node crashed in between, it has told nobody of that
+    // snapshot, so a file whose batch is not in the log is ignored.
     const logged = numbers.filter((number) => number < log.nextSequence);
     const { base, state } = newestWhole(place, logged);
     const passedOver = logged.filter((number) => number > base).map(snapshotName);
 
-    // Replay the batches after it. All of them must still be there, and none may point to a snapshot that was skipped.
+    // Replay the batches after that snapshot. All of them must still be there, and none may point to a snapshot that
+    // was skipped. `first` is the number of the oldest batch in the log.
     const first = log.nextSequence - payloads.length;
     const needed = payloads.slice(base + 1 - first);
     if (base + 1 < first || needed.some((payload) => payload.length === seeSnapshot.length)) {
@@ -76,10 +83,11 @@ export class Storage {
     }
     for (const payload of needed) applyOperations(state, decodeOperations(payload));
 
-    // Delete the snapshots that were skipped or never acknowledged, and make the others durable.
+    // Delete the snapshots that were skipped or have no batch, and make the others durable.
     for (const number of numbers)
       files.now({ call: number > base ? "unlink" : "fdatasync", name: snapshotName(number) });
-    // The next batch must not meet an old snapshot of its number.
+    // Make the deletions durable too. Otherwise a deleted file could return after a power cut, and be taken for the
+    // snapshot of a new batch that has got the same number.
     files.now(syncFolder);
     const kept = numbers.filter((number) => number <= base);
     return { storage: new Storage(place, background, log, kept), state, cut, passedOver };
@@ -113,8 +121,12 @@ export class Storage {
 
     const sequence = this.log.nextSequence;
     const rest = operations.slice(operations.indexOf(checkpoint) + 1);
+
+    // A peer's snapshot: first write the file, and then the empty batch that points to it.
     if (operations.some((operation) => isCheckpoint(operation) && operation.installed))
       return this.#queue(this.#save(sequence, checkpoint, rest, () => this.log.append(seeSnapshot, durable)));
+
+    // The node's own snapshot: first log the batch without the checkpoint, and then write the file.
     this.log.append(encodeOperations(operations.filter((operation) => !isCheckpoint(operation))), () => {
       this.#queue(this.#save(sequence, checkpoint, rest, null));
       durable();
@@ -127,11 +139,13 @@ export class Storage {
     this.place.files.close();
   }
 
+  /** Schedules the saving of a snapshot. One snapshot is saved at a time. */
   #queue(save: Steps): void {
     this.#nextSave = save;
     if (!this.#isSaving) this.background.run(this.#saveAll());
   }
 
+  /** Saves the waiting snapshot, and then any that has been queued in the meantime. */
   *#saveAll(): Steps {
     this.#isSaving = true;
     for (let save = this.#nextSave; save !== null; save = this.#nextSave) {
@@ -142,8 +156,9 @@ export class Storage {
   }
 
   /**
-   * Writes a snapshot file, and then deletes older snapshots and the log before the previous one. `saved` is given only
-   * for a peer's snapshot, and is called as soon as the file is durable.
+   * Writes the snapshot file for batch `sequence`. Then it deletes all snapshots but this and the previous one, and the
+   * log before the previous one. `rest` is the operations that follow the checkpoint in its batch. `saved` is given
+   * only for a peer's snapshot, and is called as soon as the file is durable.
    */
   *#save(
     sequence: number,

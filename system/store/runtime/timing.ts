@@ -9,7 +9,8 @@ export const tickMs = 30;
 export const electionTimeoutMs = 500;
 
 export const timing: CoreConfiguration["timing"] = {
-  // A round of 120 ms replaces a leader within 0.5 s, and is still long enough for six nodes on two cores.
+  // A round of the election takes 4 ticks, or 120 ms. That is short enough to replace a leader within 0.5 s, and long
+  // enough that heartbeats come in time even when six nodes share two cores.
   heartbeat: 4,
   resend: 7,
   detector: 17,

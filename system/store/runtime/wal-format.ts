@@ -1,4 +1,4 @@
-// The format of the write-ahead log, without any I/O. The log is a row of numbered files, its *segments*. A segment
+// The format of the write-ahead log, without any I/O. The log is a series of numbered files, its *segments*. A segment
 // has a fixed size, and starts as a header followed by zeros. It is filled with *batches*, one for each commit, whose
 // sequence numbers count up across all segments. All numbers are little-endian.
 //
@@ -12,11 +12,13 @@ import { crc32c } from "./crc32c.js";
 
 export const segmentHeaderBytes = 24;
 export const batchHeaderBytes = 20;
+/** Each batch begins at a multiple of this many bytes. */
 const alignment = 8;
 const segmentMagic = Buffer.from("MINOSWAL", "latin1");
 const segmentVersion = 1;
 const batchMagic = 0x5a7c_4257;
 
+/** Encodes the header of the segment with this number. The offsets follow the layout at the top of this file. */
 export function segmentHeader(segment: number, salt: number): Buffer {
   const header = Buffer.alloc(segmentHeaderBytes);
   segmentMagic.copy(header, 0);
@@ -52,6 +54,9 @@ export function encodeBatch(sequence: number, payload: Uint8Array, salt: number,
   return batch;
 }
 
+/**
+ * The CRC of the batch at offset `at`. It covers the salt, the 16 bytes of the header before the CRC, and the payload.
+ */
 function batchChecksum(bytes: Buffer, at: number, payloadLength: number, salt: number): number {
   const header = crc32c(bytes, at, at + 16, salt);
   return crc32c(bytes, at + batchHeaderBytes, at + batchHeaderBytes + payloadLength, header);
@@ -60,7 +65,7 @@ function batchChecksum(bytes: Buffer, at: number, payloadLength: number, salt: n
 export interface Batch {
   readonly sequence: number;
   readonly payload: Buffer;
-  /** Where the next batch begins. */
+  /** The offset at which the next batch begins. */
   readonly end: number;
 }
 
@@ -103,7 +108,7 @@ export interface WholeLog {
   readonly offset: number;
   /** The segments before that one, each with the sequence number of its last batch. */
   readonly full: readonly { readonly segment: number; readonly last: number }[];
-  /** Where the remains of a torn batch are. These bytes must be zeroed before the next write. */
+  /** The remains of a torn batch, as segments and offsets. From there on, each must be zeroed before the next write. */
   readonly torn: readonly { readonly segment: number; readonly from: number }[];
 }
 
@@ -111,8 +116,8 @@ export type LogScan = WholeLog | { readonly ok: false; readonly error: string };
 
 /**
  * Reads a whole log, and distinguishes a torn tail from corruption.
- * A batch is written only after the previous one is durable. So a bad batch before a valid one is
- * corruption. A bad last batch looks like a torn tail; `wal.ts` checks that it was never acknowledged.
+ * A batch is written only after the previous one is durable. So a bad batch before a valid one is corruption. A bad
+ * last batch is taken for a torn tail here, and `wal.ts` then checks that it is not known to have been durable.
  */
 export function scanLog(segments: readonly Segment[], salt: number): LogScan {
   const payloads: Buffer[] = [];
@@ -126,7 +131,8 @@ export function scanLog(segments: readonly Segment[], salt: number): LogScan {
       return corrupt(`the header of segment ${segment.number} is damaged`);
   }
 
-  // Segment 1 begins with batch 1. A log that begins later was trimmed, and trimming always leaves a durable batch.
+  // Find the number of the first batch. In segment 1 that is 1. If the log begins at a later segment, it was trimmed,
+  // and the number is read from the batch itself. Trimming always leaves a durable batch, so a missing one is damage.
   let sequence = first.number === 1 ? 1 : (readBatch(first.bytes, segmentHeaderBytes, salt)?.sequence ?? 0);
   if (sequence === 0) return corrupt(`the first batch of segment ${first.number} is damaged`);
   for (const [position, segment] of segments.entries()) {
@@ -141,7 +147,8 @@ export function scanLog(segments: readonly Segment[], salt: number): LogScan {
 
     const clean = isZero(segment.bytes, at);
     const next = segments[position + 1];
-    // The log goes on in the next segment, because the rest of this one was too short for the next batch.
+    // If only zeros follow, and the next segment begins with the next batch, the log goes on there. That batch was too
+    // long for the rest of this segment.
     if (clean && next !== undefined && readBatch(next.bytes, segmentHeaderBytes, salt)?.sequence === sequence) {
       full.push({ segment: segment.number, last: sequence - 1 });
       continue;
@@ -154,6 +161,7 @@ export function scanLog(segments: readonly Segment[], salt: number): LogScan {
         `batch ${sequence} in segment ${segment.number} at byte ${at} is damaged, but batch ${later} after it is whole`,
       );
 
+    // Any bytes after the end of the log that are not zero are the remains of a torn batch.
     const torn = segments
       .slice(position)
       .map((each, index) => ({ segment: each, from: index === 0 ? at : segmentHeaderBytes }))
@@ -164,7 +172,10 @@ export function scanLog(segments: readonly Segment[], salt: number): LogScan {
   return corrupt("there is no segment");
 }
 
-/** Finds a valid batch after `at` with a number above `sequence`, and returns that number. */
+/**
+ * Searches for a valid batch with a number above `sequence`, from offset `at` of the first segment on, and through all
+ * further segments. Returns its number, or null.
+ */
 function laterBatch(segments: readonly Segment[], at: number, sequence: number, salt: number): number | null {
   for (const [position, segment] of segments.entries()) {
     const found = findLaterBatch(segment.bytes, position === 0 ? at : segmentHeaderBytes, sequence, salt);

@@ -1,5 +1,6 @@
 // The write-ahead log on disk: opening and repairing it at a start, appending batches, and trimming old segments.
-// `wal-format.ts` describes the bytes.
+// `wal-format.ts` describes the bytes. The log is a series of files of a fixed size, its *segments*, and each commit
+// appends one numbered *batch* of changes.
 //
 // A commit is one write and one fdatasync. The next segment is created and filled with zeros in the background, before
 // it is needed, so a commit changes no metadata and need not wait for the file system's journal. Only one batch is
@@ -9,15 +10,18 @@ import type { Background, Files, Steps } from "./files.js";
 import { batchBytes, encodeBatch, readBatch, scanLog, segmentHeader, segmentHeaderBytes } from "./wal-format.js";
 import type { Segment, WholeLog } from "./wal-format.js";
 
-/** The size of a real node's segments. It is a trade-off, because a start reads about three whole segments. */
+/** The size of a real node's segments. Larger ones would slow down a start, which reads about three whole segments. */
 export const usualSegmentBytes = 8 * 1024 * 1024;
 /** The largest payload of one batch. */
 const maximumPendingBytes = 1024 * 1024 * 1024;
-/** The file that names the last durable batch (see `markDurable`). */
+/** The file that holds the *mark*: the number of the last durable batch (see `markDurable`). */
 const markName = "durable";
 const noPayload = Buffer.alloc(0);
 const zeroChunk = Buffer.alloc(chunkBytes);
-/** A buffer that all batches up to its size share. That is safe, because each is written as soon as it is encoded. */
+/**
+ * The buffer into which each batch that fits is encoded, to save an allocation. Reusing it is safe, because a batch is
+ * written to its file as soon as it is encoded.
+ */
 const space = Buffer.allocUnsafe(1024 * 1024);
 
 /** Where a log is, and how its files are made. */
@@ -30,7 +34,7 @@ export interface LogPlace {
 
 export interface OpenedLog {
   readonly log: WriteAheadLog;
-  /** Payloads of all batches that are not trimmed, in order. The last has `log.nextSequence - 1`. */
+  /** The payloads of all batches that are not trimmed, in order. The last one has the number `log.nextSequence - 1`. */
   readonly payloads: readonly Buffer[];
   /** Whether the log ended in a torn batch, which was removed. */
   readonly cut: boolean;
@@ -42,6 +46,7 @@ export class CorruptLogError extends Error {
 }
 
 export class WriteAheadLog {
+  /** Totals since the start, for the node's metrics. */
   readonly counters = { batches: 0, fdatasyncs: 0, bytes: 0 };
   /** The sequence number that the next batch gets. */
   nextSequence: number;
@@ -60,6 +65,7 @@ export class WriteAheadLog {
     private readonly place: LogPlace,
     private readonly background: Background,
     scan: WholeLog,
+    /** Whether the segment after the current one already exists. */
     hasNext: boolean,
   ) {
     this.nextSequence = scan.nextSequence;
@@ -93,6 +99,7 @@ export class WriteAheadLog {
     return { log, payloads: scan.payloads, cut: scan.torn.length > 0 };
   }
 
+  /** The number of segment files. */
   get segments(): number {
     return this.#full.length + (this.#next === "ready" ? 2 : 1);
   }
@@ -102,7 +109,8 @@ export class WriteAheadLog {
     if (payload.length > maximumPendingBytes) throw new Error(`a batch of ${payload.length} bytes is above the limit`);
 
     const fits = this.#offset + batchBytes(payload.length) <= sizeOf(this.place, this.#segment);
-    // An oversized batch extends a fresh segment, and fdatasync also stores the new size.
+    // Move on to the next segment if the batch does not fit. If this segment is still empty, the batch is larger than a
+    // whole segment. It is then written here all the same: the file grows, and fdatasync also stores its new size.
     if (!fits && this.#offset > segmentHeaderBytes) {
       if (this.#next !== "ready") {
         this.#whenNextIsReady = () => this.append(payload, durable);
@@ -119,12 +127,13 @@ export class WriteAheadLog {
     if (this.#offset * 2 > sizeOf(this.place, this.#segment)) this.#prepareNext();
   }
 
-  /** Deletes the segments that end before this batch. */
+  /** Deletes the full segments whose batches all have numbers below `sequence`. */
   *trim(sequence: number): Steps {
     for (let first = this.#full[0]; first !== undefined && first.last < sequence; first = this.#full[0]) {
       this.#full.shift();
       yield { call: "unlink", name: segmentName(first.segment) };
-      // One at a time, because a crash must leave no hole between segments.
+      // Make each deletion durable before the next. Otherwise a crash could undo an earlier one and keep a later one,
+      // and a missing segment in the middle of the log would look like corruption.
       yield syncFolder;
     }
   }
@@ -143,6 +152,7 @@ export class WriteAheadLog {
     durable();
   }
 
+  /** Begins to create the next segment in the background, unless that exists or is under way. */
   #prepareNext(): void {
     if (this.#next === "missing") this.background.run(this.#makeNext());
   }
@@ -161,7 +171,7 @@ function segmentName(number: number): string {
   return `${String(number).padStart(8, "0")}.wal`;
 }
 
-/** The first segment is small, because the first boot waits for it. */
+/** The size of the segment with this number. The first is smaller, because the first boot waits until it is created. */
 function sizeOf({ segmentBytes }: LogPlace, segment: number): number {
   return segment === 1 ? Math.min(segmentBytes, chunkBytes) : segmentBytes;
 }
@@ -205,6 +215,7 @@ function* createSegment(place: LogPlace, number: number): Steps {
   yield syncFolder;
 }
 
+/** Fills the bytes [from, to) of a file with zeros, and syncs after each chunk. */
 function* zero(files: Files, name: string, from: number, to: number): Steps {
   for (let at = from; at < to; at += chunkBytes) {
     writeWhole(files, name, zeroChunk.subarray(0, to - at), at);
@@ -213,8 +224,9 @@ function* zero(files: Files, name: string, from: number, to: number): Steps {
 }
 
 /**
- * Makes the end of the log durable as it was read. The last batch may be only in the page cache, and
- * after a failed fdatasync the kernel takes it for written. So it is written again.
+ * Makes the end of the log durable as it was read, and overwrites the remains of a torn batch with zeros.
+ * The last batch may be only in the page cache. A sync alone would not help if an earlier fdatasync has failed, because
+ * the kernel then treats those pages as written. So the batch is written again before the sync.
  */
 function* settle(files: Files, { number, bytes }: Segment, scan: WholeLog): Steps {
   const name = segmentName(number);

@@ -13,7 +13,7 @@ import { asBuffer } from "./bytes.js";
 import { decodeCommands, encodeCommands } from "./command-codec.js";
 import { encodeFrame } from "./frame.js";
 
-/** First frame of a connection, in either direction. */
+/** The first frame of a connection: the Hello of the node that dialled (`core/link.ts`), or the answer to it. */
 export type Greeting =
   | { readonly type: "Hello"; readonly hello: Hello }
   | { readonly type: "Welcome"; readonly node: number; readonly incarnation: number }
@@ -22,6 +22,7 @@ export type Greeting =
 /** The limit for a greeting is small, because anybody can send one. Its longest part is the list of node names. */
 export const maximumGreetingBytes = 4_096;
 
+/** The codec for greetings. It writes plain MessagePack, and keeps no state from one greeting to the next. */
 const plain = new Packr({ useRecords: false });
 
 export function encodeGreeting(greeting: Greeting): Buffer {
@@ -87,7 +88,7 @@ export class MessageEncoder {
 
 /** The receiving side of one connection. It needs the payloads in their original order. */
 export class MessageDecoder {
-  // `mapsAsObjects: false` keeps the partition table's Map a Map.
+  // Without `mapsAsObjects: false`, the Map in a partition table would be decoded as a plain object.
   readonly #unpacker = new Unpackr({ sequential: true, mapsAsObjects: false });
 
   /** Throws when the payload is not a list of messages. */
@@ -100,6 +101,7 @@ export class MessageDecoder {
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** Decodes plain MessagePack. Returns null if the payload is malformed. */
 function unpackPlain(payload: Buffer): unknown {
   try {
     return plain.unpack(payload);

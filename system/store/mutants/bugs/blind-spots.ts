@@ -1,6 +1,6 @@
 // Mutants that a short run of three nodes with the default limits cannot expose. Each needs something more: a long log,
-// a small limit, a large group, or control of the clock and of random numbers. They keep hunts honest about varying
-// these things.
+// a small limit, a large group, or control of the clock and of random numbers. A search over many seeds finds them only
+// if it varies these things, so they test that it does.
 // `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 

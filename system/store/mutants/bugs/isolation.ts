@@ -5,10 +5,10 @@ import type { Patch } from "../../patch.js";
 import type { Mutant } from "../mutant.js";
 
 /**
- * A patch that lets the commands that are decided together read from one shared snapshot, which grows stale as they
- * run. Both arguments are conditions in source code, over a transaction's `steps`, the current step's index `at`, and
- * its `key`. A key enters the snapshot at the first step for which `entersIf` holds, and a read uses the snapshot if
- * `usedIf` holds.
+ * A patch that lets the transactions that are decided together read from one shared snapshot of the keys, which grows
+ * stale as they run. Both arguments are conditions in source code, over a transaction's `steps`, the current step's
+ * index `at`, and its `key`. A step is [action, key, value], where the action "r" is a read. A key enters the snapshot
+ * at the first step for which `entersIf` holds, and a read uses the snapshot if `usedIf` holds.
  */
 const readsSnapshot = (entersIf: string, usedIf: string): Patch => ({
   file: "core/group-state.ts",
@@ -25,7 +25,10 @@ const readsSnapshot = (entersIf: string, usedIf: string): Patch => ({
 `,
 });
 
-/** A condition for `readsSnapshot`: the transaction's first write of the key comes after the current step. */
+/**
+ * A condition for `readsSnapshot`: the transaction's first write of the key comes after the current step. In it,
+ * `other` and `own` are the action and the key of each step that is searched.
+ */
 const writesLater = 'steps.findIndex(([other, own]) => other !== "r" && own === key) > at';
 
 export const isolationBugs: readonly Mutant[] = [

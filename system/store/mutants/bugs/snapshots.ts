@@ -1,4 +1,6 @@
-// Mutants in how snapshots are taken and installed, and in the clients' sessions, which a snapshot must carry.
+// Mutants in how snapshots are taken and installed, and in the clients' sessions, which a snapshot must carry. A
+// session remembers its client's answers, so that a repeated request is not applied twice (`core/sessions.ts`). The
+// setting `sessions` limits how many are open.
 // `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
