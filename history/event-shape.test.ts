@@ -72,6 +72,12 @@ test("a file of version 1 that has only operations is read", () => {
   expect(read(1, [])).toMatchObject({ kind: "history", operations: [{ function: "put", outcome: "ok" }] });
 });
 
+test("a file of version 1 keeps the consistency model that its header calls isolation", () => {
+  const lines = [{ ...header, version: 1, isolation: "read-committed" }, ...put].map((event) => JSON.stringify(event));
+
+  expect(readHistory(lines.join("\n"))).toMatchObject({ header: { consistency: "read-committed" } });
+});
+
 test.each([
   ["an event of the runner", { type: "runner", time: 2, what: "note", detail: { used_links: [] } }],
   ["findings", { type: "phase", time: 2, phase: "end", findings: {} }],

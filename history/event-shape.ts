@@ -147,11 +147,16 @@ export function checkHeader(value: unknown, place: ShapePlace): HeaderEvent {
     throw malformed(problem, place, "version");
   }
 
-  assertShape(fields, headerShape, "the header", place);
+  // A file of version 1 that has only operations may call its consistency model `isolation`. To ignore that field would
+  // judge the file by the strongest model, and so accuse a system that never promised it.
+  const { isolation, ...otherFields } = fields;
+  const header = version === 1 && isolation !== undefined ? { consistency: isolation, ...otherFields } : fields;
+
+  assertShape(header, headerShape, "the header", place);
   const clock = fields["clock"];
   if (typeof clock !== "object" || clock === null || !("unit" in clock) || !clockUnits.includes(clock.unit))
     throw malformed('the header needs {"unit":"ns",…} as "clock"', place, "clock");
-  return value as HeaderEvent;
+  return header as unknown as HeaderEvent;
 }
 
 /** Whether the event is one that only a run writes. Version 1 gave these another form, which nothing reads any more. */

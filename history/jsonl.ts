@@ -74,7 +74,7 @@ export function readJsonLines(source: Source, options: ReadOptions = {}): Histor
   // The packed history lacks unknown fields. So a caller that asks for the events gets them from the file again.
   let events: readonly HistoryEvent[] | null = null;
   const get = (): readonly HistoryEvent[] => {
-    events ??= parseEvents(source, packed.events.length, model);
+    events ??= parseEvents(source, packed.events.length, model).with(0, header);
     return events;
   };
   return Object.defineProperty(document, "events", { get });
