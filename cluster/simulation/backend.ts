@@ -11,9 +11,9 @@ import { WorldCluster } from "./world-cluster.js";
  *
  * @example
  * ```ts
- * import { run, simulation, store } from "minos-suite";
+ * import { run, simulation, store, workloads } from "minos-suite";
  *
- * const { verdict } = await run({ system: await store(), on: simulation(), seed: 7 });
+ * const { verdict } = await run({ system: await store(), on: simulation(), workload: workloads.register, seed: 7 });
  * console.log(verdict.summary);
  * ```
  */

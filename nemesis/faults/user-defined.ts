@@ -84,6 +84,7 @@ const activeSchema = v.object(
  *   kind: "freeze",
  *   target: "leader",
  *   async start(cluster, [node]) {
+ *     if (node === undefined) throw new Error("the fault has no target");
  *     const state = async () => (await cluster.processes.observe(node)).state;
  *     await cluster.processes.pause(node);
  *     return {

@@ -30,10 +30,10 @@ export interface StoreOptions {
  *
  * @example
  * ```ts
- * import { run, simulation, store } from "minos-suite";
+ * import { run, simulation, store, workloads } from "minos-suite";
  *
  * const mutant = await store({ settings: "bug=M14" });
- * const { verdict } = await run({ system: mutant, on: simulation() });
+ * const { verdict } = await run({ system: mutant, on: simulation(), workload: workloads.register });
  * console.log(verdict.summary);
  * ```
  */
