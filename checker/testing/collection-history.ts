@@ -63,14 +63,21 @@ function callsOf(shape: CollectionShape, random: Random): () => Call {
   const line = [...first];
   let total = typeof initial === "number" ? initial : 0;
   let last = 0;
-  const fresh = (): number => (values === undefined ? (last += 1) : random.integer(1, values));
+  const fresh = (): number => {
+    if (values !== undefined) return random.integer(1, values);
+    last += 1;
+    return last;
+  };
   const old = (): number => (values === undefined ? Math.max(1, last - random.integer(0, 5)) : fresh());
   const answer = (told: JsonValue): JsonValue => (isRich && random.chance(0.4) ? told : null);
   return () => {
     const isRead = random.chance(readShare);
     if (model === "counter") {
       const amount = random.pick(amounts);
-      return isRead ? ["get", null, total] : ["add", amount, answer(total + amount), () => (total += amount)];
+      const add = (): void => {
+        total += amount;
+      };
+      return isRead ? ["get", null, total] : ["add", amount, answer(total + amount), add];
     }
     if (model === "set") {
       if (isRead) return ["get", null, [...members]];

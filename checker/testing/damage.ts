@@ -126,7 +126,9 @@ const damages: readonly (readonly [Damage, number])[] = [
     onLines((random, lines) => {
       const one = place(random, lines.length);
       const other = place(random, lines.length);
-      [lines[one], lines[other]] = [lines[other] ?? "", lines[one] ?? ""];
+      const moved = lines[one] ?? "";
+      lines[one] = lines[other] ?? "";
+      lines[other] = moved;
     }),
     3,
   ],

@@ -52,7 +52,8 @@ export function interceptorConformance(name: string, create: CreateCluster): voi
     beforeEach(async () => {
       await bench.cluster.healEverything();
       await bench.untilReady();
-      events.length = bench.events.length = 0;
+      events.length = 0;
+      bench.events.length = 0;
     });
 
     afterAll(async () => {

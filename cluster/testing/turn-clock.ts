@@ -12,7 +12,9 @@ export function useTurnClock(): void {
     const realTimeout = setTimeout;
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
     let runs = true;
-    stop = () => void (runs = false);
+    stop = () => {
+      runs = false;
+    };
     const turn = (count: number): void => {
       if (!runs) return;
       if (count % turnsBetweenRests === 0) realTimeout(turn, 1, count + 1);

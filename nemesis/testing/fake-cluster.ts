@@ -153,7 +153,9 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
         startedMs: nowMs(),
       });
   }
-  const set = (node: NodeName, state: FakeProcess["state"]): void => void (processOf(node).state = state);
+  const set = (node: NodeName, state: FakeProcess["state"]): void => {
+    processOf(node).state = state;
+  };
 
   return {
     nodes,

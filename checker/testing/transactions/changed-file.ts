@@ -41,7 +41,8 @@ function changed(random: Random, how: string, value: JsonValue): JsonValue | und
 function change(random: Random, rows: readonly Row[], { hasNames }: Format): Changed {
   const at = random.integer(0, rows.length - 1);
   const other = random.integer(0, rows.length - 1);
-  const [row = {}, target = {}] = [rows[at], rows[other]];
+  const row = rows[at] ?? {};
+  const target = rows[other] ?? {};
   const names = Object.keys(row);
   const name = random.pick(["", ...names, ...names, ...names.filter((one) => /value|steps/.test(one))]);
   const value = row[name];

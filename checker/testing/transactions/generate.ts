@@ -138,8 +138,10 @@ function damage(random: Random, { isList, transactions }: Sample): void {
   const reads = steps.filter(({ isWrite, key }) => !isWrite && key === step.key);
   const kind = random.pick(["outcome", "time", "time", "order", "order", "order", "step"]);
   if (kind === "outcome") transaction.outcome = random.pick(["info", "fail"] as const);
-  else if (kind === "time") transaction.returnNs = transaction.callNs = random.integer(-2, transactions.length + 2);
-  else if (kind === "order") {
+  else if (kind === "time") {
+    transaction.callNs = random.integer(-2, transactions.length + 2);
+    transaction.returnNs = transaction.callNs;
+  } else if (kind === "order") {
     // One key gets another order of writes, and its reads happen at any moment.
     const order = random.chance(0.8) ? random.shuffle(transactions).flatMap((one) => one.steps) : random.shuffle(steps);
     for (const read of reads) {

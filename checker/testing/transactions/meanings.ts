@@ -54,8 +54,10 @@ function meaningOf(all: readonly Stated[], hasClock: boolean, initial: JsonValue
   const written = steps.flatMap(({ isWrite, values }) => (isWrite ? values : []));
   // A read may give the version of its value.
   for (const read of steps.filter(({ isWrite, version }) => !isWrite && version !== undefined))
-    for (const write of steps.filter(({ isWrite, values }) => isWrite && values[0] === read.values[0]))
-      if ((write.version ??= read.version ?? NaN) !== read.version) return null;
+    for (const write of steps.filter(({ isWrite, values }) => isWrite && values[0] === read.values[0])) {
+      write.version ??= read.version ?? NaN;
+      if (write.version !== read.version) return null;
+    }
   const hidesWrites = all.some(
     ({ outcome, steps: own }) =>
       outcome !== "fail" &&
@@ -106,7 +108,10 @@ function byLines(rows: readonly Row[]): Meaning | null {
       continue;
     }
     if (outcome === "ok" && (steps ?? []).length < (stated.steps ?? []).length) return null;
-    if (steps !== null && (stated.steps = joined(stated.steps ?? [], steps)) === null) return null;
+    if (steps !== null) {
+      stated.steps = joined(stated.steps ?? [], steps);
+      if (stated.steps === null) return null;
+    }
     stated.outcome = outcome;
     if (outcome !== "info") stated.returnNs = now;
   }
@@ -199,7 +204,8 @@ function numbersOf(file: Buffer, isLittle: boolean) {
   let at = 0;
   const byte = (): number => file[at++] ?? NaN;
   const long = (): string => {
-    if ((at += 8) > file.length) return "NaN";
+    at += 8;
+    if (at > file.length) return "NaN";
     return String(isLittle ? file.readBigInt64LE(at - 8) : file.readBigInt64BE(at - 8));
   };
   return { byte, long, left: () => file.length - at };

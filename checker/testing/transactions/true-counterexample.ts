@@ -10,7 +10,10 @@ export function assertTrueOf(sample: Sample, { transactions, edges, message, cla
     assert.ok(real?.process === process && real.outcome === outcome && real.callNs === callNs, "a transaction differs");
     const texts = real.steps.map((step) => JSON.stringify(microOperationOf(step, sample.isList).slice(0, 3)));
     let at = -1;
-    const found = steps.map((step) => real.steps[(at = texts.indexOf(JSON.stringify(step.slice(0, 3)), at + 1))]);
+    const found = steps.map((step) => {
+      at = texts.indexOf(JSON.stringify(step.slice(0, 3)), at + 1);
+      return real.steps[at];
+    });
     assert.ok(!found.includes(undefined), "a step differs");
     return { ...real, index, steps: found };
   });
@@ -41,7 +44,8 @@ function isConflict(
 ): boolean {
   if (from?.key !== key || to?.key !== key || kind !== `${from.isWrite ? "w" : "r"}${to.isWrite ? "w" : "r"}`)
     return false;
-  const [earlier = NaN, later = NaN] = [from.values[0], to.values[0]];
+  const [earlier = NaN] = from.values;
+  const [later = NaN] = to.values;
   if (kind === "wr") return to.values.includes(earlier);
   if (from.values.includes(later)) return false;
   const steps = transactions.flatMap((one) => one.steps.filter(({ isWrite }) => isWrite || one.outcome === "ok"));
