@@ -14,17 +14,26 @@ import type { NodeName } from "../names.js";
  * Python's SDK prints a line to standard output, which would break the protocol of a client command.
  */
 export const assertionsVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT";
-/** Where a container mounts the file. No image has data below /dev, and no write there is a crash point. */
+/**
+ * The path at which a container mounts the file. Below /dev, the mount hides no file of any image, and the interceptor
+ * does not take a write to it for a crash point (interceptor/contract.ts).
+ */
 export const assertionsInside = "/dev/minos-assertions.jsonl";
+/** The path of a node's file on this machine. */
 export const assertionsFileIn = (nodeDirectory: string): string => join(nodeDirectory, "assertions", "sdk.jsonl");
 
-/** Each read begins this many bytes before the end of the previous one, to notice a file that was written anew. */
+/**
+ * Each read includes up to this many bytes that were read before. If they have changed, the file was emptied and
+ * written anew.
+ */
 const overlapBytes = 2 ** 14;
+/** A larger file, or more events than `maxReports`, ends the run with an error. */
 const maxFileBytes = 2 ** 27;
 const maxReports = 10_000;
+/** Texts from the node are cut to this length. */
 const maxQuotedLength = 500;
 
-/** The lines that hold an assertion, or the greeting of an SDK. */
+/** Matches the lines that hold an assertion, and the greeting with which an SDK announces itself. */
 const relevantLine = /"antithesis_(?:assert|sdk)"/;
 
 export interface AssertionFollower {
@@ -32,8 +41,9 @@ export interface AssertionFollower {
   /** Emits an event for each new assertion. With `hasEnded`, a last line that lacks its line break counts too. */
   readonly read: (hasEnded?: boolean) => void;
   /**
-   * Stops following the file, and removes it. With a `problem`, the file stays and the run ends with an error,
-   * because an assertion that Minos cannot read may be a failed one.
+   * Stops following the file. Without a `problem`, it also removes the file. With one, it ends the run with an error
+   * instead, because an assertion that Minos cannot read may be a failed one. The teardown of the cluster always calls
+   * this without a problem, so the file is removed in the end.
    */
   readonly close: (problem?: string) => void;
 }
@@ -48,9 +58,10 @@ export function followAssertions(node: NodeName, path: string, emit: (event: Clu
   const file = openSync(path, "w+");
   chmodSync(path, 0o666);
 
+  /** One key for each event that was emitted. */
   const reported = new Set<string | number>();
   const closed = new AbortController();
-  /** The last bytes that were handled, and their offset in the file. */
+  /** The last bytes that were handled. They begin at `offset` in the file, and so does the next read. */
   let overlap = Buffer.alloc(0);
   let offset = 0;
 
@@ -70,8 +81,9 @@ export function followAssertions(node: NodeName, path: string, emit: (event: Clu
       return read(hasEnded);
     }
 
+    // While the node runs, its last line may be incomplete. That line is left for the next read.
     const end = hasEnded ? bytes.length : Math.max(overlap.length, bytes.lastIndexOf("\n") + 1);
-    // A process that goes on writing after another has emptied the file leaves a gap of zeros.
+    // If one process empties the file while another writes on at its old position, the gap reads as zero bytes.
     const lines = bytes.toString("utf8", overlap.length, end).split(/[\n\0]+/);
     overlap = Buffer.from(bytes.subarray(Math.max(0, end - overlapBytes), end));
     offset += end - overlap.length;
@@ -82,7 +94,8 @@ export function followAssertions(node: NodeName, path: string, emit: (event: Clu
       if (assertion === null) return close(excerptOf(line));
       if (reported.size === maxReports) return close("there are too many");
 
-      // A failure is reported every time, because a fault may have excused the previous one. Other states only once.
+      // Each failure is reported, because an earlier one may have been excused by a fault. So a failure gets a number
+      // as its key, which is always new. Any other state is reported once for each assertion.
       const key = assertion.state === "failed" ? reported.size : `${assertion.state} ${assertion.id}`;
       if (reported.has(key)) continue;
       reported.add(key);
@@ -120,7 +133,10 @@ const assertSchema = v.looseObject({
   assert_type: v.picklist(["always", "sometimes", "reachability"]),
   /** False if the line only declares the assertion, and true if the program has evaluated it. */
   hit: v.boolean(),
-  /** Whether the program must reach the assertion at least once. */
+  /**
+   * Whether the program must reach the assertion at least once. For the type `reachability`, true stands for the SDK's
+   * `reachable`, and false for its `unreachable`, which fails when it is reached.
+   */
   must_hit: v.boolean(),
   condition: v.boolean(),
   location: v.nullish(v.record(v.string(), v.unknown())),
@@ -129,7 +145,11 @@ const lineSchema = v.pipe(v.string(), v.parseJson(), v.object({ antithesis_asser
 
 type Assertion = Omit<Extract<ClusterEvent, { type: "assertion" }>, "type" | "node">;
 
-/** Returns null if the line is torn or malformed. The greeting of an SDK gives a declaration with an empty id. */
+/**
+ * Parses a line into the state of its assertion (see `AssertionState` in ../cluster.ts). Returns null if the line is
+ * incomplete or malformed. The greeting of an SDK gives a declaration with an empty id, which shows that an SDK is in
+ * use.
+ */
 function parseAssertion(text: string): Assertion | null {
   const { success, output } = v.safeParse(lineSchema, text.replaceAll(nonFiniteNumber, "null"));
   if (!success) return null;
@@ -138,8 +158,11 @@ function parseAssertion(text: string): Assertion | null {
 
   const { assert_type: type, hit, must_hit: mustHit, condition, message, location, details } = fields;
   const id = excerptOf(fields.id);
+
+  // An assertion of reachability has no condition. Reaching it is right for `reachable`, and wrong for `unreachable`.
   const holds = type === "reachability" ? mustHit : condition;
   if (hit && holds) return { state: "reached", id };
+  // A mere declaration is no failure. Neither is a false `sometimes`, which may still become true later.
   if (!hit || type === "sometimes") return { state: mustHit ? "unmet" : "declared", id };
 
   const source = [location?.["file"], location?.["begin_line"]].join(":");

@@ -49,7 +49,7 @@ export const diskHolderCommand = (folder: string, deviceName = ""): string[] => 
   String(diskBytes),
 ];
 
-/** Says why this machine cannot run a disk holder, or returns null if it can. */
+/** Says why this machine cannot run a disk holder and `morePrograms`, or returns null if it can. */
 export function whyNoDiskHolder(morePrograms: readonly string[] = []): string | null {
   // The script contains the numbers of ioctl requests, which differ on other processors.
   if (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch))

@@ -14,7 +14,8 @@ export const lacksRoom = (path: string): boolean =>
     const freeBytes = stats.bavail * stats.bsize;
     const totalBytes = stats.blocks * stats.bsize;
 
-    // A file system without a limit reports a total of zero, and a tiny one is not full while it is half empty.
+    // Each limit is at most half of the total. So a tiny file system is not full while it is half empty, and one
+    // without a limit, which reports a total of zero, is never full.
     const lacksBytes = freeBytes < Math.min(fullBelowBytes, totalBytes / 2);
     const lacksInodes = stats.ffree < Math.min(fullBelowInodes, stats.files / 2);
     return lacksBytes || lacksInodes;

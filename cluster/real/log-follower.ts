@@ -17,17 +17,22 @@ const pollEveryMs = 100;
 const chunkBytes = 1024 * 1024;
 /** A longer line is judged by its beginning. */
 const maxLineLength = 16 * 1024;
-/** The limit for each life of a node, because one panic prints many lines. */
+/** At most this many lines are reported for each life of a node, because one crash may print many that match. */
 const maxReports = 20;
 /** The wait after the first line of a panic. By then the process has printed its stack trace and ended. */
 const panicWithinMs = 500;
-/** A logged error can explain an exit for this long. A program that gives up over it ends sooner, or repeats it. */
+/**
+ * A logged error can explain an exit for this long. A program that gives up because of an error either exits sooner, or
+ * logs the error again.
+ */
 const recentMs = 3_000;
 
 /** An error or an exit quotes at most this many of the last lines of a log. */
 export const tailLines = 40;
+/** These lines are looked for in so many bytes at the end of the log. */
 const tailBytes = 16 * 1024;
 
+/** The functions that `poll` calls, and their common timer. */
 const polls = new Set<() => void>();
 let timer: NodeJS.Timeout | undefined;
 
@@ -48,6 +53,7 @@ export class LogFollower {
   /** Lines that Minos itself has added to the log. Such a line never counts as a crash. */
   readonly notes = new Set<string>();
   readonly #decoder = new StringDecoder("utf8");
+  /** How many bytes of the file have been read. */
   #offset = 0;
   #partialLine = "";
   #reportCount = 0;
@@ -57,22 +63,31 @@ export class LogFollower {
   #lifeOffset = 0;
   /** How Minos is ending the current life, or null if it is not. */
   #requestedEnd: "signal" | "out-of-memory" | null = null;
+  /** The last pieces of text that were read, each with the time of its read. */
   #recent: { readonly text: string; readonly atMs: number }[] = [];
-  /** While an exit is being reported, matching lines wait here, so that they follow the exit. Otherwise null. */
+  /**
+   * While `endLife` reports an exit, the lines that match a crash pattern wait here, so that they are reported after
+   * the exit. Null at other times.
+   */
   #deferredMatches: string[] | null = null;
+  /** The read that is in progress, if there is one. */
   #reading: Promise<void> | null = null;
   /** The read that follows the current one. All callers of `catchUp` during the current read share it. */
   #nextRead: Promise<void> | null = null;
   /** The time just before the last poll. New bytes were written after it. */
   #polledAtMs = steadyUnixMs();
 
+  /**
+   * `patterns` are the system's crash patterns. `onMatch` gets each line that shows a crash, and whether that is an
+   * uncaught exception. `onTrouble` gets errors of reading. `times` records when the log has grown.
+   */
   constructor(
     readonly path: string,
     private readonly patterns: readonly RegExp[],
     private readonly onMatch: (line: string, isException: boolean) => void,
     private readonly onTrouble: (detail: string) => void,
     private readonly times: LogTimes | null = null,
-    /** Whether a server process of the node (see node-watch.ts) has just ended, and its program matches. */
+    /** Whether a server process of the node (see node-watch.ts) has just ended whose executable matches `program`. */
     private readonly hasEnded: (program: RegExp) => boolean = () => false,
   ) {
     this.#stopPolling = poll(() => {
@@ -96,13 +111,14 @@ export class LogFollower {
     return this.#reading;
   }
 
-  /** Treats the unterminated rest as a line. Call this when the writer has ended. */
+  /** Reads to the end of the file, and judges a last line that has no line break. Call this when the node has ended. */
   async finishLine(): Promise<void> {
     await this.catchUp();
     if (this.#partialLine !== "") this.judge(this.#partialLine);
     this.#partialLine = "";
   }
 
+  /** The last lines that the current life has logged. */
   tail(): Promise<readonly string[]> {
     return readTail(this.path, this.#lifeOffset);
   }
@@ -114,7 +130,8 @@ export class LogFollower {
   }
 
   /**
-   * Reports the rest of the last life and resets the state. Call this before each start, while its exit is expected.
+   * Reports what is left in the log of the previous life, and resets the state. Call this before each start, while the
+   * previous exit still counts as expected, so that a panic in those lines is judged as part of that exit.
    */
   async beginLife(): Promise<void> {
     await this.finishLine();
@@ -130,7 +147,7 @@ export class LogFollower {
       if (this.#offset > 0)
         appendFileSync(join(dirname(this.path), logRestartsFile), `[${this.#offset},${steadyUnixMs()}]\n`);
     } catch {
-      // The report then shows lines of earlier lives too.
+      // Only the report reads this file. Without the entry, it cannot tell this life's lines from earlier ones.
     }
   }
 
@@ -144,16 +161,20 @@ export class LogFollower {
     this.#requestedEnd = cause;
   }
 
-  /** Gives `report` what the log says about an exit. Matches in the last lines are reported after it. */
+  /**
+   * Call this when the node has exited. Passes to `report` what the log says about the exit. Any last lines that match
+   * a crash pattern are reported afterwards.
+   */
   async endLife(
     report: (evidence: { readonly logTail: readonly string[]; readonly panic?: Panic }) => void,
   ): Promise<void> {
     const held: string[] = [];
     this.#deferredMatches = held;
-    // A long log takes long to read, and must not delay a fault.
+    // If a fault has ended the node, the rest of the log is read in the background. A long log would delay the fault.
     if (this.#requestedEnd !== null) void this.finishLine();
     else await this.finishLine();
 
+    // The whole node has ended by itself, so even a panic that is not certain counts.
     const panic = this.#requestedEnd === null ? this.#panics.find(() => true) : undefined;
     report({ logTail: await this.tail(), ...(panic && { panic }) });
     this.#deferredMatches = null;
@@ -171,8 +192,9 @@ export class LogFollower {
   }
 
   /**
-   * Call this when a server process that ended at `atMs` has been replaced. Reports a panic that it logged shortly
-   * before, which was not counted while it still ran. Returns false if Minos itself is ending the node.
+   * Call this when a server process that ended at `atMs` has been replaced by a new one. If it logged a panic shortly
+   * before its end, that panic did not count then, because the process still ran. So it is reported now.
+   * Returns false, and reports nothing, if Minos itself is ending the node.
    */
   reportReplaced({ program, atMs }: { readonly program: string; readonly atMs: number }): boolean {
     if (this.#requestedEnd !== null) return false;
@@ -184,11 +206,12 @@ export class LogFollower {
     return true;
   }
 
-  /** `search` ignores the state that a /g pattern would carry from line to line. */
+  /** This uses `search` and not `test`, because `test` would carry the position of a /g pattern from line to line. */
   #matchesCrashPattern(line: string): boolean {
     return this.patterns.some((pattern) => line.search(pattern) !== -1);
   }
 
+  /** Stops following the log, and reports what is left in it. */
   async stop(): Promise<void> {
     this.#stopPolling();
     await this.finishLine();
@@ -196,7 +219,9 @@ export class LogFollower {
     this.times?.close();
   }
 
-  /** An error counts as growth, so that the read reports it. */
+  /**
+   * Whether the file has unread bytes. After an error this returns true, so that `#read` meets and reports the error.
+   */
   #hasGrown(): boolean {
     const polledAtMs = steadyUnixMs();
     try {
@@ -268,6 +293,7 @@ export async function readTail(path: string, firstByte = 0): Promise<readonly st
     const { bytesRead } = await file.read(buffer, 0, buffer.length, from);
 
     const lines = buffer.toString("utf8", 0, bytesRead).trimEnd().split("\n");
+    // A read that begins in the middle of the log probably begins in the middle of a line.
     if (from > firstByte) lines.shift();
     return lines.filter((line, index) => line !== "" || index > 0).slice(-tailLines);
   } catch {

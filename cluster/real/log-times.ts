@@ -10,7 +10,7 @@ export const logTimesFile = "log-times.jsonl";
 /** Has a line `[byte, unixMs]` for each restart of the node: where its new life begins in the log, and when. */
 export const logRestartsFile = "log-restarts.jsonl";
 
-/** One line of the file. The times are those of `steadyUnixMs`. */
+/** One line of log-times.jsonl, called a mark. The times are those of `steadyUnixMs`. */
 export type LogMark = readonly [endByte: number, sinceMs: number, seenMs: number];
 
 /** Unix time that never jumps: the process's start time plus its monotonic clock. */
@@ -24,6 +24,7 @@ const mergeWithinMs = 10;
 export class LogTimes {
   readonly #file: LimitedFile;
   #endByte = 0;
+  /** The times of the mark that is not written yet, because further growth may be merged into it. */
   #pending: { readonly sinceMs: number; seenMs: number } | null = null;
 
   /** `onProblem` is called once if the file cannot be written. The log then continues without times. */

@@ -18,12 +18,14 @@ import type { DiskHolderRequest } from "./disk-holder.js";
 import type { NodeName } from "../names.js";
 import type { CutResult, PowerCut, ProcessObservation } from "../parts.js";
 
+/** A disk holder that takes longer to answer has failed. */
 const answerWithinMs = 20_000;
+/** How long a killed node may take to exit, and how often that is checked. */
 const exitWithinMs = 5_000;
 const exitPollMs = 5;
 /**
- * The longest wait for a kill before the disk is thawed. Docker answers only after the exit, which a frozen disk
- * prevents.
+ * How long a power cut waits for its kill to return, before it thaws the disk anyway. Docker's kill returns only after
+ * the exit, and a process that is blocked on a frozen disk cannot exit.
  */
 const signalWithinMs = 1_000;
 
@@ -49,11 +51,13 @@ export class LoopDisk {
   #isClosed = false;
 
   constructor(private readonly options: LoopDiskOptions) {
-    // A disk holder that has ended shows by its missing answer.
+    // A write to a disk holder that has ended fails. That error can be ignored, because `#ask` notices the missing
+    // answer.
     for (const { requests } of options.holders) requests.on("error", () => undefined);
     this.#answers = options.holders.map(({ answers }) => createInterface({ input: answers })[Symbol.asyncIterator]());
   }
 
+  /** Creates the disk, and mounts it. */
   async create(): Promise<void> {
     await this.#ask("create");
   }
@@ -74,32 +78,39 @@ export class LoopDisk {
   }
 
   /**
-   * Call this when Minos changes files on the disk. They are then synced before the next start, so no cut undoes that.
+   * Call this when Minos itself changes files on the disk. `beforeStart` then syncs them, so that no later power cut
+   * undoes Minos' change.
    */
   touch(): void {
     this.#hasUnsyncedChanges = true;
   }
 
-  /** Makes Minos' own files durable. What a killed node has not synced stays at risk. */
+  /**
+   * Call this before the node starts. It syncs the disk only if Minos has changed files on it. Otherwise the data that
+   * a killed node has not synced stays unsynced, so that a later power cut can still lose it.
+   */
   async beforeStart(): Promise<void> {
     await this.#ask(this.#hasUnsyncedChanges ? "flush" : "check");
     this.#hasUnsyncedChanges = false;
   }
 
   /**
-   * Kills the node, and then drops what it has not synced.
-   * The order matters: an fsync during the shutdown can report success for data that is gone.
+   * Kills the node, and then drops what it has not synced. The kill must come first, because an fsync during the
+   * shutdown of the file system can report success for data that is gone.
+   *
+   * With `flush`, the cut is a control experiment: it takes the same steps, but keeps all data.
    */
   async cutPower(user: DiskUser, cut: PowerCut): Promise<CutResult> {
     const { hangMs, flush, unsynced = "drop", seed = 0, watchNamesMs = 0 } = cut;
     if (watchNamesMs > 0 && !flush) await this.#ask("watch-names");
 
-    // During a hang, the node's writes block. A control (`flush`) has none, because its flush could not save such
-    // writes.
+    // During a hang, the disk is frozen and the node's writes block. A control has no hang, because its flush could not
+    // save the blocked writes.
     if (hangMs > 0 && !flush) await this.#ask("hang");
     await elapse(hangMs + watchNamesMs);
 
-    // Send the kill while the disk still hangs, so that no blocked write gets through. The exit needs the thaw.
+    // Send the kill while the disk is still frozen, so that no blocked write gets through. Then thaw the disk, because
+    // the node cannot exit before that.
     const killed = (async () => user.end("SIGKILL"))();
     await Promise.race([killed, elapse(signalWithinMs, null, { ref: false })]).catch(() => undefined);
     await this.#ask("thaw");
@@ -112,12 +123,13 @@ export class LoopDisk {
       await elapse(exitPollMs);
     }
 
+    // The cut may rewrite files, for example to tear them, and those changes must be durable before the next start.
     this.touch();
     const answers = await this.#ask(`cut ${flush ? "flush" : unsynced} ${seed}`);
     const results = answers.map((text) => this.#parse<CutResult>(text, cutResultShape));
 
-    // The marker is an unsynced file: a cut must lose it, and a control must keep it. If any one file system has done
-    // the opposite, that counts for the whole cut.
+    // The marker is a file that the holder writes without a sync just before the cut. A real cut must lose it, and a
+    // control must keep it. If any file system has done the opposite, the result of the whole cut says so.
     const spoiled = results.find(({ marker }) => marker === (flush ? "lost" : "kept"));
     return { marker: spoiled?.marker ?? (flush ? "kept" : "lost"), files: results.flatMap(({ files }) => files) };
   }
@@ -158,7 +170,9 @@ export class LoopDisk {
     throw this.#failure(`the disk of ${node} failed at "${request}": ${failure.replace(/^error /, "")}`);
   }
 
-  /** Verdicts rest on what the script answers, and no compiler checks Perl. So its JSON is checked here, once. */
+  /**
+   * Parses a holder's JSON and checks its shape, because verdicts rest on it and no compiler checks the Perl script.
+   */
   #parse<Answer>(text: string, shape: Shape): Answer {
     const answer: unknown = JSON.parse(text);
     const mismatch = shape(answer);
@@ -173,6 +187,7 @@ export class LoopDisk {
     return new ClusterError(detail, "docs/durability.md#power-cuts says what power cuts need");
   }
 
+  /** The next line from each holder. If a holder has ended or is too slow, the result has the reason in words. */
   #nextAnswers(): Promise<readonly string[]> {
     return Promise.race([
       Promise.all(this.#answers.map(async (lines) => (await lines.next()).value ?? "its disk holder has ended")),

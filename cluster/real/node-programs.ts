@@ -37,8 +37,8 @@ export function programsOf(
     async setPaused(node, name, isPaused) {
       const { living, byName } = await processesOf(node);
       const named = byName.get(name) ?? [];
-      // Resuming takes every paused process of the node: `su` and `runuser` stop themselves when their child stops, and
-      // a new child may have changed its name since the pause.
+      // Resuming is not limited to the named program, but takes every paused process of the node. `su` and `runuser`
+      // stop themselves when their child stops, and a process that was new at the pause may have another name by now.
       const targets = isPaused ? named : living.filter((facts) => named.includes(facts) || facts.state === "paused");
 
       const signalAll = async () => targets.forEach((facts) => sendSignal(facts, isPaused ? "SIGSTOP" : "SIGCONT"));

@@ -17,10 +17,11 @@ import type { RealNode } from "./real-node.js";
 
 /** The delay before Minos restarts a node that is designed to be restarted from outside. */
 const restartAfterMs = 500;
+/** The interval between two checks of the disks and of the known servers. */
 const disksEveryMs = 250;
-/** Searching for servers is costly, so the interval doubles after each search. */
+/** The first interval between two searches for servers. A search is costly, so the interval doubles after each one. */
 const firstSearchMs = 200;
-/** The interval stops growing here for as long as no server has been found. */
+/** While no server is known, the interval does not grow beyond this. */
 const maxSearchMs = 2_000;
 /** For this long after the end of a server, a panic in the log is attributed to it. */
 const recentMs = 2_000;
@@ -40,20 +41,25 @@ export interface NodeWatchOptions {
 export class NodeWatch {
   readonly log: LogFollower;
   readonly assertions: AssertionFollower;
-  /** The programs of the processes that listen on a TCP port, by pid. */
+  /** The path of the executable of each process that listens on a TCP port, by pid. */
   readonly #servers = new Map<number, string>();
+  /** The servers that have ended within `recentMs`. */
   #endedServers: { readonly program: string; readonly atMs: number }[] = [];
   /**
-   * The programs whose last server has ended and is not replaced yet, with the time of that end. Only the last one
-   * counts, because it is normal for one of several workers to end.
+   * The programs of which no server is running any more, each with the time at which its last one ended. A program is
+   * listed only when all its servers have ended, because it is normal for one of several workers to end.
    */
   readonly #missing = new Map<string, number>();
+  /** The node's processes at the last search. */
   #pids: readonly number[] = [];
+  /** Whether the node has ever listened on a port. Undefined until a search could look at its processes. */
   #hasListened: boolean | undefined;
+  /** The message about the first disk that was seen full. */
   #fullDisk: string | undefined;
   #stopPolling = (): void => undefined;
   /** The times of the next check of the disks and of the next search for servers, and the interval of searches. */
   #due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
+  /** The timer of a pending restart, and the restart that is in progress. */
   #timer: NodeJS.Timeout | undefined;
   #restarting = Promise.resolve();
 
@@ -66,12 +72,14 @@ export class NodeWatch {
       (line, isException) => emit({ type: "panic", node, line, ...(isException && { isException }) }),
       (detail) => emit({ type: "error", detail }),
       new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail: `${node}: ${detail}` })),
-      // If the whole node has ended, its exit is judged with the panic.
+      // This asks only about a server that has ended while the node runs on. If the whole node has ended, the panic is
+      // reported with the node's exit instead.
       (program) =>
         this.#pids.some(isAlive) && this.#updateEndedServers().some((server) => program.test(server.program)),
     );
   }
 
+  /** What the watch knows that may explain an exit of the node now. */
   evidence(): Evidence {
     this.#checkDisks();
     return { fullDisk: this.#fullDisk, hasListened: this.#hasListened, recentLog: this.log.recent };
@@ -81,7 +89,8 @@ export class NodeWatch {
   see(event: ClusterEvent): void {
     if (event.type !== "started" && event.type !== "exited") return;
 
-    // Read now, because the next start may empty the file, and ends the excuses that hold for this life of the node.
+    // Read the assertions now. The next start may empty their file, and a failure must be judged while the excuses of
+    // this life still hold, such as an injected disk error.
     this.assertions.read(event.type === "exited");
     this.#stopPolling();
     this.#servers.clear();
@@ -124,7 +133,7 @@ export class NodeWatch {
     if (nowMs < due.searchMs || process.platform !== "linux") return;
     due.searchMs = nowMs + due.searchEveryMs;
     due.searchEveryMs = Math.min(2 * due.searchEveryMs, this.#servers.size > 0 ? Infinity : maxSearchMs);
-    // A process may end during the search, and the next one makes up for that.
+    // A search fails if a process ends in the middle of it. That is ignored, because the next search will succeed.
     this.#findServers().catch(() => undefined);
   }
 
@@ -155,6 +164,7 @@ export class NodeWatch {
     this.#hasListened ||= this.#servers.size > 0;
   }
 
+  /** Records a server. If it replaces a missing one of the same program, that is reported. */
   #addServer(pid: number, program: string): void {
     const { node, emit } = this.options;
     this.#updateEndedServers();
@@ -174,6 +184,7 @@ export class NodeWatch {
       this.#servers.delete(pid);
       this.#endedServers.push({ program, atMs: nowMs });
       if (![...this.#servers.values()].includes(program)) this.#missing.set(program, nowMs);
+      // Search again at once, to find the server's replacement.
       this.#due = { ...this.#due, searchMs: 0, searchEveryMs: firstSearchMs };
     }
 

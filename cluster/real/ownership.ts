@@ -10,11 +10,14 @@ import { operatingSystem, readText } from "./os/index.js";
 
 export const ownerSchema = v.object({
   pid: v.number(),
-  /** Opaque; equal for equal processes. On Linux clock ticks since boot. */
+  /** When the process began. It is only compared for equality. On Linux it counts clock ticks since the boot. */
   startTime: v.string(),
-  /** Opaque; changes when the machine boots. */
+  /** Identifies the boot of the machine in which the process ran. */
   bootId: v.string(),
-  /** The owner's machine and namespaces, from `placeOfProcess`. An owner without this field counts as local. */
+  /**
+   * The owner's machine, PID namespace and time namespace, joined by "_" (`placeOfProcess`). An owner without this
+   * field is taken to share them with this process.
+   */
   place: v.optional(v.string()),
 });
 export type Owner = Readonly<v.InferOutput<typeof ownerSchema>>;
@@ -22,7 +25,7 @@ export type Owner = Readonly<v.InferOutput<typeof ownerSchema>>;
 /** What a clean-up did, in sentences for the user. */
 export interface CleanReport {
   readonly removed: readonly string[];
-  /** Runs that were left alone, each with the reason: its owner lives, or may live. */
+  /** The runs that were left alone, each with the reason, such as that its owner lives. */
   readonly kept: readonly string[];
   /** What could not be removed. */
   readonly failed: readonly string[];
@@ -34,6 +37,7 @@ export function startTimeOf(pid: number): string | null {
   return facts === null || facts.state === "exited" ? null : facts.startTime;
 }
 
+/** The record that identifies this process as an owner. */
 export function currentOwner(): Owner {
   const startTime = startTimeOf(process.pid);
   if (startTime === null) throw new Error("the start time of this process cannot be read");
@@ -49,13 +53,14 @@ export type Fate = { readonly is: "dead" } | { readonly is: "alive" | "hidden"; 
 /** Linux gives this number to the PID namespace that sees all processes (PROC_PID_INIT_INO). */
 const rootPidNamespace = "4026531836";
 
-/** The pids of a process, from the namespace that /proc shows down to its own. */
+/** The pids that a process has in nested PID namespaces: first in the one that /proc shows, and last in its own. */
 const namespacedPidsOf = (pid: number | "self"): readonly string[] =>
   /^NSpid:\s*(.*)$/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]?.split(/\s+/) ?? [];
 
 /**
  * Finds out whether a process still runs. `isSame` says whether the process that now has the pid is the same one; it
- * is called only if the pid belongs to our own namespace. Without a boot id, a machine is known only by its name.
+ * is called only if the pid belongs to our own namespace. Without a `bootId`, only the machine's name in `place` says
+ * whether the process ran here.
  */
 export function fateOfProcess(
   { pid, place = placeOfProcess(), bootId }: Pick<Owner, "pid" | "place"> & Partial<Pick<Owner, "bootId">>,
@@ -65,6 +70,7 @@ export function fateOfProcess(
   const [ownMachine, ownNamespace, ownTimeNamespace] = placeOfProcess().split("_");
   const hidden = (where: string): Fate => ({ is: "hidden", why: `its owner, process ${pid} ${where}, may be alive` });
 
+  // Another boot id means either another machine, or an earlier boot of this one, which no process has survived.
   if (bootId !== operatingSystem.bootId()) {
     if (machine !== ownMachine) return hidden("of another machine or container");
     if (bootId !== undefined) return { is: "dead" };
@@ -76,13 +82,16 @@ export function fateOfProcess(
   // The process is in another namespace. It is dead only if we can see into that namespace and do not find it there.
   // The root namespace sees into all others, and seeing one process of a namespace means seeing them all.
   let seesOwnersNamespace = ownNamespace === rootPidNamespace;
+  // If /proc shows our own namespace, then any process with only one pid is in that namespace too.
   const showsOwnNamespace = namespacedPidsOf("self").length === 1;
   for (const visiblePid of operatingSystem.processesSync().pids()) {
     const pids = namespacedPidsOf(visiblePid);
-    // The namespace of another user's process cannot be read.
+    // `pidNamespaceOf` gives "" for a process of another user, whose namespace cannot be read.
     const visibleNamespace = showsOwnNamespace && pids.length === 1 ? ownNamespace : pidNamespaceOf(visiblePid);
     if (visibleNamespace === namespace && pids.length > 0) seesOwnersNamespace = true;
 
+    // A living process that has the owner's pid in its own namespace is the owner if that namespace is the owner's. If
+    // its namespace cannot be read, it may be.
     if (Number(pids.at(-1)) !== pid || startTimeOf(visiblePid) === null) continue;
     if (visibleNamespace === namespace) return alive(" of another namespace");
     if (visibleNamespace === "") return hidden("of another PID namespace");
@@ -91,6 +100,7 @@ export function fateOfProcess(
   return seesOwnersNamespace && namespace !== "" ? { is: "dead" } : hidden("of another PID namespace");
 }
 
+/** Whether the owner is dead, alive, or hidden from this process. */
 export const fateOf = (owner: Owner): Fate => fateOfProcess(owner, () => startTimeOf(owner.pid) === owner.startTime);
 
 export const mayLive = (owner: Owner): boolean => fateOf(owner).is !== "dead";

@@ -22,19 +22,20 @@ import { namesIn, operatingSystem } from "./os/index.js";
 
 const userId = (): number => process.geteuid?.() ?? 0;
 const defaultName = (): string => `minos-${userId()}`;
+/** In a folder with this bit, such as /tmp, users cannot rename or remove each other's entries. */
 const stickyBit = 0o1000;
 
 /** The real path of the temporary folder. Throws if another user could swap what is in it. */
 function systemTemporaryFolder(): string {
-  // Windows has no modes, so we cannot tell who else may write there.
+  // Windows has no Unix permissions, so we could not tell who else may write to the folder.
   if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
 
   mkdirSync(tmpdir(), { recursive: true, mode: 0o700 });
-  const shared = realpathSync(tmpdir());
+  const temporary = realpathSync(tmpdir());
 
-  for (let path = shared; path !== dirname(path); path = dirname(path)) {
+  for (let path = temporary; path !== dirname(path); path = dirname(path)) {
     const { uid, gid, mode } = lstatSync(path);
-    // By convention, the group with a user's number has no other member.
+    // By convention, a group with the same number as its user has no other member. So its right to write is harmless.
     const writableByOthers = gid === uid ? 0o002 : 0o022;
     const isOwnedByOther = uid !== 0 && uid !== userId();
     const isOpenToOthers = (mode & writableByOthers) !== 0 && (mode & stickyBit) === 0;
@@ -44,10 +45,10 @@ function systemTemporaryFolder(): string {
         "set TMPDIR to a folder of your own",
       );
   }
-  return shared;
+  return temporary;
 }
 
-/** A link is never private, because its owner can point it elsewhere. */
+/** Whether the path is a folder that only this user can enter. A link never counts, because it can be redirected. */
 function isPrivate(path: string): boolean {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   return stats?.isDirectory() === true && stats.uid === userId() && (stats.mode & 0o077) === 0;
@@ -55,9 +56,9 @@ function isPrivate(path: string): boolean {
 
 /** All private folders of this user. There can be several if the default name was once taken. */
 export function privateFolders(): readonly string[] {
-  const shared = systemTemporaryFolder();
-  const others = namesIn(shared).filter((name) => name.startsWith(`${defaultName()}-`));
-  return [defaultName(), ...others.toSorted()].map((name) => join(shared, name)).filter(isPrivate);
+  const temporary = systemTemporaryFolder();
+  const others = namesIn(temporary).filter((name) => name.startsWith(`${defaultName()}-`));
+  return [defaultName(), ...others.toSorted()].map((name) => join(temporary, name)).filter(isPrivate);
 }
 
 /** A folder that only this user can enter. Throws ClusterError if TMPDIR can hold none. */
@@ -71,11 +72,13 @@ export function privateFolder(): string {
   return isPrivate(defaultFolder) ? defaultFolder : (privateFolders()[0] ?? mkdtempSync(`${defaultFolder}-`));
 }
 
+/** A hash that tells this process from others with the same pid, in this boot of the machine or in another. */
 function hashOfProcess(pid: number): string {
   const hash = createHash("sha256").update(`${operatingSystem.bootId()} ${startTimeOf(pid) ?? "dead"}`);
   return hash.digest("hex").slice(0, 12);
 }
 
+/** The folders of this process that its exit handler removes. */
 const removedAtExit = new Set<string>();
 
 /**
@@ -84,8 +87,12 @@ const removedAtExit = new Set<string>();
  */
 export const processFolder = (): string => processFolderIn(join(privateFolder(), "tmp"));
 
+/**
+ * Creates this process's folder in `parent`. The first call of the main thread also removes those of dead processes.
+ */
 function processFolderIn(parent: string): string {
-  // The name identifies the owner, so a kill at any moment leaves no folder without one.
+  // The owner is recorded in the folder's name, and not in a file in it. So even if the process is killed right after
+  // creating the folder, the owner is known.
   const folder = join(parent, `${process.pid}.${placeOfProcess()}.${hashOfProcess(process.pid)}`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
 
@@ -104,9 +111,10 @@ function processFolderIn(parent: string): string {
 export function removeFoldersIfKilled(): () => void {
   if (removedAtExit.size === 0) return () => undefined;
 
+  // The shell's `read` returns when its input closes, which happens when this process ends.
   const args = ["-c", 'read -r line; rm -rf -- "$@"', "sh", ...removedAtExit];
   const shell = spawn("/bin/sh", args, { stdio: ["pipe", "ignore", "ignore"], detached: true });
-  // Without the shell, the next process of Minos removes them.
+  // If the shell cannot be started, the next process of Minos removes the folders.
   shell.on("error", () => undefined);
   return () => void shell.kill("SIGKILL");
 }
@@ -121,8 +129,8 @@ export const cacheFolder = (): string => resolve(process.env["XDG_CACHE_HOME"] |
 const temporaryInCache = (): string => join(cacheFolder(), "tmp", hostname());
 
 /**
- * Like `scratchFolder`, but in the user's cache. Node.js and npm look for code in all parents of a
- * project, and anybody can put some into the temporary folder. Throws ClusterError.
+ * Like `scratchFolder`, but in the user's cache, for an npm project. Node.js and npm look for code in all parent
+ * folders of a project, and any user could plant code in the system's temporary folder. Throws ClusterError.
  */
 export function projectFolder(purpose: string): string {
   try {

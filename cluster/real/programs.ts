@@ -30,7 +30,10 @@ export function findProgram(name: string): string | null {
   return folders.map((folder) => join(folder, name)).find(isProgram) ?? null;
 }
 
-/** For nodes that run without Docker: replaces a program that is an image by its alternative, if it has one. */
+/**
+ * For nodes that run without Docker. If the node's program is a container image that names an alternative for such
+ * nodes (`otherwise`), this returns the alternative. Any other program is returned as it is.
+ */
 export function withoutImage(program: Program): Program {
   return program.kind === "image" ? (program.otherwise ?? program) : program;
 }

@@ -32,8 +32,9 @@ import type { NodeStatus } from "../status.js";
 import { nodeContext, type Addresses } from "./topology.js";
 import { RealVersions } from "./real-versions.js";
 
-/** The time limit of every method except `boot`. */
-const callLimitMs = 10_000;
+/** The time limit of a request for a node's status. */
+const statusLimitMs = 10_000;
+/** During the boot, the pause between two such requests to a node that is not ready yet. */
 const readyPollMs = 20;
 
 export interface RealClusterOptions extends ClusterOptions {
@@ -44,44 +45,61 @@ export interface RealClusterOptions extends ClusterOptions {
 export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
   readonly nodes: readonly NodeName[];
   readonly clients: Clients | undefined;
+  /** The system's own administrative commands, such as a transfer of leadership. */
   readonly adminActions: AdminActions;
+  /** Adds nodes to the system's membership, and removes them. */
   readonly members: SystemMembers;
+  /** Carries out rolling upgrades. */
   readonly versions: RealVersions;
+  /** Decides for each exit of a node whether a fault explains it, or whether it is a crash. */
   readonly exits = new ExpectedExits();
   /** The disks that can lose power. Empty unless the run has power cuts. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
+  /** The helper processes that hold nodes at crash points and change their clocks (interceptor/contract.ts). */
   readonly interceptors = new RealInterceptors(this.exits, (event) => this.emit(event), this.loopDisks);
+  /** Pauses single programs of a node that consists of several. */
   readonly nodePrograms = programsOf((node) => this.member(node).pids("search"), this.interceptors);
   protected readonly realNodes = new Map<NodeName, Node>();
   protected proxies: Proxies | null = null;
   /** Nodes with damaged disks. `markDamaged` adds them. */
   protected readonly damaged = new Map<NodeName, DiskState>();
   /** The time-out of each status request during boot. */
-  protected readonly readyAnswerMs: number = callLimitMs;
+  protected readonly readyAnswerMs: number = statusLimitMs;
   protected stage: "new" | "booting" | "running" | "torn-down" = "new";
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
-  /** The files that Minos writes for each node before it starts, and the context of its last launch. */
+  /** The configuration files that Minos writes for each node before it starts. */
   readonly #configurations = new Map<NodeName, Launch["files"]>();
+  /** What the system's `launch` was last told about each node, such as its addresses. */
   readonly #contexts = new Map<NodeName, NodeContext>();
   readonly #watches = new Map<NodeName, NodeWatch>();
 
+  /**
+   * `unsupported` says for each ability that this cluster lacks why it does. `site` overrides the defaults of what the
+   * system's clients are told about the cluster.
+   */
   constructor(
-    private readonly shared: RealClusterOptions,
+    private readonly clusterOptions: RealClusterOptions,
     private readonly unsupported: UnsupportedReasons,
     site: Partial<ClientSite> = {},
   ) {
-    const { system, nodes } = shared;
+    const { system, nodes } = clusterOptions;
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
 
     this.nodes = nodes;
+
+    // The judge of exits learns what was seen of the node while it ran, and whether it may exit by design. A node with
+    // a damaged disk has its own rule (`markDamaged`).
     this.exits.addEvidence((node) => (this.realNodes.has(node) ? this.watchOf(node).evidence() : {}));
-    this.exits.addEvidence((node) => (this.realNodes.has(node) && !this.damaged.has(node) ? this.designOf(node) : {}));
-    this.adminActions = adminActionsOf(this, shared);
+    this.exits.addEvidence((node) =>
+      this.realNodes.has(node) && !this.damaged.has(node) ? this.exitsByDesignOf(node) : {},
+    );
+
+    this.adminActions = adminActionsOf(this, clusterOptions);
     this.members = new SystemMembers(system, this, this.#contexts);
-    this.versions = new RealVersions(this, shared, emit);
+    this.versions = new RealVersions(this, clusterOptions, emit);
     this.clients = system.clientsAt?.({
-      ...shared,
+      ...clusterOptions,
       addresses,
       emit,
       logOf: (node) => this.member(node).log.path,
@@ -106,12 +124,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.stage = "booting";
 
     try {
-      assertValidOptions(this.shared);
+      assertValidOptions(this.clusterOptions);
       await this.versions.open();
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
-      const prepared = this.shared.prepare?.filter((name) => this.whyUnsupported(name) === null) ?? [];
+      // `prepare` lists the abilities that the run's faults will need.
+      const prepared = this.clusterOptions.prepare?.filter((name) => this.whyUnsupported(name) === null) ?? [];
       await this.interceptors.open(this.nodes, (node) => this.directoryOf(node), prepared);
-      this.clients?.warmUp(this.shared.plan?.concurrency ?? 1);
+      this.clients?.warmUp(this.clusterOptions.plan?.concurrency ?? 1);
 
       const details = await this.launch(signal);
       await this.#waitUntilReady(signal);
@@ -119,8 +138,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
       await this.versions.booted();
       this.interceptors.endBoot();
-      // Make the state after the boot durable, so that a power cut hits an established cluster. A node that has lost
-      // all its state would only wait for the others.
+      // Make the state after the boot durable, so that a power cut hits an established cluster. Otherwise a node could
+      // lose all its files, and would then only wait for the others, which tests nothing.
       await allOrFirstError([...this.loopDisks.values()].map((disk) => disk.flush()));
       this.stage = "running";
       return { bootMs: performance.now() - beganMs, details };
@@ -135,13 +154,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     }
   }
 
+  /** Runs the one-time setup of the system and of its clients, such as creating a table. */
   async #setUpSystem(signal: AbortSignal): Promise<void> {
     const addresses = new Map(this.nodes.map((node) => [node, this.clientAddress(node)]));
     const [firstContext] = this.#contexts.values();
 
     try {
       if (firstContext !== undefined)
-        await this.shared.system.setUp?.(addresses, signal, firstContext, this.shared.functions);
+        await this.clusterOptions.system.setUp?.(addresses, signal, firstContext, this.clusterOptions.functions);
       await this.clients?.setUp(signal);
     } catch (error) {
       if (error instanceof ClusterError) throw error;
@@ -168,16 +188,19 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   async status(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
-    const { system, nodes } = this.shared;
+    const { system, nodes } = this.clusterOptions;
     const admin = this.adminAddress(node);
-    const status = await withLimit(signal, callLimitMs, (limited) =>
+    const status = await withLimit(signal, statusLimitMs, (limited) =>
       askStatus({ system, node, nodes, admin, signal: limited }),
     );
-    return this.toJudge(status);
+    return this.withoutUntrustedLog(status);
   }
 
-  /** Removes what the status says about the replicated log if Minos has corrupted the node's files. */
-  protected toJudge(status: NodeStatus): NodeStatus {
+  /**
+   * If Minos has corrupted the node's files, this removes what the status says about the replicated log. The node may
+   * then report anything about its log, and no checker must blame it for that.
+   */
+  protected withoutUntrustedLog(status: NodeStatus): NodeStatus {
     return this.damaged.get(status.node) === "corrupt" ? withoutLog(status) : status;
   }
 
@@ -194,7 +217,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await this.member(node).start();
     },
     kill: (node) => this.#kill(node),
-    terminate: async (node) => this.member(node).end(this.shared.system.stopSignal),
+    terminate: async (node) => this.member(node).end(this.clusterOptions.system.stopSignal),
     pause: async (node) => this.interceptors.pausing(node, () => this.member(node).pause()),
     resume: async (node) => {
       this.interceptors.of(node)?.beforeResume(await this.member(node).pids("known"));
@@ -224,6 +247,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const restored = [...this.realNodes.values()].map(async (member) => {
       await this.interceptors.of(member.node)?.restore();
       await this.#watches.get(member.node)?.cancelRestart();
+      // A node that has done a one-time task and exited, such as a migration in a compose file, is not started again.
       if (!this.exits.isFinishedJob(member.node)) await member.restore();
     });
     const [healed] = await allOrFirstError([this.mesh().healEverything(), ...restored]);
@@ -233,14 +257,17 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly disks: Disks = {
     wipe: async (node, isReplaced = false) => {
       await (await this.#stoppedNode(node)).wipe();
-      // A node that may not rejoin is allowed to exit when it notices the wipe.
-      if (!isReplaced && !this.shared.system.wipedNodeMayRejoin) this.markDamaged(node, "wiped");
+      // If the system does not let a wiped node rejoin, the node may exit when it notices the wipe. That does not hold
+      // for a node that is being replaced by a new member (`isReplaced`).
+      if (!isReplaced && !this.clusterOptions.system.wipedNodeMayRejoin) this.markDamaged(node, "wiped");
     },
-    dataFiles: () => this.shared.system.dataFiles,
+    dataFiles: () => this.clusterOptions.system.dataFiles,
     read: async (node, isWanted) => {
+      // Files that Minos writes anew before each start are left out, because damage to them would have no effect.
       const files = this.#configurations.get(node) ?? [];
       return (await this.#stoppedNode(node)).readDisk((path) => isWanted(path) && !isRewritten(path, files));
     },
+    // Only the simulation has unreadable sectors, so this always throws the reason.
     breakSector: async () => this.assertCapable("latent-error"),
     overwrite: async (node, damage) => {
       this.assertCapable("damage-file");
@@ -262,7 +289,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   get clocks(): Clocks {
     return {
-      tolerance: this.shared.system.clockTolerance,
+      // How much error of its clocks the system claims to tolerate.
+      tolerance: this.clusterOptions.system.clockTolerance,
       set: async (node, trouble) => {
         this.assertCapable(trouble?.how === "rate" ? "clock-rate" : "clock");
         await this.interceptors.clockOf(node).set(trouble);
@@ -271,10 +299,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     };
   }
 
-  /** How to start a node. A node asks before each start, because upgrades and changes of members alter the answer. */
+  /**
+   * The command and the files with which to start a node. A subclass calls this before each start, because upgrades and
+   * changes of membership alter the answer. `step` is the version to which the node has been upgraded, if any.
+   */
   protected launchOf(node: NodeName, addresses: Addresses, dataDirectory: string, step = this.versions.stepOf(node)) {
-    const { system, nodes, replication, runId: clusterId, plan } = this.shared;
-    const joined = this.shared.prepare?.includes("change-members") === true ? this.members.joinedOf(node) : undefined;
+    const { system, nodes, replication, runId: clusterId, plan } = this.clusterOptions;
+    const joined =
+      this.clusterOptions.prepare?.includes("change-members") === true ? this.members.joinedOf(node) : undefined;
     const settings = { node, nodes, dataDirectory, replication, clusterId, joined };
     const context = nodeContext(system, addresses, settings, plan);
     this.#contexts.set(node, context);
@@ -285,13 +317,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   /** The directory for the node's log and other files. */
   protected directoryOf(node: NodeName): string {
-    return join(resolve(this.shared.directory), "nodes", node);
+    return join(resolve(this.clusterOptions.directory), "nodes", node);
   }
 
   /** The watch of a node (see node-watch.ts). The first call creates and starts it. */
   protected watchOf(node: NodeName): NodeWatch {
     const directory = this.directoryOf(node);
-    const { crashPatterns } = this.shared.system;
+    const { crashPatterns } = this.clusterOptions.system;
     const emit = (event: ClusterEvent): void => this.emit(event);
     const member = () => this.member(node);
     const watch = this.#watches.get(node) ?? new NodeWatch({ node, directory, crashPatterns, emit, member });
@@ -300,8 +332,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   /** Whether the system declares that this node may exit by design. */
-  protected designOf(node: NodeName): Evidence {
-    const { mayExit = false } = this.shared.system;
+  protected exitsByDesignOf(node: NodeName): Evidence {
+    const { mayExit = false } = this.clusterOptions.system;
     return { mayExit: typeof mayExit === "boolean" ? mayExit : mayExit.includes(node) };
   }
 
@@ -327,7 +359,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   protected assertCapable(...names: readonly CapabilityName[]): void {
-    assertCapable(this, this.shared.system, ...names);
+    assertCapable(this, this.clusterOptions.system, ...names);
   }
 
   /** The process or container of a node. Throws ClusterError if there is none. */
@@ -339,7 +371,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     );
   }
 
-  /** An interceptor can fail a call, and its node may then end at any moment. So a kill may come too late. */
+  /**
+   * Kills a node. If its interceptor has made a call fail, the node may exit by itself at any moment, and the kill may
+   * find it gone. So for a node with an interceptor, a failed kill is no error if the node has exited.
+   */
   async #kill(node: NodeName): Promise<void> {
     try {
       await this.member(node).end("SIGKILL");
@@ -362,7 +397,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   async #waitUntilReady(signal: AbortSignal): Promise<void> {
     const stop = new AbortController();
     try {
-      await withLimit(signal, this.shared.system.timing.bootTimeoutMs, (limited) => {
+      await withLimit(signal, this.clusterOptions.system.timing.bootTimeoutMs, (limited) => {
         limited.addEventListener("abort", () => stop.abort(), { once: true });
         return Promise.all([...this.realNodes.values()].map((member) => this.#waitForNode(member, stop.signal)));
       });
@@ -372,6 +407,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     }
   }
 
+  /** Asks a node for its status until it is ready. Throws if it exits, or if `signal` ends the wait first. */
   async #waitForNode(member: Node, signal: AbortSignal): Promise<void> {
     const { node } = member;
     const hint = `its log is ${member.log.path}`;
@@ -387,7 +423,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
         throw new SystemFailed(`${node} ended while it booted (${ending})`, hint, await member.log.tail());
       }
       if (signal.aborted)
-        throw readiness.error(node, this.shared.system.timing.bootTimeoutMs, hint, await member.log.tail());
+        throw readiness.error(node, this.clusterOptions.system.timing.bootTimeoutMs, hint, await member.log.tail());
       await new Promise((resolve) => setTimeout(resolve, readyPollMs));
     }
   }

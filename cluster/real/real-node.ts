@@ -27,7 +27,10 @@ export interface RealNode {
   wipe(): Promise<void>;
   /** Reads the files of a stopped node. Default: all. */
   readDisk(isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]>;
-  /** Damages, removes or restores a file of a stopped node. Only a read shows that a removal has worked. */
+  /**
+   * Damages, removes or restores a file of a stopped node. A removal may fail without an error, so the caller must
+   * check it with `readDisk`.
+   */
   writeDamage(damage: DamagedFile): Promise<void>;
   /** Describes the node's last exit in words, for an error message. */
   ending(): Promise<string>;

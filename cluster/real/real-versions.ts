@@ -17,6 +17,7 @@ const withTimeLimit = <T>(ask: (signal: AbortSignal) => Promise<T>): Promise<T> 
   withLimit(new AbortController().signal, answerWithinMs, (signal) => unlessAborted(signal, ask(signal)));
 
 export class RealVersions implements Versions {
+  /** Judges after the run whether the upgrade took place. Undefined in a run without an upgrade. */
   readonly checker: Checker | undefined;
   steps: readonly UpgradeStep[] = [];
   /** The step that each upgraded node is meant to run. */
@@ -45,7 +46,10 @@ export class RealVersions implements Versions {
     this.steps = await upgradeStepsOf(this.options.system, this.options.plan?.upgrade_to);
   }
 
-  /** Reads the versions after the boot. Rejects if a node reports the new one, since no upgrade would then show. */
+  /**
+   * Reads the versions after the boot. Rejects if a node already reports the version of the first step, because Minos
+   * could then not tell whether its upgrade has worked.
+   */
   async booted(): Promise<void> {
     const [first] = this.steps;
     if (first === undefined) return;
@@ -59,7 +63,7 @@ export class RealVersions implements Versions {
     }
   }
 
-  /** Reads the last versions, because a later restart may have brought an old one back. */
+  /** Asks the upgraded nodes for their versions once more, because a restart may have brought an old version back. */
   async close(): Promise<void> {
     await Promise.allSettled([...this.#assignedSteps.keys()].map((node) => this.observe(node)));
   }
@@ -69,6 +73,7 @@ export class RealVersions implements Versions {
     return this.#assignedSteps.get(node);
   }
 
+  /** Says why the node cannot be upgraded to `version` now, or returns null if it can. */
   whyNotNext(node: NodeName, version: string): string | null {
     const dueVersion = this.steps[this.#completedSteps]?.version;
     if (this.stepOf(node)?.version === version) return `${node} has ${version} already`;
@@ -96,6 +101,10 @@ export class RealVersions implements Versions {
     return version;
   }
 
+  /**
+   * Completes the current step, if all nodes have reported its version. Returns false only if the system has not agreed
+   * yet, so that the caller should ask again.
+   */
   async complete(): Promise<boolean> {
     const { nodes } = this.cluster;
     const { system } = this.options;
@@ -118,6 +127,7 @@ export class RealVersions implements Versions {
     return this.cluster.processes.start(node);
   }
 
+  /** Asks a node which version it runs. */
   protected async read(node: NodeName, signal: AbortSignal): Promise<string> {
     const version = await this.options.system.runningVersion?.(this.cluster.adminAddress(node), signal);
     if (typeof version !== "string") throw new Error(`runningVersion returned ${JSON.stringify(version)}, not a text`);

@@ -30,6 +30,7 @@ export interface LeaderChange {
   readonly leader: NodeName;
   /** The leader's term or epoch. Absent if the nodes report none. */
   readonly ballot?: string | undefined;
+  /** The group's leader before this change, or null for its first leader. */
   readonly previous: Omit<LeaderChange, "timeNs" | "group" | "previous"> | null;
 }
 
@@ -96,7 +97,7 @@ async function sampleNode(
     const { observed, ...measured } = await takeSample(node, options);
     if (signal.aborted) break;
 
-    // We know which process answered only if we saw the same one before and after.
+    // The answer is known to come from this process only if the previous sample has seen the same process.
     const sample: StatusSample = { ...measured, process: previousIncarnation === observed ? observed : null };
     previousIncarnation = observed;
 
@@ -130,12 +131,14 @@ async function takeSample(
   // Take the time before observing the process, which may be slow. A later time would make the replica seem to lag.
   const answeredNs = nowNs();
 
-  // Where observing is costly, it is done only if nothing else would reveal the restart of a leader.
+  // On some backends, such as Docker, observing a process is costly. There it is done only for a leader whose status
+  // would not reveal a restart.
   const observeProcesses = cluster.processes.isCheapToObserve === true || isLeaderWithoutIncarnation(answer.status);
   const process = observeProcesses ? await cluster.processes.observe(node).catch(() => null) : null;
 
   return {
-    // The run's clock is reset to zero when the load begins, which may have happened meanwhile.
+    // The run's clock is reset to zero when the load begins. If that has happened since the answer, `answeredNs` would
+    // lie in the future, so the smaller time is taken.
     time_ns: Math.min(answeredNs, nowNs()),
     node,
     ...answer,
@@ -145,7 +148,7 @@ async function takeSample(
   };
 }
 
-/** Whether the node leads but reports no incarnation. Only its process then shows a restart. */
+/** Whether the node leads, but its status has no `incarnation`, the value that changes with each restart. */
 const isLeaderWithoutIncarnation = (status: NodeStatus | null): boolean =>
   status !== null && status.incarnation === undefined && status.groups.some(({ leads }) => leads === true);
 
@@ -160,6 +163,7 @@ export class LeaderWatch {
 
   constructor(private readonly onChange: (change: LeaderChange) => void) {}
 
+  /** Takes the latest sample of each node, and calls `onChange` for each group whose majority names a new leader. */
   update(timeNs: number, latest: ReadonlyMap<NodeName, StatusSample>): void {
     const views = new Map<number, View[]>();
     for (const { node, status } of latest.values())
@@ -169,6 +173,7 @@ export class LeaderWatch {
     for (const [group, groupViews] of views) this.#countVotes(timeNs, group, groupViews);
   }
 
+  /** Each member of the group votes for the leader and the term (`ballot`) that it reports. A majority decides. */
   #countVotes(timeNs: number, group: number, views: readonly View[]): void {
     const votes = new Map<string, number>();
     for (const { node, view } of views) {

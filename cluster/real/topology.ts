@@ -67,7 +67,8 @@ export const quotedForShell = (arg: string): string => `'${arg.replaceAll("'", "
 
 /**
  * Builds one command that starts the companions (helper programs of a node) in the background, and then executes the
- * main program. When a companion ends, it kills the main program. The cluster must kill the companions that are left.
+ * main program. When a companion ends, the main program is killed, so that the node does not run on without its helper.
+ * When the main program ends, the companions run on, and the cluster must kill them.
  */
 export function withCompanions(main: readonly string[], companions: readonly (readonly string[])[]): readonly string[] {
   if (companions.length === 0) return main;

@@ -10,7 +10,10 @@ import { mixesTraffic } from "./topology.js";
 export const kernelCountsOnly =
   "the kernel's counters of Toxiproxy's sockets do not distinguish lost bytes from late ones";
 
-/** `isBuiltin` says whether Minos' built-in proxy carries the links, and not a real Toxiproxy. */
+/**
+ * For each ability: why real nodes of this system lack it, or null if they have it. `isBuiltin` says whether Minos'
+ * built-in proxy carries the traffic between the nodes, and not a real Toxiproxy.
+ */
 export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin: boolean): UnsupportedReasons {
   const { name } = system;
   const reasonUnless = (isSupported: boolean | undefined, reason: string) => (isSupported === true ? null : reason);

@@ -10,7 +10,8 @@
 #   file FROM TO         makes the file FROM visible at TO
 #   folder FROM TO       makes the folder FROM visible at TO
 #
-# The arguments stay in $1 and $2, because a named variable could overwrite one in the environment of the node.
+# The script uses $1 and $2 instead of named variables. A name could clash with a variable in the node's environment,
+# and the node would then get the changed value.
 
 # Minos writes files into the data directory before each start, so the owner is set each time.
 if [ -n "$2" ]; then
@@ -18,12 +19,13 @@ if [ -n "$2" ]; then
   [ ! -d "$1/assertions" ] || chown -h "$2:$2" "$1/assertions"
 fi
 
-# The steps, if there are any, run in a subshell, which keeps their changes of umask and directory from the node.
+# The steps, if there are any, run in a subshell, so that their changes of umask and directory do not affect the node.
 [ "$3" = -- ] || (
   shift 2
   umask 022
 
-  # A new namespace has copies of all mounts. Copies of the disks of runs on Docker would keep those disks busy.
+  # A new namespace has copies of all mounts, including the disks of other runs on Docker. Those copies would keep the
+  # disks busy, so they are unmounted.
   # shellcheck disable=SC2013 # The kernel escapes the spaces in this table.
   for disk in $(grep -o '[^ ]*/volumes/minos-[^ ]*-disk/_data' /proc/self/mounts); do
     umount -nl "$disk" 2>/dev/null || :
@@ -32,7 +34,8 @@ fi
   while [ "$1" != -- ]; do
     case $1 in
       cover)
-        # The working directory stays below the new mount, and so still leads to the covered files.
+        # Enter the folder first. The working directory then stays below the new mount, so that later steps can still
+        # reach the hidden files by relative paths.
         cd "$3"
         mount -n -t tmpfs -o "mode=$2" minos "$3"
         ;;

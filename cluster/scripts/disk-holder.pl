@@ -18,8 +18,9 @@
 # The three scripts named above are put before this one, and all four run as one program. It is Perl, because Node.js
 # cannot call ioctl, and uses no module, so Debian's `perl-base` is enough.
 #
-# The program must run in a mount namespace of its own. The image has no name, and the loop device clears itself. So the
-# kernel removes the mount, the device and the image when their last process ends, even after a kill.
+# The program must run in a mount namespace of its own. The image file is unlinked, and the loop device detaches itself
+# when it is no longer used. So the kernel removes the mount, the device and the image when their last process ends,
+# even after a kill.
 my ($folder, $device_name, $disk_bytes) = @ARGV;
 
 # Constants of Linux, from loop(4), linux/fs.h, linux/ext4.h, open(2) and errno(3).
@@ -42,6 +43,7 @@ my $STAT_SPECIAL_DEVICE = 6;
 my $STAT_ACCESS_TIME = 8;
 my $STAT_CHANGE_TIME = 10;
 
+# The most files that `watch_reads` watches, and the most changed files that the answer to a cut lists.
 my $MAX_WATCHED_FILES = 100;
 my $MAX_LISTED_CHANGES = 20;
 
@@ -64,7 +66,7 @@ $| = 1;
 $ENV{PATH} .= ":/usr/sbin:/sbin:/usr/bin:/bin";
 $SIG{$_} = sub { exit } for qw(HUP INT PIPE TERM);
 
-# A frozen file system would outlive this program, and processes that write to it could not even be killed.
+# Thaw the disk at exit. Otherwise it would stay frozen, and processes that write to it could not even be killed.
 END {
   thaw();
   unwatch_names();
@@ -78,7 +80,7 @@ sub run {
   if (!$pid) {
     open STDERR, ">&", STDOUT;
     exec(@command) or print $!;
-    # `exit` would run the END block in this child.
+    # The exec has failed. The child kills itself, because `exit` would run the END block.
     kill KILL => $$;
   }
 
@@ -87,7 +89,8 @@ sub run {
   return $output;
 }
 
-# Returns the handle, or dies unless its file is on our disk. No process can reuse the loop device while $loop is open.
+# Returns the handle, or dies unless its file is on our disk. Comparing the numbers of the devices is enough, because no
+# other process can reuse our loop device while $loop is open.
 sub checked_handle {
   my ($handle) = @_;
   my $is_ours = $loop && -b $loop && (stat $handle)[$STAT_DEVICE] == (stat $loop)[$STAT_SPECIAL_DEVICE];
@@ -122,7 +125,7 @@ sub thaw {
 # Connects the image to a free loop device, and sets $loop and $device.
 sub attach {
   open my $loops, "+<", "/dev/loop-control" or die "/dev/loop-control: $!\n";
-  # Another process may take the free device first.
+  # Another process may take the free device before we do, so this tries many times.
   for (1 .. 100) {
     my $number = 0 + (ioctl($loops, $LOOP_CTL_GET_FREE, 0) or last);
     $device = $device_name || "/dev/loop$number";
@@ -145,14 +148,15 @@ sub attach {
 }
 
 sub mount {
-  # While the file system from before a cut is mounted anywhere, a mount would return that dead one. So wait, for up to
-  # five seconds, until the device can be opened exclusively.
+  # While the file system from before a cut is still mounted anywhere, a new mount would get that same file system,
+  # which is shut down. So wait, for up to five seconds, until the device can be opened exclusively.
   for (my $tries = 0; !sysopen(my $alone, $device, $O_EXCL); $tries++) {
     $tries < 500 or die "another process or mount namespace still holds $device\n";
     select undef, undef, undef, 0.01;
   }
 
-  # noauto_da_alloc: by default, ext4 saves a file that replaces another although no program has synced it.
+  # By default, ext4 flushes a file that replaces another one, even if the program has not synced it. That would hide a
+  # missing sync, so noauto_da_alloc turns it off.
   run("mount", "-n", "-t", "ext4", "-o", "noinit_itable,noauto_da_alloc", $device, $folder);
   $synced_at = time;
 }
@@ -163,7 +167,8 @@ sub empty {
 }
 
 sub create {
-  # A new namespace has copies of all mounts. Copies of the disks of runs on Docker would keep those disks busy.
+  # A new namespace has copies of all mounts, including the disks of other runs on Docker. Those copies would keep the
+  # disks busy, so they are unmounted.
   open my $mounts, "<", "/proc/self/mounts" or die "mounts: $!\n";
   my @docker_disks = map m{^\S+ (\S+/volumes/minos-\S+-disk/_data) ext4 }, <$mounts>;
   eval { run("umount", "-nl", $_) } for @docker_disks;
@@ -182,13 +187,14 @@ sub create {
   empty();
 }
 
-# The current time, with fractions of a second. Perl's `time` has none, so `find` reads the time of its own new pipe.
+# The current time, with fractions of a second, which Perl's `time` lacks. `find` prints the modification time of its
+# own standard output, a pipe that `run` has just created.
 sub now {
   return run("find", "-L", "/proc/self/fd/1", "-printf", '%T@');
 }
 
-# The files that have data, as { written_at, path }, the last changed first. The times of the files show when the node
-# last wrote; the counters of the device would miss what is not synced.
+# The files that are not empty, as { written_at, path }, the last changed first. Their modification times show when the
+# node last wrote. The counters of the device could not show that, because unsynced writes do not reach it.
 sub newest_files {
   my $listing = run("find", $folder, "-xdev", "-type", "f", "-size", "+0", "-printf", '%T@ %p\0');
   my @files;
@@ -216,8 +222,8 @@ sub watch_reads {
   }
 }
 
-# Ends the watch. Of the files that the node has read since the last cut, it notes when the newest one was written, and
-# when the newest torn one was.
+# Ends the watch of `watch_reads`. Among the files that the node has read since the last cut, it finds the one that was
+# written last, and the torn one that was written last. It adds the times of these writes to the record of that cut.
 sub collect_reads {
   my @read = grep { (stat $_->{handle})[$STAT_ACCESS_TIME] > 0 } splice @watched;
   return if !@read;
@@ -252,8 +258,8 @@ sub change_as_json {
   return sprintf '{"file":"%s","what":"%s","offset":%d,"bytes":%d}', $escaped_path, $kind, $offset, $bytes;
 }
 
-# Adds a cut to @cuts, and returns `newest_files`. If they cannot be listed, the cut is not recorded and tests less,
-# which is no reason to fail it.
+# Adds a cut to @cuts, and returns `newest_files`. If the files cannot be listed, the cut takes place all the same. It
+# is then not recorded, so it does not count as having tested anything.
 sub record_cut {
   my ($had_new_names) = @_;
   my @files = eval {
@@ -265,7 +271,7 @@ sub record_cut {
   return @files;
 }
 
-# Returns the content of the marker, or "" if it is gone, and removes it.
+# Returns the content of the marker (see `cut`), or "" if it is gone, and removes it.
 sub take_marker {
   my ($path) = @_;
   my $content = "";
@@ -277,7 +283,8 @@ sub take_marker {
 }
 
 # Cuts the power, and answers with the JSON of a `CutResult` (cluster/parts.ts). The node must be dead.
-# $fate says what becomes of data that is not synced: drop, tear or zero; or flush, which keeps it as a control.
+# $fate says what becomes of data that is not synced: drop, tear or zero (unsynced-data.pl). The fate flush keeps all
+# data, for a control experiment.
 #
 # The marker proves that the cut has worked. It is a file that is written, but not synced, just before the shutdown.
 # So its content must be lost afterwards, or kept if the fate is flush.
@@ -292,9 +299,11 @@ sub cut {
   my @files = record_cut($had_new_names);
 
   open my $marker, ">", $marker_path or die "marker: $!\n";
-  # This commits the journal, as ext4 does every five seconds. So all names stay, and only data is lost.
+  # Syncing the folder commits the journal, as ext4 does every five seconds anyway. All present names of files then
+  # survive the cut, and only data is lost.
   run("sync", $folder) if $fate eq "tear" || $fate eq "zero" || defined $had_new_names;
-  # The times of files lag a little behind `time`, so one more second is included.
+  # Only files that have changed since the last full sync can lose data. The times of files lag a little behind `time`,
+  # so one more second is included.
   my @changed = $fate eq "flush" ? () : grep { (stat)[$STAT_CHANGE_TIME] >= $synced_at - 1 } map $_->{path}, @files;
   my @cached = remember_cache($scratch, @changed);
   syswrite $marker, $marker_text or die "marker: $!\n";
@@ -307,7 +316,8 @@ sub cut {
   open_root();
   my $marker_state = take_marker($marker_path) eq $marker_text ? "kept" : "lost";
 
-  # The seed decides how files are torn, but must not decide the text of the next marker.
+  # The seed decides how files are torn. Afterwards the generator is seeded at random again, so that two cuts with the
+  # same seed do not get the same text for their markers.
   srand $seed;
   my @lost = map apply_fate($scratch, $fate, $_), @cached;
   srand;

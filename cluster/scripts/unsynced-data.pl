@@ -131,7 +131,7 @@ sub apply_fate {
   my ($path, $size) = @$cached{qw(path size)};
   my ($inode, $stored_size) = (lstat $path)[1, 7];
 
-  # The file's name was not committed. Its data may well have been synced, under another name.
+  # The file has lost its name in the cut. If it had no dirty chunks, its data was synced and only the name is lost.
   if (!-f _ || $inode != $cached->{inode}) {
     return [$path, "dropped", 0, $size] if @{ $cached->{chunks} };
     return [$path, "name-lost", 0, 0];
@@ -147,15 +147,15 @@ sub apply_fate {
   }
   return if !@lost;
 
-  # A file system may store the new size of a file before its data.
+  # A file system may store the new size of a file before its data. To imitate that, the file is extended with zeros.
   if ($stored_size < $size && ($fate eq "zero" || $kept > 0 && rand() < $CHANCE_OF_FULL_SIZE)) {
     truncate $file, $size or die "$path: $!\n";
   }
 
   my $first = $lost[0];
   my $last = $lost[-1];
-  # Only zeros up to the file's end count as "zeroed". A preallocated file had its zeros before the write, so its reader
-  # meets nothing new.
+  # The change counts as "zeroed" only if the lost range reaches the end of the file, and begins with zeros. Zeros in
+  # the middle of a preallocated file were there before the write too, so they show the node nothing unusual.
   my $reaches_end = $last->{offset} + $last->{bytes} == $size;
   my $has_zeros = $reaches_end && read_at($file, $first->{from}, $first->{to} - $first->{from}) =~ /\A\0+\z/;
 

@@ -21,7 +21,8 @@ my ($folder_syncs, $has_new_names);
 my %handles;
 # For each folder, its durable names as { name => inode }. If they are unknown (undef), all its names stay.
 my %durable;
-# For each inode: { folder } in which it was first seen, { folder_syncs } at that time, and whether it { is_new }.
+# Where each inode comes from, as { folder, folder_syncs, is_new }: the folder in which it was first seen, the value of
+# $folder_syncs at that time, and whether it was created during the watch.
 my %origins;
 
 # A path that leads to the inode, whatever names it has now.
@@ -108,7 +109,7 @@ sub take_all_as_durable {
 
   hang();
   my $is_done = eval {
-    # The freeze is a sync of the whole disk, which proves that the trace works.
+    # The freeze has synced the whole disk, so the trace must show that sync. Otherwise the trace does not work.
     grep / ext4_sync_fs: /, new_events() or die "the kernel's trace does not show a sync\n";
     my @entries = walk(sub { $durable{ $_[0] } = require_list(@_) }, $root_inode, "");
     $origins{ $_->{inode} } = { folder => $_->{folder}, folder_syncs => $folder_syncs } for @entries;
@@ -139,7 +140,8 @@ sub note_events {
       walk(sub { }, $root_inode, "") if !$handles{$synced};
       $durable{$synced} = $handles{$synced} && list_folder($synced);
     }
-    # The whole disk was synced, or the kernel has lost events.
+    # Any other line means that the whole disk was synced, or that the kernel has lost events. Then all names must count
+    # as durable.
     else { return take_all_as_durable() }
   }
 }
@@ -218,11 +220,12 @@ sub is_unsynced {
   return 0 if !$inode || !$names || !$origin;
   # The name is durable.
   return 0 if ($names->{ $entry->{name} } // -1) == $inode;
-  # An older file without any durable name would vanish.
+  # The file is older than the watch, but no durable name of it is known. Taking its name back would make it vanish.
   return 0 if !$old && !$origin->{is_new};
-  # The file has a durable name outside the folder in which it began.
+  # The file has a durable name outside the folder in which it was first seen. So a move of it was synced at least in
+  # part, and its names are left alone.
   return 0 if grep { $_->{folder} != $origin->{folder} } @{ $old // [] };
-  # A move between folders counts as durable once any folder was synced.
+  # A move between folders counts as durable if any folder was synced since the file was first seen.
   return !has_moved($entry) || $origin->{folder_syncs} == $folder_syncs;
 }
 
@@ -233,9 +236,9 @@ sub entries_to_undo {
   my %exists = map { ($_ => 1) } $root_inode, map $_->{inode}, @$entries;
   my @candidates = grep { is_unsynced($_, $old_names) } @$entries;
 
-  # A name that stays may keep another from going back, so this repeats until no candidate drops out.
+  # A candidate that cannot be undone may block the undoing of another, so this repeats until no candidate drops out.
   while (1) {
-    # The keys are the candidates themselves, and their inodes.
+    # This set has two kinds of keys: the references to the candidates, and their inode numbers.
     my %is_undone = map { ($_ => 1, $_->{inode} => 1) } @candidates;
 
     my @possible = grep {
@@ -252,7 +255,8 @@ sub entries_to_undo {
       my $replaced = $durable{ $entry->{folder} }{ $entry->{name} };
       my $can_restore = !defined $replaced || $replaced && ($is_undone{$replaced} || -f $handles{$replaced});
 
-      # A new folder must not vanish with what was durable elsewhere.
+      # Undoing a new folder removes all that is in it. So the folder stays if it holds an entry that was moved there
+      # from elsewhere and is not moved back, or an entry that is not tracked, such as a symbolic link.
       my $is_new_folder = $entry->{is_folder} && !$old;
       my $holds_others = $is_new_folder && grep {
         my $is_inside = index($_->{path}, "$entry->{path}/") == 0;
@@ -269,8 +273,8 @@ sub entries_to_undo {
 
 # Ends the watch, and takes back the names that are not durable: new names vanish, renamed files go back, and replaced
 # files return. What the node has removed stays removed. The node must be dead.
-# Returns whether any name was new, and then [path, kind, offset, bytes] for each undone name; or nothing without a
-# watch.
+# Returns a list: first whether the watch has seen any new name, and then [path, kind, offset, bytes] for each name that
+# was taken back. Without a watch, the list is empty.
 sub undo_names {
   my ($folder) = @_;
   return if !$trace;
@@ -286,7 +290,7 @@ sub undo_names {
   my @changes = map [$_->{path}, "name-undone", 0, $_->{is_folder} ? 0 : (stat $handles{ $_->{inode} })[7]], @undone;
 
   # Names may have been swapped, so all entries move to a temporary folder before any gets an old name back.
-  # There, the address of an entry's hash serves as a unique name.
+  # There, each entry is named by the address of its Perl hash (0 + $entry), which is unique.
   my $aside = "$folder/.minos-names";
   mkdir $aside or die "$aside: $!\n";
   for my $entry (@undone) {

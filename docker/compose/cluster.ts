@@ -279,15 +279,15 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   }
 
   /** Whether nothing in the file says that the node is a server, so that it may be a job that ends by design. */
-  readonly #mayBeJob = ({ node }: ServiceNode): boolean => this.designOf(node).isDeclaredServer === false;
+  readonly #mayBeJob = ({ node }: ServiceNode): boolean => this.exitsByDesignOf(node).isDeclaredServer === false;
 
   /** Returns what the file says about the node's exits. `judgeEnd` uses this to decide whether an exit is a crash. */
-  protected override designOf(node: NodeName): Evidence {
+  protected override exitsByDesignOf(node: NodeName): Evidence {
     const { model, roles } = this.options.project;
     const service = model.services[node] ?? {};
     const hasCheck = healthCommandOf(this.member(node).inspection) !== null;
     return {
-      mayExit: roles.mayExit.includes(node) || super.designOf(node).mayExit === true,
+      mayExit: roles.mayExit.includes(node) || super.exitsByDesignOf(node).mayExit === true,
       restartPolicy: restartPolicyOf(service),
       isDeclaredServer: roles.servers.includes(node) || firstPortOf(service) !== 0 || hasCheck,
     };
@@ -298,7 +298,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     super.publish(event);
     if (event.type !== "exited" || event.expected || event.unknown !== undefined || event.code === null) return;
 
-    const { restartPolicy, mayExit } = this.designOf(event.node);
+    const { restartPolicy, mayExit } = this.exitsByDesignOf(event.node);
     const line = `if ${event.node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
     const mayBeDesign = mayExit !== true && event.panic?.isCertain !== true && !this.damaged.has(event.node);
     if (restartPolicy !== undefined && mayBeDesign) this.emit({ type: "output", line });
@@ -325,7 +325,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (status === undefined) return super.status(node, signal);
     // A client may be unable to tell a status before its set-up, which runs only when all nodes are ready.
     if (this.stage === "booting") return { node, ready: true, groups: [] };
-    return this.toJudge(await unlessAborted(signal, status(node, signal)));
+    return this.withoutUntrustedLog(await unlessAborted(signal, status(node, signal)));
   }
 
   readonly processes: Processes = { ...this.realProcesses, suspendNow: (node) => this.member(node).suspendNow() };

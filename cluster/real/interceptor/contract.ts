@@ -31,24 +31,27 @@ export const pointCalls = [
 export type Point = string;
 
 /**
- * How a call can fail. A `short` write stores only its first part. After `short-ENOSPC`, the next write there fails
- * too.
+ * How a call can fail. A `short` write stores only its first part. `short-ENOSPC` is a short write after which the next
+ * write at the same point fails with ENOSPC, as on a disk that has just become full.
  */
 export const callErrors = ["EIO", "ENOSPC", "short", "short-ENOSPC"] as const;
 export type CallError = (typeof callErrors)[number];
 
 /** What an interceptor does when its node reaches a point. */
 export interface InterceptorOrder {
-  /** `*` matches any text. */
+  /** The point at which to hold a call. In it, `*` matches any text. */
   readonly point: Point;
-  /** More points that the order accepts; the first call at any of them is held. Names beyond 4 kB are left out. */
+  /**
+   * Further points that match. The first call at any of the points is held. The interceptor reads only the first 4 kB
+   * of the list.
+   */
   readonly others?: readonly Point[];
   /** The number of matching calls that pass before one is held. */
   readonly skip: number;
   /**
-   * - `hold`: this call and later ones at the same point wait.
-   * - `hang`: this call and all later changes of files wait. The node still talks and logs.
-   * - `hang-write`: like `hang`, but only a write that is large enough to be cut short can reach the order.
+   * - `hold`: the matching call waits, and so do later calls at the same point.
+   * - `hang`: the matching call waits, and so do all later changes of files. The node still uses the network and logs.
+   * - `hang-write`: like `hang`, but only a write that is large enough to be cut short counts as matching.
    */
   readonly act: "hold" | "hang" | "hang-write";
 }

@@ -8,17 +8,20 @@ import { readdirSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import type { Evidence } from "../../crashes.js";
 
-/** A program that gives up over a failed call has ended by then. */
+/** A program that gives up because of a failed call is assumed to exit within this time. */
 const endsWithinMs = 5_000;
 
 export class Interruptions {
   /**
    * Whether an interrupted call can fail at all, because some handler lacks SA_RESTART. In Go programs, signals
-   * interrupt calls all the time, but no handler lacks the flag.
+   * interrupt calls all the time, but all handlers have the flag, so the kernel restarts each call.
    */
   canFail = false;
+  /** When the last call was interrupted that may have failed. */
   #lastAtMs = -Infinity;
+  /** Whether an interruption was noticed only after the node's exit, so that its time is unknown. */
   #isAtExit = false;
+  /** Whether no signal handler ran at the end of the last pause, so that the pause has made no call fail. */
   #wasPauseHarmless = false;
 
   /**
@@ -35,15 +38,21 @@ export class Interruptions {
     return isFirst;
   }
 
+  /** Call this before the node is paused. The pause counts as harmful until `beforeResume` finds otherwise. */
   beforePause(): void {
     this.#wasPauseHarmless = false;
   }
 
-  /** A pause interrupts calls in every busy program. The kernel restarts them, unless a handler runs on resuming. */
+  /**
+   * Call this with the node's processes, just before they are resumed. A pause interrupts calls in any busy program.
+   * The kernel restarts these calls, unless a signal handler runs when the process resumes. So this checks for
+   * handlers.
+   */
   beforeResume(pids: readonly number[]): void {
     this.#wasPauseHarmless = pids.length > 0 && !pids.some(mayRunHandler);
   }
 
+  /** What is known about interrupted calls, for judging an exit now. Undefined if no such call can fail. */
   get evidence(): Evidence["interruptedCall"] {
     if (!this.canFail) return undefined;
     if (performance.now() - this.#lastAtMs < endsWithinMs) return "recently";

@@ -13,6 +13,7 @@ type AskInterceptor = (request: string) => Promise<string | false>;
 /** The interval between the steps of a drifting time of day. */
 const driftStepMs = 50;
 
+/** The advice for an obstacle that the user cannot remove. */
 const leaveOut = "leave the faults of clocks out";
 /** The explanation of each obstacle that the interceptor can report. In `why`, `%` stands for the program's name. */
 const obstacles: Readonly<Record<string, ClockObstacle>> = {
@@ -71,7 +72,10 @@ export class NodeClock {
     private readonly ask: AskInterceptor,
   ) {}
 
-  /** Gives the clock to a new interceptor. The monotonic clock keeps the lead that it had before the restart. */
+  /**
+   * Sends the settings to the interceptor of a node that has just started. The monotonic clock keeps its lead, the time
+   * by which it was ahead of the machine's clock before the restart.
+   */
   handOver(): void {
     const leadUs = Math.ceil(this.#leadAt(machineNowMs()) * 1e3);
     void this.ask(`make-clock ${Number(this.hasRate)} ${leadUs}`);
@@ -88,6 +92,7 @@ export class NodeClock {
     const beganMs = performance.now();
     if (trouble?.how === "drift")
       this.#updateOffsetEvery(driftStepMs, () => (trouble.msPerS * (performance.now() - beganMs)) / 1e3);
+    // A strobe jumps back and forth: subtracting the current offset turns `trouble.offsetMs` into 0, and 0 back again.
     if (trouble?.how === "strobe") this.#updateOffsetEvery(trouble.periodMs, () => trouble.offsetMs - this.#offsetMs);
 
     return this.#send(trouble !== null && "offsetMs" in trouble ? trouble.offsetMs : 0);
@@ -100,6 +105,7 @@ export class NodeClock {
     return parseReading(answer);
   }
 
+  /** Stops the steps of a drift or a strobe. The offset stays as it is. */
   stop(): void {
     clearInterval(this.#timer);
   }
@@ -116,7 +122,8 @@ export class NodeClock {
     const rateInMillionths = Math.round(rate * 1e6);
     const answer = await this.ask(`set-clock ${offsetUs} ${rateInMillionths}`);
 
-    // A paused interceptor changes the rate later than it was asked to, so only its answer tells the lead.
+    // The interceptor may apply the new rate much later than it was sent, for example if it is paused. So the lead is
+    // taken from its answer, and is computed here only if there is no interceptor.
     const reading = answer === false ? undefined : parseReading(answer);
     const machineMs = reading?.machineMs ?? machineNowMs();
     this.#lead = { ms: reading?.monotonicAheadMs ?? this.#leadAt(machineMs), atMs: machineMs, rate };

@@ -3,7 +3,7 @@
 //
 // Each start of the node (an incarnation) runs under a new interceptor process, which connects to a Unix socket in a
 // folder that this class owns. Such a connection is a session. The class outlives the sessions, and gives each new one
-// the pending order and the node's clock.
+// the node's clock and any pending order (an instruction to hold the node at a crash point).
 //
 // The interceptor is Minos' own tool, so the system must never be blamed for it. If the interceptor dies, does not
 // answer or cannot keep the clock, the run ends with an error, and the node's exit is not counted as a crash.
@@ -25,7 +25,9 @@ import { Interruptions } from "./interruptions.js";
 import { NodeClock, obstacleOf, type ClockObstacle } from "./node-clock.js";
 import { complaintIn, interceptorFailureCode, interceptorProgram, placeProgram } from "./program.js";
 
+/** An interceptor that takes longer to answer a request has failed. */
 const answerWithinMs = 10_000;
+/** The limit for the name of a point, and for an incomplete line from the interceptor. */
 const maxLineLength = 1_000;
 
 /** For each error: the request that injects it, and how `FailedBytes` names the result. */
@@ -50,8 +52,11 @@ export interface NodeInterceptorOptions {
   readonly directory: string;
   /** Some of `crash-points`, `clock` and `clock-rate`. Only the calls that these abilities need are intercepted. */
   readonly abilities: readonly CapabilityName[];
+  /** Gets the events about crash points. */
   readonly report: (event: InterceptorEvent) => void;
+  /** Is told when the node may exit through no fault of its own. */
   readonly exits: ExpectedExits;
+  /** Gets notices and errors for the run. */
   readonly emit: (event: ClusterEvent) => void;
 }
 
@@ -71,22 +76,36 @@ interface Session {
 export class NodeInterceptor {
   /** The folder with the program and its sockets. All users may read it, but the folder above it is private. */
   readonly folder: string;
-  /** True if the container has CAP_SYS_PTRACE only for the interceptor, which then takes it from the node. */
+  /**
+   * True if Minos has given the container CAP_SYS_PTRACE only for the interceptor's sake. The interceptor then drops
+   * that capability from the node's process.
+   */
   isPtraceLent = false;
+  /** Set when the whole cluster has booted. An obstacle to the clock refuses the run before that, and ends it after. */
   hasBooted = false;
   readonly #clock: NodeClock | undefined;
+  /** The first reason that was reported why the node's clock cannot work. */
   #obstacle: ClockObstacle | null = null;
-  /** Reports of programs that asked for io_uring, which a node's clock rules out. Most programs do without it. */
+  /**
+   * The interceptor's reports of programs to which it has refused io_uring, whose time-outs it cannot translate to the
+   * node's clock. Most programs then fall back to epoll, so a refusal becomes an obstacle only if the node exits.
+   */
   readonly #refusedIoUring = { atBoot: new Set<string>(), later: new Set<string>() };
+  /** The bytes of the interceptor's executable, to notice if the copy in `folder` is removed or changed. */
   readonly #program = readFileSync(interceptorProgram());
   readonly #folderDescriptor: number;
   readonly #servers: Server[] = [];
   #session: Session | null = null;
-  /** A socket that is never read. The interceptor puts a copy of its seccomp listener in it, to keep that open. */
+  /**
+   * A socket that is never read. The interceptor sends a copy of its seccomp listener into it, which keeps the listener
+   * open if the interceptor dies. Otherwise all file calls of the node would then fail with ENOSYS.
+   */
   #listenerKeeper: Socket | null = null;
   #orderForNextStart: InterceptorOrder | null = null;
   #lastRequestNumber = 0;
+  /** Whether Minos is ending the node, so that the end of the interceptor is no failure. */
   #isEndExpected = false;
+  /** Whether the user was told that the kernel does not let the interceptor look into a process. */
   #hasReportedDenial = false;
   /** Whether this incarnation may end without blame, because it met an injected error or its interceptor failed. */
   #mayEnd = false;
@@ -108,7 +127,10 @@ export class NodeInterceptor {
     );
   }
 
-  /** Listens on the two sockets to which each interceptor connects. Call this before the node starts. */
+  /**
+   * Listens on the two sockets to which each interceptor connects: `orders` for requests and answers, and `safe` for
+   * the copy of its listener. Call this before the node starts.
+   */
   async open(): Promise<void> {
     await this.#listen("orders", (socket) => this.#beginSession(socket));
     await this.#listen("safe", (socket) => {
@@ -117,13 +139,15 @@ export class NodeInterceptor {
     });
   }
 
-  /** Lets a local node of another group reach the interceptor. */
+  /**
+   * Lets a local node that runs as another user reach the interceptor's files. `group` is that user's Unix group id.
+   */
   admit(group: number): void {
     chownSync(this.options.directory, -1, group);
     chmodSync(this.options.directory, 0o710);
   }
 
-  /** The words to put before the node's command. Give both paths as the node sees them. */
+  /** The arguments to put before the node's command. Give both paths as the node sees them. */
   args(dataDirectory: string, folder = this.folder): readonly string[] {
     return [join(folder, "minos-interceptor"), folder, dataDirectory];
   }
@@ -154,7 +178,8 @@ export class NodeInterceptor {
     this.#expectExitAfter(`${error} at ${point}`);
 
     const isSync = point.startsWith("sync ");
-    // `mark` answers with the device and inode of the file, or with nothing if its data cannot be dropped safely.
+    // The request `mark` chooses the held sync as the one that fails. Its answer is the device and inode of the file,
+    // or is empty if the file's data cannot be dropped safely.
     const inode = isSync && disk !== undefined ? await ask("mark") : false;
     const lost = inode === false || inode === "" ? undefined : await disk?.loseUnsynced(inode);
 
@@ -167,6 +192,7 @@ export class NodeInterceptor {
     return [{ file, what, offset: Number(offset), bytes: Number(bytes) }];
   }
 
+  /** See `Interceptors.release`. */
   async release(): Promise<void> {
     this.#orderForNextStart = null;
     if (this.#session?.order) await this.#awaitAnswer(this.#session, this.#sendOrder(this.#session, null));
@@ -191,8 +217,8 @@ export class NodeInterceptor {
   }
 
   /**
-   * Why the node's clock cannot work, as far as the boot has shown it. `hasFailed` says that some node did not boot.
-   * Only then, and only if this node has ended, is a refusal of io_uring taken as an obstacle.
+   * Why the node's clock cannot work, as far as the boot has shown it, or null. `hasFailed` says that some node did not
+   * boot. A refusal of io_uring counts as an obstacle only in that case, and only if this node has exited.
    */
   obstacleAtBoot(hasFailed: boolean): ClockObstacle | null {
     const [refusal] = hasFailed && this.#session === null ? this.#refusedIoUring.atBoot : [];
@@ -200,8 +226,8 @@ export class NodeInterceptor {
   }
 
   /**
-   * Calls `pause`, which pauses the node. A thread whose call is held could not stop, so the interceptor first makes
-   * such threads restart their calls (`rest`). It holds them again when it continues (`work`).
+   * Calls `pause`, which pauses the node. A thread whose call is held could not be stopped. So the request `rest` first
+   * makes such threads begin their calls anew, and the request `work` lets the interceptor hold these calls again.
    */
   async pausing<T>(pause: () => Promise<T>): Promise<T> {
     const session = this.#session;
@@ -244,7 +270,10 @@ export class NodeInterceptor {
     this.#isEndExpected = false;
   }
 
-  /** Finds out whether the interceptor has caused this end. Call it before the end is judged. */
+  /**
+   * Call this before an exit or a panic of the node is judged. If the interceptor has caused it, this ends the run with
+   * an error, so that the system is not blamed.
+   */
   inspect(end: NodeEnd): void {
     const isExit = end.type === "exited";
     const complaint = isExit && end.code === interceptorFailureCode ? complaintIn(end.logTail) : null;
@@ -254,7 +283,8 @@ export class NodeInterceptor {
     const [refusal] = this.#refusedIoUring.later;
     if (refusal !== undefined) return this.#recordObstacle(refusal);
 
-    // The node starts through this program, so it cannot start without it.
+    // The node is started through the copy of the interceptor. If that copy is gone or changed, the exit may be due to
+    // it.
     const path = join(this.folder, "minos-interceptor");
     if (isExit && !orElse(false, () => readFileSync(path).equals(this.#program)))
       this.#reportFailure(`has lost its program: ${path} was removed or changed`);
@@ -271,7 +301,7 @@ export class NodeInterceptor {
   }
 
   async #listen(name: string, accept: (socket: Socket) => void): Promise<void> {
-    // An error closes the socket, and that is noticed.
+    // An error of a connection can be ignored here, because it closes the socket, and `#beginSession` handles that.
     const server = createServer({ pauseOnConnect: true }, (socket) => accept(socket.on("error", () => undefined)));
     this.#servers.push(server);
     // The address of a Unix socket has at most 108 bytes. The path through /proc is short, wherever the folder is.
@@ -297,7 +327,8 @@ export class NodeInterceptor {
       for (const line of lines) this.#handleLine(session, line);
     });
 
-    // A write to an interceptor that has just ended fails and discards its last lines. Only a read proves its death.
+    // If the interceptor has just ended, a write to it fails, and its unread lines are discarded. The line `ended` may
+    // be among them. So after a failed write, a missing `ended` does not prove that the interceptor has died early.
     let mayHaveLostLines = false;
     socket.once("error", ({ syscall }: NodeJS.ErrnoException) => {
       mayHaveLostLines = syscall === "write";
@@ -317,6 +348,7 @@ export class NodeInterceptor {
     void this.#ask(session, `start ${Number(watchesFiles)} ${Number(this.isPtraceLent)}`);
   }
 
+  /** Handles one event or answer from the interceptor. program/orders.h lists them. */
   #handleLine(session: Session, line: string): void {
     const { node, report, emit } = this.options;
     const [, type, digits, text = ""] = eventLine.exec(line) ?? [];
@@ -364,7 +396,10 @@ export class NodeInterceptor {
     }
   }
 
-  /** A program that has booted without io_uring does not need it, so a later refusal to it explains no exit. */
+  /**
+   * Records that a program was refused io_uring. If the same program was refused during the boot and has come up
+   * nevertheless, it does not need io_uring. A later refusal then explains no exit, and is not recorded.
+   */
   #recordRefusedIoUring(report: string): void {
     const { atBoot, later } = this.#refusedIoUring;
     if (atBoot.has(report)) return;
@@ -372,13 +407,17 @@ export class NodeInterceptor {
     else atBoot.add(report);
   }
 
-  /** Ends a run that has booted, because a correct node could fail if only some of its waits follow its clock. */
+  /**
+   * Records why the node's clock cannot work. After the boot this ends the run, because even a correct node could fail
+   * if only some of its waits follow its clock.
+   */
   #recordObstacle(report: string): void {
     this.#obstacle ??= obstacleOf(this.options.node, report);
     const { why, advice } = this.#obstacle;
     if (this.hasBooted) this.#reportFailure(`cannot keep the node's clock: ${why}; ${advice}`);
   }
 
+  /** Replaces the session's order, or ends it with null. */
   #sendOrder(session: Session, order: InterceptorOrder | null): Promise<string | false> {
     const points = [order?.point, ...(order?.others ?? [])].join("\t");
     const request = order === null ? "release" : `${order.act} ${order.skip} ${points}`;
@@ -387,6 +426,7 @@ export class NodeInterceptor {
     return answer;
   }
 
+  /** Sends a request. Resolves to its answer, or to false if the interceptor ends first. */
   #ask({ socket, waiting }: Session, request: string): Promise<string | false> {
     const number = ++this.#lastRequestNumber;
     if (!socket.writable) return Promise.resolve(false);
@@ -395,8 +435,8 @@ export class NodeInterceptor {
   }
 
   /**
-   * Waits for an answer, which is false if the interceptor has ended. It does not wait for a paused interceptor: that
-   * one reads its requests before it answers another call, so the request is as good as carried out.
+   * Waits for an answer, which is false if the interceptor has ended. For a paused interceptor it returns "" at once.
+   * Such an interceptor will read its requests before it lets another call pass, so the node cannot act before them.
    */
   async #awaitAnswer({ isPaused }: Session, pendingAnswer: Promise<string | false>): Promise<string | false> {
     const answer = isPaused ? "" : await within(answerWithinMs, pendingAnswer);
@@ -404,6 +444,7 @@ export class NodeInterceptor {
     return answer;
   }
 
+  /** Excuses any exit or panic of this incarnation. `cause` says why, for the notice about a panic. */
   #expectExitAfter(cause: string): void {
     const { exits, node } = this.options;
     this.#mayEnd = true;

@@ -11,7 +11,10 @@ import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Interc
 import { NodeInterceptor } from "./node-interceptor.js";
 import { unsupportedByInterceptors } from "./program.js";
 
-/** Listeners learn at most this many distinct crash points of files, and as many of log lines. */
+/**
+ * Listeners are told about at most this many distinct crash points of files, and as many of log lines. The limit guards
+ * against a node whose file names or log lines never repeat.
+ */
 const maxPoints = 512;
 
 export class RealInterceptors implements Interceptors {
@@ -49,25 +52,29 @@ export class RealInterceptors implements Interceptors {
     return this.#interceptors.get(node);
   }
 
+  /** The node's clock. Throws ClusterError unless the run has faults of clocks. */
   clockOf(node: NodeName): NodeInterceptor["clock"] & object {
     return requireBooted(this.of(node)?.clock, "clocks that can be changed");
   }
 
-  /** Gives each node an interceptor, if one of the prepared abilities needs it. */
+  /** Gives each node an interceptor, if the run needs one. `prepared` lists the abilities that its faults will use. */
   async open(nodes: readonly NodeName[], directoryOf: (node: NodeName) => string, prepared: readonly CapabilityName[]) {
     const abilities = prepared.filter((name) => name in unsupportedByInterceptors());
     if (abilities.length === 0) return;
 
     const report = (event: InterceptorEvent) => this.#report(event);
-    const shared = { exits: this.exits, emit: this.emit, report, abilities };
+    const commonOptions = { exits: this.exits, emit: this.emit, report, abilities };
     for (const node of nodes) {
       const directory = join(directoryOf(node), "interceptor");
-      this.#interceptors.set(node, new NodeInterceptor({ ...shared, node, directory }));
+      this.#interceptors.set(node, new NodeInterceptor({ ...commonOptions, node, directory }));
     }
     await allOrFirstError([...this.#interceptors.values()].map((interceptor) => interceptor.open()));
   }
 
-  /** Throws if the boot has shown that a clock cannot work. Any later obstacle to a clock ends the run instead. */
+  /**
+   * Call this when the cluster has booted. Throws UsageError if the boot has shown that a node's clock cannot work. If
+   * that shows only later, it ends the run with an error instead.
+   */
   endBoot(): void {
     const refusal = this.refusalOfClocks(false);
     if (refusal !== null) throw refusal;
@@ -83,7 +90,7 @@ export class RealInterceptors implements Interceptors {
     return null;
   }
 
-  /** Calls `pause`, which pauses the node, after its interceptor has prepared for that. */
+  /** Calls `pause`, which pauses the node, once the node's interceptor is ready for the pause. */
   pausing<T>(node: NodeName, pause: () => Promise<T>): Promise<T> {
     return this.of(node)?.pausing(pause) ?? pause();
   }

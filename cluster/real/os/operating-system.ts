@@ -8,7 +8,7 @@ export interface ProcessFacts {
   /** The pid of the parent. */
   readonly parent: number;
   readonly state: "running" | "paused" | "exited";
-  /** A number that grows with time; distinguishes processes with the same pid. */
+  /** When the process began, as a number whose unit depends on the system. It tells processes with one pid apart. */
   readonly startTime: string;
   readonly cpuTimeMs: number;
   readonly residentBytes: number;
@@ -21,13 +21,17 @@ export interface ProcessTable {
   factsOf(pid: number): ProcessFacts | null;
   /** The program and its arguments, joined by spaces. The environment may follow. */
   commandOf(pid: number): string;
-  /** The `NAME=value` entries with which the process started, perhaps among other words. None for another user's. */
+  /**
+   * The `NAME=value` entries with which the process started. On macOS, the list also has the words of its command. For
+   * a process of another user, it has no entries.
+   */
   environmentOf(pid: number): readonly string[];
   /** The hard limit of resident memory in bytes; null if there is none, or it cannot be read. */
   residentLimitOf(pid: number): bigint | null;
 }
 
 export interface OpenSocket {
+  /** Whether the process has this socket open. */
   isHeldBy(pid: number): boolean;
 }
 
@@ -45,7 +49,9 @@ export interface PortRange {
 
 /** A method throws if it cannot get its answer, because an empty answer would suggest that a node is gone. */
 export interface OperatingSystem {
-  /** A table that has at least the given processes, if they exist. Without `pids`, it has those of all users. */
+  /**
+   * A table that has at least the given processes, if they exist. Without `pids`, it has all processes of all users.
+   */
   processes(pids?: readonly number[]): Promise<ProcessTable>;
   /** Like `processes`, but blocks. Never call it while clients run. */
   processesSync(pids?: readonly number[]): ProcessTable;
@@ -53,11 +59,14 @@ export interface OperatingSystem {
   listeners(ports: readonly number[]): Promise<readonly OpenSocket[]>;
   /** For each connection, the socket of the side that opened it (`from`), or null if that socket is closed. */
   diallers(connections: readonly TcpConnection[]): Promise<readonly (OpenSocket | null)[]>;
-  /** Leaves out each process that traces another of these. A traced process can stop only while its tracer runs. */
+  /**
+   * Returns `pids` without the processes that trace another of them (ptrace). A pause must leave such a tracer running,
+   * because a traced process can stop only with its tracer's help.
+   */
   withoutTracers(pids: readonly number[]): readonly number[];
   /** A range that contains all ports that the kernel gives to outgoing connections. */
   ephemeralPorts(): PortRange;
-  /** Opaque; changes when the machine boots. */
+  /** A text that identifies the current boot of the machine. */
   bootId(): string;
 }
 

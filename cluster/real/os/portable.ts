@@ -7,12 +7,16 @@ import { findProgram } from "../programs.js";
 import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable } from "./operating-system.js";
 import { batched } from "./turns.js";
 
-/** A start time must not depend on the user's language or time zone. Paths may be in UTF-8. */
+/** The environment of the tools. It fixes their language and time zone, and lets them print paths in UTF-8. */
 const env = { TZ: "UTC", LC_CTYPE: process.platform === "linux" ? "C.UTF-8" : "UTF-8" };
 const runOptions = { encoding: "utf8", env, maxBuffer: 64 << 20 } as const;
-/** A failed tool is run again, because Ctrl-C kills it too, and Minos must still heal and end its nodes then. */
+/**
+ * A failed tool is run up to this many times. Ctrl-C in a terminal kills a running ps too, and Minos still needs the
+ * answer to stop its nodes.
+ */
 const maxTries = 4;
 const retryPauseMs = 100;
+/** A tool that takes longer has hung. It is then not tried again for `avoidHungToolForMs`. */
 const answerWithinMs = 20_000;
 const avoidHungToolForMs = 120_000;
 
@@ -37,7 +41,10 @@ function assertNotHung(name: Tool): void {
   if (performance.now() - (hungAtMs.get(name) ?? -Infinity) < avoidHungToolForMs) throw hangError(name);
 }
 
-/** Replaces the error of Node.js, which quotes the tool's output and with it the environments of other programs. */
+/**
+ * The error for a failed tool. The error of Node.js is not passed on, because it quotes the tool's output, which has
+ * the environments of other programs and so perhaps their secrets.
+ */
 const failureError = (name: Tool, signalOrCode: unknown, stderr: string): ClusterError =>
   new ClusterError(
     `${name} keeps failing (${stderr.trim().split("\n")[0]?.slice(0, 200) || `it ended with ${String(signalOrCode)}`})`,
@@ -62,7 +69,8 @@ function runOnce(name: Tool, args: readonly string[]): Promise<string | ClusterE
       resolve(error === null || foundNothing ? output : failureError(name, error.signal ?? error.code, stderr));
     });
 
-    // The time-out of `execFile` would wait for the end, and the kernel may hold a process for ever.
+    // The option `timeout` of `execFile` is not used, because it waits until the killed tool has ended. A tool that is
+    // stuck in the kernel may never end.
     const timer = setTimeout(() => {
       hungAtMs.set(name, performance.now());
       child.kill("SIGKILL");
@@ -87,7 +95,7 @@ function runSync(name: Tool, args: readonly string[]): string {
 
 function psArguments(pids?: readonly number[]): readonly string[] {
   const columns = ["pid", "ppid", "rss", "stat", "time", "lstart", "command"].flatMap((name) => ["-o", `${name}=`]);
-  // With our own pid, ps always finds a process. So exit code 1 always means an error.
+  // ps exits with 1 if it finds no process. Adding our own pid rules that out, so that exit code 1 means an error.
   const selection = pids === undefined ? ["-A"] : ["-p", [...new Set([process.pid, ...pids])].join()];
   const withEnvironment = process.platform === "linux" ? "e" : "-E";
   return [withEnvironment, "-ww", ...selection, ...columns];
@@ -118,7 +126,7 @@ export function parsePs(text: string): ProcessTable {
     pids: () => [...rows.keys()],
     factsOf: (pid) => rows.get(pid)?.facts ?? null,
     commandOf,
-    // ps does not show where the arguments end and the environment begins.
+    // ps does not show where the arguments end and the environment begins, so this returns the words of both.
     environmentOf: (pid) => commandOf(pid).split(" "),
     residentLimitOf: () => null,
   };
@@ -156,7 +164,7 @@ const allProcesses = batched<void, ProcessTable>(async () => parsePs(await run("
 const processesByPid = batched<readonly number[], ProcessTable>(async (pids) =>
   parsePs(await run("ps", psArguments(pids.flat()))),
 );
-// Numbers instead of names (-n -P -l), no calls that may block (-b), and no warnings (-w).
+// The options of lsof ask for numbers instead of names (-n -P -l), no calls that may block (-b), and no warnings (-w).
 const allSockets = batched<void, ReadonlyMap<string, readonly number[]>>(async () =>
   parseLsof(await run("lsof", ["-nPlbw", "-iTCP"])),
 );
@@ -190,7 +198,8 @@ export const portableSystem: OperatingSystem = {
   withoutTracers: (pids) => pids,
   // Covers the defaults of macOS (from 49,152) and Linux.
   ephemeralPorts: () => ({ from: 32_768, to: 65_535 }),
-  // Not kern.boottime: it moves when the clock is set, and all living runs would look dead.
+  // kern.boottime would not do, because it changes when the clock is set. ../ownership.ts would then take all living
+  // runs for those of an earlier boot, and so for dead.
   bootId: () =>
     runSync("sysctl", ["-n", process.platform === "linux" ? "kernel.random.boot_id" : "kern.bootsessionuuid"]).trim(),
 };

@@ -34,7 +34,7 @@ export const procSystem: OperatingSystem = {
       .map(({ inode }) => inode)
       .map(socketsByInode()),
   async diallers(connections) {
-    // A JVM dials 127.0.0.1 from an IPv6 socket, whose addresses have a prefix.
+    // A JVM dials 127.0.0.1 from an IPv6 socket, so each pattern also allows the prefix of an IPv4-mapped address.
     const patterns = connections.map(({ from, to }) => new RegExp(`${hexOf(from)} (?:0{16}FFFF0000)?${hexOf(to)} `));
     const inodes = (await findRows(patterns)).map((row) => (row === null ? closedInode : parseTcpSocket(row).inode));
     const socketOf = socketsByInode();
@@ -57,12 +57,12 @@ export function readProcess(pid: number): ProcessFacts | null {
   if (text === null) return null;
   const { threads, ...facts } = parseStat(text);
 
-  // If the main thread has ended, the process looks dead. But other threads still hold its ports
-  // and files.
+  // If the main thread has ended, the process looks dead, although its other threads still hold its ports and files.
+  // So the state of those threads counts then.
   return facts.state === "exited" && threads > 1 ? { ...facts, state: stateOfThreads(pid) } : facts;
 }
 
-/** Parses proc_pid_stat(5), and uses its numbers for the fields. */
+/** Parses the text of /proc/<pid>/stat. The fields are numbered as in proc_pid_stat(5). */
 export function parseStat(text: string): ProcessFacts & { readonly threads: number } {
   // Field 2 is the name in parentheses, which may itself hold parentheses and spaces. So splitting begins at field 3.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
@@ -104,7 +104,10 @@ export function listPids(): readonly number[] {
     .map(Number);
 }
 
-/** A process's hard limit of resident memory, or null. Linux does not enforce this limit, so it can serve as a mark. */
+/**
+ * A process's hard limit of resident memory, or null. Linux does not enforce this limit, and children inherit it. So
+ * cluster/local/marks.ts uses its value to recognize the processes of a node.
+ */
 function residentLimitOf(pid: number): bigint | null {
   const limit = /^Max resident set +\S+ +(\d+) /m.exec(readText(`/proc/${pid}/limits`) ?? "")?.[1];
   return limit === undefined ? null : BigInt(limit);
@@ -121,7 +124,7 @@ export function hasCapability(name: keyof typeof capabilityBits): boolean {
 
 export interface TcpSocket {
   readonly state: "listening" | "established" | "other";
-  /** As the kernel writes them: hexadecimal, `0100007F` is 127.0.0.1. */
+  /** The two IP addresses in the kernel's hexadecimal form, in which 127.0.0.1 is `0100007F`. */
   readonly localHex: string;
   readonly remoteHex: string;
   readonly localPort: number;
@@ -132,7 +135,7 @@ export interface TcpSocket {
 const tcpTables: readonly string[] = ["/proc/net/tcp", "/proc/net/tcp6"];
 /** The kernel's codes for the states of a TCP socket. */
 const socketStates: Readonly<Record<string, TcpSocket["state"]>> = { "0A": "listening", "01": "established" };
-/** About two rows of a table. */
+/** The size of one read from a table of sockets, which is about two rows. */
 const tableChunkBytes = 300;
 
 /** All TCP sockets in the network namespace of a process. Default: of this one. */
@@ -143,7 +146,8 @@ export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket
 
 /** The listening TCP sockets in the network namespace of a process. Default: of this one. */
 export function listeningSockets(pid: number | "self" = "self"): readonly TcpSocket[] {
-  // Only Linux itself has this file, since 6.1. An emulation such as gVisor may order its table otherwise.
+  // The fast way below relies on the order in which Linux lists sockets. An emulation such as gVisor may use another
+  // order. Only real Linux (since 6.1) has this file, so without it the whole table is read.
   if (!existsSync("/proc/sys/net/ipv4/tcp_ehash_entries"))
     return allTcpSockets(pid).filter(({ state }) => state === "listening");
 
@@ -204,7 +208,10 @@ export function socketInodes(pid: number): ReadonlySet<string> {
   return new Set(targets.flatMap((target) => /^socket:\[(\d+)\]$/.exec(target)?.[1] ?? []));
 }
 
-/** Returns a function that makes an `OpenSocket` of an inode. Its sockets share a cache of each process's files. */
+/**
+ * Returns a function that makes an `OpenSocket` from an inode. All sockets that it makes share one cache, so that the
+ * open files of each process are listed only once.
+ */
 function socketsByInode(): (inode: string) => OpenSocket {
   const inodesByPid = new Map<number, ReadonlySet<string>>();
   return (inode) => ({
@@ -228,7 +235,7 @@ function findRows(patterns: readonly RegExp[]): Promise<readonly (string | null)
   return inTurn(async () => {
     const finder = scriptText("cluster/scripts/find-sockets.cjs");
     const thread = finderThread ?? new Worker(finder, { eval: true, execArgv: [], workerData: tcpTables });
-    // Only a thread that has answered is used again.
+    // The thread is put back only after it has answered. So if it fails, the next search starts a new one.
     finderThread = null;
     thread.ref();
     thread.postMessage(patterns, []);

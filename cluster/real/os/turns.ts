@@ -23,13 +23,16 @@ export function batched<Question, Answer>(
 ): (question: Question) => Promise<Answer> {
   const inTurn = oneAtATime();
   const waiting: Question[] = [];
+  /** The lookup that is queued but has not begun. A new question joins it. */
   let next: Promise<Answer> | null = null;
 
   return (question) => {
     waiting.push(question);
     next ??= inTurn(() => {
       next = null;
+      // Queue a pause behind this lookup, so that the next one does not follow at once.
       void inTurn(() => elapse(pauseBetweenLookupsMs));
+      // Take all waiting questions, and leave the list empty for the next lookup.
       return lookUp(waiting.splice(0));
     });
     return next;

@@ -1,7 +1,7 @@
 // The little of a C library that the interceptor needs: system calls, strings and error messages.
 //
 // The interceptor must run in any container image, whatever C library that has, so it is linked with none. The program
-// is one translation unit: interceptor.c includes the headers in order, and each may use what earlier ones define.
+// is one translation unit: interceptor.c includes the headers in order, and each may use what the earlier ones define.
 #include <asm/stat.h>
 #include <asm/unistd.h>
 #include <linux/audit.h>

@@ -47,7 +47,7 @@ static const FileCall file_calls[] = {
     {__NR_renameat2, RENAME, .old_file = 1, .old_path = 2, .file = 3, .path = 4},
     {__NR_unlinkat, UNLINK, .file = 1, .path = 2},
     {__NR_mkdirat, MKDIR, .file = 1, .path = 2},
-    // This is no crash point. handlers.h needs to see it.
+    // This call is no crash point. It is reported only so that handlers.h sees which signal handlers are installed.
     {__NR_rt_sigaction, .kind = NO_POINT},
 #ifdef __x86_64__
     {__NR_open, CREATE, .path = 1, .flags = 2},
@@ -80,6 +80,7 @@ static long install_file_filter(void) {
 
   LOAD(offsetof(struct seccomp_data, nr));
   for (const FileCall *call = file_calls; call < file_calls + COUNT(file_calls); call++) {
+    // For any other call, skip this call's instructions: one, or four if its flags are tested too.
     SKIP_IF(BPF_JEQ, call->number, 0, call->flags ? 4 : 1);
     if (call->flags) {
       LOAD(offsetof(struct seccomp_data, args[call->flags - 1]));
@@ -92,7 +93,7 @@ static long install_file_filter(void) {
 
   struct sock_fprog program = {next - steps, steps};
   sys(prctl, PR_SET_NO_NEW_PRIVS, 1);
-  // As on a real disk, only SIGKILL ends the wait of a held call.
+  // With WAIT_KILLABLE_RECV, only SIGKILL ends the wait of a call that the interceptor has received, as on a real disk.
   long flags =
       SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_SPEC_ALLOW | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV;
   return sys(seccomp, SECCOMP_SET_MODE_FILTER, flags, &program);

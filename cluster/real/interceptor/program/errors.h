@@ -3,6 +3,9 @@
 //
 // Both need to know the file and the bytes of the held call. Both are also safe only while no other thread is changing
 // a file, so this file tracks the calls that the interceptor has let pass and that may not have returned yet.
+
+// MAX_BUSY limits the tracked threads, MAX_REPORTED the descriptors that have got the error of a sync, and MAX_PARTS
+// the buffers of a writev.
 enum { PAGE_BYTES = 4096, MAX_BUSY = 1024, MAX_REPORTED = 1024, MAX_PARTS = 1024 };
 
 // RWF_APPEND of pwritev2(2), and S_IFMT and S_IFREG of inode(7).
@@ -77,15 +80,17 @@ typedef struct {
   long start, cut, end;
 } Write;
 
-// A full disk ends a write between two pages. Only a write that extends its file is cut within a page, as by a
-// limit on the file's size. So a small write in place stays atomic, as programs may assume.
+// Chooses where a short write ends, or returns 0 if this write cannot be short. A full disk ends a write between two
+// pages. Only a write that extends its file is cut within a page, as a limit on the file's size would do. So a small
+// overwrite of existing bytes stays atomic, as programs may assume.
 static long short_write_end(long start, long end, const File *file) {
   // If the write crosses boundaries between pages, take the middle one.
   long first = start / PAGE_BYTES + 1;
   long last = (end - 1) / PAGE_BYTES;
   if (first <= last) return (first + last) / 2 * PAGE_BYTES;
 
-  // Otherwise take the middle of the bytes that extend the file. Direct I/O could not stop within a page.
+  // Otherwise take the middle of the bytes that extend the file. A write with O_DIRECT is not cut, because direct I/O
+  // could not stop within a page.
   long from = start > file->stats.st_size ? start : file->stats.st_size;
   return end - from < 2 || file->flags & O_DIRECT ? 0 : (from + end) / 2;
 }
@@ -146,7 +151,8 @@ static void forget_thread(int thread) {
     if (busy_threads[index].thread == thread) busy_threads[index] = busy_threads[--busy_count];
 }
 
-// Forgets each thread that is gone or sleeps in another call. The kernel does not tell where a running thread is.
+// Forgets each busy thread that is gone or sleeps in another call. A running thread stays in the table, because the
+// kernel does not tell which call it is in.
 static void forget_returned_threads(void) {
   for (int index = busy_count - 1; index >= 0; index--) {
     Text state;
@@ -157,6 +163,7 @@ static void forget_returned_threads(void) {
   }
 }
 
+// Records that a thread is being let into a call that changes a file.
 static void note_busy(const Request *request) {
   if (busy_count == MAX_BUSY && !has_lost_track) forget_returned_threads();
   if (busy_count == MAX_BUSY) has_lost_track = true;
@@ -201,8 +208,8 @@ static struct {
   long reported_to[MAX_REPORTED];
 } failed_sync;
 
-// Makes this sync the failed one, so that its data may be dropped. Returns false if that is not safe: for example, the
-// file could be written past the interceptor, through a mapping.
+// Records this sync as the failed one, so that the data of its file may be dropped. Returns false if that is not safe,
+// for example because the node could change the file through a mapping, which the interceptor does not see.
 static bool mark_sync_failed(const Request *request) {
   File file;
   if (request->data.nr != __NR_fsync && request->data.nr != __NR_fdatasync) return false;
@@ -216,7 +223,8 @@ static bool mark_sync_failed(const Request *request) {
 }
 
 // Returns the error that a sync must get, or 0. Linux reports a failed writeback once to each open file, and this does
-// the same. A sync that was held together with the failed one (`has_waited`) gets the error in any case.
+// the same. A sync that was held at the same time as the failed one (`has_waited`) gets the error even if its
+// descriptor has had it before.
 static int error_of_sync(const Request *request, bool has_waited) {
   int number = request->data.nr;
   File file;

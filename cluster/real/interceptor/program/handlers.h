@@ -3,7 +3,8 @@
 // A signal can interrupt a file call while that waits for the interceptor. The call then fails with EINTR if the
 // handler lacks SA_RESTART. Minos needs to know whether any such handler exists; ../interruptions.ts says why.
 
-// The handlers of a shell do not matter: it repeats its own interrupted calls, and they end when it executes a program.
+// Whether the thread runs a shell. The handlers of a shell do not matter, because a shell repeats its own interrupted
+// calls, and its handlers are removed when it executes another program.
 static bool is_shell(int thread) {
   Text link, program;
   set_proc_path(&link, thread, "/exe");
@@ -22,8 +23,8 @@ enum { SEVERAL = -1 };
 
 // Looks at a call of sigaction, and returns whether `handler_installers` has changed.
 static bool record_handler(const Request *request) {
-  // A thread raises these signals by itself, so it is not waiting in a call then. The exception is SIGINT, which Python
-  // always catches, but which comes only from a terminal.
+  // Handlers of these signals interrupt no call. A thread causes all but the last by itself, so it is not waiting in a
+  // call then. SIGINT, for which Python always installs a handler, comes only from a terminal.
   static const unsigned harmless[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPIPE, SIGINT};
 
   unsigned signal = argument(request, 1);
@@ -45,7 +46,8 @@ static bool record_handler(const Request *request) {
 
   if (action.handler <= (unsigned long)SIG_IGN) return false;
   int before = handler_installers[signal];
-  // Perl and Python install a handler without the flag, and add it with a second call.
+  // Perl and Python install a handler without SA_RESTART, and add the flag with a second call. So a second call by the
+  // same thread takes the first one back.
   if (action.flags & SA_RESTART) handler_installers[signal] = before == thread ? 0 : before;
   else if (before != thread && !is_shell(thread)) handler_installers[signal] = before ? SEVERAL : thread;
   return handler_installers[signal] != before;

@@ -6,7 +6,7 @@
 // A call that the kernel has reported. Its `pid` is the id of the calling thread.
 typedef struct seccomp_notif Request;
 
-// Positions count from 1.
+// An argument of the call. Positions count from 1.
 static long argument(const Request *request, int position) {
   return request->data.args[position - 1];
 }
@@ -69,6 +69,7 @@ static int read_memory(int thread, long address, void *to, long bytes) {
 }
 
 // Sets `found` to the real path of the file that a path argument names. The file need not exist, but its folder must.
+// The two positions are those of the arguments with the folder's descriptor (or 0) and with the path.
 static bool resolve_path_argument(Text *found, const Request *request, int file_position, int path_position) {
   Text raw_path, proc_path;
   truncate_text(&raw_path, read_memory(request->pid, argument(request, path_position), raw_path.bytes, PATH_MAX - 1));

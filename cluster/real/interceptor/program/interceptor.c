@@ -41,8 +41,9 @@ static int connect_to(int folder, const char *name) {
 
 // Sends a descriptor over a socket (SCM_RIGHTS in unix(7)). The structures are `cmsghdr` and `msghdr`.
 //
-// When the last copy of a listener closes, all filtered calls fail with ENOSYS. So a copy is sent to a socket that
-// Minos never reads. If the interceptor then dies before the node, the node's calls only wait.
+// This is used for the listener, the descriptor through which the filtered calls arrive. When its last copy closes, all
+// those calls fail with ENOSYS. So a copy is sent to a socket that Minos never reads, where it stays open. If the
+// interceptor then dies before the node, the node's calls only wait.
 static long send_descriptor(int socket, int file) {
   struct {
     size_t length;
@@ -69,7 +70,7 @@ static long execute(char **arguments, char **inherited) {
 
   char *environment[count + 2];
   memcpy(environment, inherited, count * sizeof *inherited);
-  // Some releases of Node.js would write through io_uring, which no filter sees.
+  // Some releases of Node.js would write through io_uring, which no filter sees. This variable turns that off.
   environment[count] = "UV_USE_IO_URING=0";
   environment[count + 1] = NULL;
 
@@ -87,8 +88,9 @@ static long execute(char **arguments, char **inherited) {
   return error;
 }
 
-// Starts the sentinel, and returns its pid. A program may end right after an interrupted call, and only a further call
-// would show that gap (see `notice_interruptions`). So the sentinel waits for the child's end, and makes a dummy call.
+// Starts the sentinel, a helper process under the node's filter, and returns its pid. An interrupted call is noticed
+// only when the next call arrives (see `notice_interruptions`), but a program may exit without making another. So the
+// sentinel waits for the child's end, and then makes one dummy call.
 static long start_sentinel(void) {
   long pid = sys(clone, CLONE_FILES | CLONE_PARENT | SIGCHLD);
 

@@ -45,7 +45,8 @@ static bool is_variable(const char *word, int length) {
   return digit_runs > 1 || (upper && digit_runs) || (lower && odd_capitals) || upper >= 12;
 }
 
-// Whether the next word is probably random even if it looks like a real one: after `tmp`, `temp` or a tag like `R3F`.
+// Whether the word after this one is probably random, even if it looks like a real word. That is so after `tmp` or
+// `temp`, and after a capital, a digit and a capital, such as `R3F`, unless the word is the name of a folder.
 static bool announces_random(const char *word, int length) {
   if (word[length] == '/') return false;
   if (length == 4) return skip_prefix(word, "temp");

@@ -8,9 +8,10 @@
 //   hang-write SKIP PATTERNS     like hang, but only a write that can be cut short reaches the point
 //   release                      ends the order, and lets the held calls go on
 //   fail ERRNO                   ends the order, and fails the reached call
-//   shorten ERRNO                ends the order with a short write. The next call at that point gets ERRNO, unless 0
+//   shorten ERRNO                ends the order with a short write. If ERRNO is not 0, the next call at that point
+//                                fails with it
 //   mark                         prepares the reached sync to lose its data
-//   rest, work                   come before and after Minos pauses the node
+//   rest, work                   come before and after Minos pauses the node (see `prepare_pause`)
 //   make-clock, set-clock, show-clock        see clock/clock.h
 //
 // The interceptor also sends these events:
@@ -38,11 +39,16 @@ enum {
   CLOCK_TICK_MS = 11,
   // The longest wait for a short write to show in its file.
   WRITE_WITHIN_MS = 1100,
+  // The longest wait for the tracer of the clock (clock/clock.h) to end after the node.
   TRACER_ENDS_WITHIN_MS = 50
 };
 
-// `listener` delivers the node's calls. If only clocks are intercepted, it is a pipe that the tracer holds open. Either
-// hangs up when the node's last process has ended. `signals` is a signalfd. `child` and `tracer` are pids, or 0.
+// The interceptor's descriptors and children:
+//
+// - `listener` delivers the node's calls. If only clocks are intercepted, it is instead a pipe that the tracer holds
+//   open. In both cases it hangs up when the node's last process has ended.
+// - `signals` is a signalfd.
+// - `child` and `tracer` are the pids of the node's program and of the tracer of its clock, or 0.
 static int listener, signals, child, tracer;
 // What the requests `start` and `make-clock` have set.
 static bool is_started, watches_files, has_clock, is_ptrace_lent;
@@ -54,7 +60,8 @@ static int sentinel;
 static bool is_resting, has_rested;
 
 // Memory that is shared with the sentinel, and with the child until that executes the program. The child leaves the
-// result of each step of its start here.
+// result of each step of its start here: installing the filter, sending a copy of the listener to Minos (`deposit`),
+// starting the sentinel, entering the clock, and executing the program. A negative result is an errno.
 static volatile struct {
   long listener, deposit, sentinel, clock, execution;
   bool has_child_ended;
@@ -64,6 +71,7 @@ static volatile struct {
 static struct {
   enum { NONE, ARMED, REACHED } stage;
 
+  // `number` is that of the request, and `skip` counts the matching calls that may still pass.
   long number, skip;
   bool hangs, needs_short_write;
   // The patterns of the order. Once it is reached, this is the name of the point itself.
@@ -103,7 +111,8 @@ static void report_seen(PointKind kind, const char *point) {
     if (seen->hash && seen->hash != hash) continue;
     if (now_ms - seen->at_ms < SEEN_EVERY_MS) return;
 
-    // A busy Minos may miss a repetition, but no new point.
+    // A repeated point is dropped if the socket is full, so that a busy Minos does not slow the node down. A new point
+    // is always sent.
     send_event("seen", 0, point, seen->hash ? MSG_DONTWAIT : 0);
     *seen = (struct Seen){hash, now_ms};
     return;
@@ -121,7 +130,8 @@ static bool still_waits(__u64 id) {
   return sys(ioctl, listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &id) != -ENOENT;
 }
 
-// Answers a call at a crash point. If it is the point of `pending_error` (`is_due`), that error replaces `error`.
+// Answers a call at a crash point with `error`, or lets it go on with 0. `is_due` says that the call is at the point of
+// `pending_error`, whose error is then used instead, once.
 static void finish_call(const Request *call, bool is_due, int error) {
   if (is_due && pending_error.error) {
     error = pending_error.error;
@@ -140,9 +150,10 @@ static void release_held_calls(void) {
   order.stage = NONE;
 }
 
-// Prepares for a pause of the node. A thread whose call the interceptor has received can neither stop nor freeze. So
-// each held thread is made to restart its call, and the interceptor receives nothing until the request `work`. The
-// kernel restarts a call only for a thread that was signalled; SIGSTOP and SIGCONT do that, and cancel each other.
+// Prepares for a pause of the node. A thread whose call the interceptor has received cannot be stopped, neither by
+// SIGSTOP nor by the freezer of a control group. So each held thread is made to restart its call, and the interceptor
+// receives no calls until the request `work`. The kernel restarts a call only for a thread that has got a signal. So
+// the thread is sent SIGSTOP and SIGCONT, which cancel each other.
 static void prepare_pause(void) {
   int kept = 0;
   for (int index = 0; index < held_count; index++) {
@@ -191,7 +202,8 @@ static void describe_call(Text *result, long from, long to) {
   while (*++name && result->length < MAX_POINT_BYTES) append_byte(result, *name < ' ' || *name > '~' ? '?' : *name);
 }
 
-// Ends the order, and gives the next call at its point this error. That is the reached call, unless it has gone on.
+// Ends the order, and makes the next call at its point fail with this error. That call is the reached one, unless the
+// reached one has already been let through as a short write.
 static void fail_reached_call(int error) {
   set_text(&pending_error.point, order.pattern.bytes);
   pending_error.error = error;
@@ -206,14 +218,16 @@ static void shorten_reached_write(Text *result, int next_error) {
   const Request *call = &order.call;
   File before, now;
   if (!wait_for_busy_threads()) return release_held_calls();
-  // Wait for the next tick, so that the write is sure to change the time of the file.
+  // Wait for the next tick of the clock of files. The write then surely changes the file's modification time, by which
+  // the loop below sees that it has happened.
   sleep_ms(CLOCK_TICK_MS);
 
   Write write = measure_write(call);
   if (!write.cut || !find_file(&before, call)) return release_held_calls();
   describe_call(result, write.cut, write.end);
 
-  // The thread may end right after its write, and the limit must not outlast that.
+  // The limit is set through the id of the process. The thread may end right after its write, and the limit could then
+  // not be restored through the thread's id.
   int process = process_of(call->pid);
   long old_limit = set_file_size_limit(process, write.cut);
   if (old_limit < 0) {
@@ -222,7 +236,7 @@ static void shorten_reached_write(Text *result, int next_error) {
   }
 
   finish_call(call, false, 0);
-  // The size or time of the file changes only after the kernel has read the limit.
+  // Wait until the size or the time of the file changes. By then the kernel has read the limit, so it can be restored.
   for (int waited_ms = 0; waited_ms < WRITE_WITHIN_MS; waited_ms++, sleep_ms(1))
     if (!find_file(&now, call) || now.stats.st_size != before.stats.st_size ||
         now.stats.st_mtime_nsec != before.stats.st_mtime_nsec)

@@ -52,7 +52,7 @@ static long open_flags(const Request *request, const FileCall *call) {
   return flags;
 }
 
-// A call that can change nothing is no crash point, such as the removal of a missing file.
+// Names any reported call. A call that can change nothing, such as the removal of a missing file, is no crash point.
 static PointKind classify_call(Text *point, const Request *request) {
   const FileCall *call = file_calls;
   while (call->number != request->data.nr) call++;

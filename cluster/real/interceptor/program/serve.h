@@ -3,7 +3,8 @@
 // To the outside, the interceptor behaves like the node itself: it forwards signals to its child, and ends with the
 // child's exit code or signal.
 
-// Decides whether to hold a call at this point. The first call that an order holds has reached it.
+// Decides whether to hold a call at this point. When the order in force (orders.h) holds its first call, the order
+// counts as reached, and Minos is told.
 static bool should_hold(PointKind kind, const char *point, const Request *request) {
   if (order.stage == REACHED) return (order.hangs && kind != LOG) || strings_equal(order.pattern.bytes, point);
   if (order.stage == NONE || !matches(order.pattern.bytes, point)) return false;
@@ -18,9 +19,9 @@ static bool should_hold(PointKind kind, const char *point, const Request *reques
   return true;
 }
 
-// Reports calls that a signal has interrupted before the interceptor received them; Linux has no flag against that.
-// Such a call is restarted, or fails with EINTR if the handler lacks SA_RESTART. The kernel numbers all calls, so an
-// interrupted one leaves a gap in the numbers.
+// Reports calls that a signal has interrupted before the interceptor received them. Linux has no way to prevent that.
+// Such a call is restarted, or fails with EINTR if the handler lacks SA_RESTART. The kernel numbers all reported calls,
+// so an interrupted one shows as a gap in the numbers.
 static void notice_interruptions(const Request *request) {
   static __u64 next_id;
   if (next_id && request->id != next_id) {
@@ -80,6 +81,7 @@ static void block_signals(unsigned long mask) {
 // need answers, so a forked copy of the interceptor returns from here and serves them.
 static void exit_like_child(int status) {
   child = 0;
+  // The listener hangs up when no process of the node is left.
   struct pollfd users = {listener, 0, 0};
   // The tracer ends a moment after the last process. If it was killed, it has taken the node with it.
   sys(ppoll, &users, 1, &(struct timespec){.tv_nsec = has_clock ? TRACER_ENDS_WITHIN_MS * 1000000 : 0});
@@ -129,7 +131,7 @@ static void serve(void) {
     bool receives = has_users && !is_resting && held_count < MAX_HELD;
     struct pollfd files[] = {{minos_socket, POLLIN, 0}, {signals, POLLIN, 0}, {receives ? listener : -1, POLLIN, 0}};
     if (sys(ppoll, files, COUNT(files)) <= 0) continue;
-    // Orders come first, so one that was sent during a pause applies to the first call after it.
+    // Requests come first, so that an order that was sent during a pause applies to the first call after the pause.
     if (files[0].revents) receive_request();
     else if (files[1].revents) receive_signal();
     else if (files[2].revents & POLLIN) receive_call();

@@ -38,7 +38,8 @@ enum { STATUS_STOPPED = 0x7f };
 // Call this when a thread has ended.
 static void remove_thread(Thread *thread) {
   release_timer(thread, true);
-  // The first thread of a process has the id of the process, and is reported last. So the process has ended with it.
+  // The first thread of a process has the id of the process, and its end is reported last. So if this id owns timers,
+  // their process has ended, and they pass to the process that has inherited them (the heir, see timers.h).
   for (Timer *timer = timers; timer < timers + timer_count; timer++)
     if (timer->heir == id_of(thread)) timer->heir = 0;
     else if (timer->process == id_of(thread)) pass_to_heir(timer);
@@ -47,7 +48,8 @@ static void remove_thread(Thread *thread) {
 
 static bool has_parked_threads;
 
-// Lets a stopped thread go on, unless it is parked. It will stop again at the end of a call that the tracer follows.
+// Lets a stopped thread go on, unless it is parked, which means that it must wait for a timer (see `Thread`). If the
+// thread is in a translated or injected call, it will stop again at the end of that call.
 static void resume(Thread *thread, int signal) {
   if (thread->is_parked) has_parked_threads = true;
   else sys(ptrace, thread->call || thread->continuation ? PTRACE_SYSCALL : PTRACE_CONT, id_of(thread), 0, signal);
@@ -62,7 +64,8 @@ static void retry_parked_threads(void) {
     }
 }
 
-// An injected call stops at its entry and at its exit. At the exit, this passes its result to the continuation.
+// A call that the tracer has injected (see threads.h) stops at its entry and at its exit. At the exit, this passes the
+// call's result to the thread's continuation.
 static void handle_injected_stop(Thread *thread) {
   long result;
   if (--thread->stops_left > 0 || trace(PEEKUSR, thread, offsetof(Registers, rax), &result) < 0) return;
@@ -73,7 +76,7 @@ static void handle_injected_stop(Thread *thread) {
 }
 
 static void handle_exec(Thread *thread) {
-  // Any thread may execute a program, and then takes the id of the first one.
+  // Any thread may execute a program, and then takes the id of its process's first thread. Its former entry is removed.
   long former_id = 0;
   trace(GETEVENTMSG, thread, 0, &former_id);
   Thread *former = former_id && former_id != id_of(thread) ? find_thread(former_id) : NULL;
@@ -100,9 +103,10 @@ static void handle_stop(Thread *thread, int status) {
   } else if ((!event || event == PTRACE_EVENT_STOP) && !thread->continuation) {
     // The thread has got a signal, was paused, or was interrupted by the tracer.
     bool is_in_call = hide_stop(thread);
-    // A paused process must stay so until SIGCONT.
+    // A paused process must stay paused until SIGCONT. PTRACE_LISTEN leaves it so.
     if (event && signal != SIGTRAP) return (void)trace(LISTEN, thread, 0, 0);
-    // Outside of a call, the thread may be in a restartable sequence (rseq(2)), which an injection would not abort.
+    // Timers are re-armed only through a thread that is in a system call. Any other thread may be in a restartable
+    // sequence (rseq(2)), which the kernel must abort at an interruption, but would not abort for an injected call.
     if (event && is_in_call && outdated_timer_of(thread) && begin_injecting(thread)) rearm_next(thread);
   }
 
@@ -147,7 +151,8 @@ static void follow_threads(void) {
 static void make_clock(const char *details) {
   has_rate = parse_number(&details);
 
-  // Only root can become another user, whose processes need the segment too.
+  // A node that starts as root may switch to another user, whose processes must attach the segment too. So only for
+  // root, the segment is open to all users.
   segment = check_or_exit(sys(shmget, IPC_PRIVATE, sizeof(SharedClock), sys(geteuid, 0) == 0 ? 0666 : 0600),
                           "get memory for the clock");
   long attached = sys(shmat, segment, shared_clock);
@@ -156,7 +161,7 @@ static void make_clock(const char *details) {
   check_or_exit(attached, "map the clock");
 
   for (int id = 0; id < CLOCK_COUNT; id++) {
-    // A clock that is only a variant of another gets the same base.
+    // `base` says how far each clock is ahead of CLOCK_MONOTONIC. A variant of another clock gets that clock's base.
     int same_as = id;
     if (id == CLOCK_BOOTTIME_ALARM) same_as = CLOCK_BOOTTIME;
     else if (id == CLOCK_MONOTONIC_COARSE) same_as = CLOCK_MONOTONIC;
@@ -182,17 +187,19 @@ static void append_reading(Text *result, Reading reading) {
 static void set_clock(Text *result, const char *details) {
   Setting next = shared_clock->setting;
   next.wall = parse_number(&details) * 1000;
+  // The gain is the rate minus 1, as in the fields `before` and `after` of a `Setting`.
   double gain = parse_number(&details) / 1e6 - 1;
 
-  // The setting describes only one change of the rate, so even the coarse clock must be past the last one.
+  // A setting describes only one change of the rate. So before another change, wait until all clocks are past the last
+  // one. The coarse clock lags the most.
   while (gain != next.after && machine_now(CLOCK_MONOTONIC_COARSE) < next.changed_at + MILLISECOND) sleep_ms(5);
 
-  // The version becomes odd before the time of the change is chosen, which makes readers wait. So none can apply the
-  // old rate to a time after the change, however long this process is delayed.
+  // The version becomes odd, which makes readers wait, before the time of the change is chosen. So no reader can apply
+  // the old rate to a time after the change, however long this process is delayed in between.
   __sync_fetch_and_add(&shared_clock->version, 1);
   if (gain != next.after) {
     long change_time = machine_now(CLOCK_MONOTONIC) + RATE_DELAY_NS;
-    // The two settings round differently, which would set a coarse clock back by a nanosecond.
+    // The two settings round differently, which could set a coarse clock back by a nanosecond. Adding 3 prevents that.
     next = (Setting){next.wall, change_time, node_time(&next, CLOCK_MONOTONIC, change_time) - change_time + 3,
                      next.after, gain};
   }
@@ -204,8 +211,9 @@ static void set_clock(Text *result, const char *details) {
                  (Reading){change_time, node_time(&next, CLOCK_MONOTONIC, change_time) - change_time, next.wall});
 }
 
-// The request "show-clock" is answered with "MACHINE LEAD OFFSET READER". That is the node's first reading since the
-// previous request, or the interceptor's own if the node has not read its clock.
+// The request "show-clock" is answered with "MACHINE LEAD OFFSET READER": the fields of a `Reading`, and who took it.
+// READER is `node` for the node's first reading since the previous request. If the node has not read its clock since
+// then, the interceptor takes a reading itself, and READER is `interceptor`.
 static void show_clock(Text *result) {
   bool is_from_node = shared_clock->stage == TAKEN;
   append_reading(result, is_from_node ? shared_clock->reading : read_both_clocks());
@@ -253,7 +261,8 @@ static long enter_clock(int tracer, bool is_ptrace_lent) {
   if (handshake->attached < 0) return handshake->attached;
   sys(prctl, PR_SET_PTRACER, 0);
 
-  // If the container has CAP_SYS_PTRACE only for the tracer, drop it. With no_new_privs, no program can regain it.
+  // If the container was given CAP_SYS_PTRACE only for the tracer's sake, the node must not keep it, so it is dropped
+  // here. With no_new_privs, no program can regain it.
   struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
   struct __user_cap_data_struct sets[2];
   if (is_ptrace_lent && sys(capget, &header, sets) == 0) {

@@ -1,7 +1,8 @@
 // Gives each program that the node executes our vDSO, and with it the node's clock.
 //
 // A new program finds its vDSO through the entry AT_SYSINFO_EHDR of the auxiliary vector on its initial stack
-// (getauxval(3)). When execve has finished, and before the program's first instruction, the tracer does this:
+// (getauxval(3)). When execve has finished, and before the program's first instruction, the tracer takes three steps.
+// In the first two, it makes the thread execute a system call (an injection, see threads.h):
 //
 //   after_executing   makes the thread map memory at VDSO_ADDRESS
 //   after_mapping     makes the thread attach the shared clock behind it
@@ -64,13 +65,14 @@ static long find_vdso_entry(const Thread *thread) {
   return 0;
 }
 
-// Gives up on this program: reports the obstacle, and lets the thread go on.
+// Gives up on this program: tells Minos why it cannot get the clock (the obstacle), and lets the thread go on.
 static void end_without_clock(Thread *thread, Obstacle obstacle) {
-  // A thread that was killed needs no clock.
+  // If the registers cannot be read, the thread was killed. It needs no clock then, so nothing is reported.
   if (trace(GETREGS, thread, 0, &(Registers){0}) == 0) report_obstacle(obstacle, id_of(thread));
   end_injecting(thread);
 }
 
+// The third step. `result` is that of shmat.
 static void after_attaching(Thread *thread, long result) {
   long entry = find_vdso_entry(thread);
   // The address of the kernel's vDSO in this process.
@@ -84,6 +86,7 @@ static void after_attaching(Thread *thread, long result) {
   else end_without_clock(thread, NOT_MAPPED);
 }
 
+// The second step. `result` is that of mmap.
 static void after_mapping(Thread *thread, long result) {
   Registers now;
   if (result != VDSO_ADDRESS || trace(GETREGS, thread, 0, &now) < 0) return end_without_clock(thread, NOT_MAPPED);
@@ -91,7 +94,7 @@ static void after_mapping(Thread *thread, long result) {
   inject(thread, now.rip - 2, __NR_shmat, (long[6]){segment, (long)shared_clock}, after_attaching);
 }
 
-// The thread is at the end of execve.
+// The first step. The thread is stopped at the end of execve.
 static void after_executing(Thread *thread, long result) {
   long kernel;
   (void)result;

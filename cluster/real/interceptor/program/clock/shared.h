@@ -1,32 +1,38 @@
 // The clock of a node, in memory that all its processes share with the interceptor.
 //
-// The interceptor writes a `Setting` here. Our vDSO and the tracer apply it to the machine's time, which is what the
-// kernel's clocks show, and get the node's time. All times are in nanoseconds. With the machine's monotonic time t:
+// The interceptor writes a `Setting` here. Two readers apply it to the machine's time, which is what the kernel's
+// clocks show, and get the node's time: our vDSO, which replaces the kernel's in each program of the node (vdso.c), and
+// the tracer, which translates the node's time-outs with ptrace (clock.h).
+//
+// All times are in nanoseconds. With the machine's monotonic time t:
 //
 //   time of day = the machine's time of day + wall
 //   monotonic   = t + lead + (t - changed_at) * (before if t < changed_at, or else after)
 #include <linux/time.h>
 #include <stdbool.h>
 
+// CLOCK_COUNT is the number of ids of Linux's fixed clocks, from CLOCK_REALTIME to CLOCK_TAI.
 enum { SECOND = 1000000000, MILLISECOND = 1000000, CLOCK_COUNT = 12, MAX_THREADS = 16384 };
 
 typedef struct {
   // How far the time of day is ahead.
   long wall;
-  // The monotonic clock is `lead` ahead at the last change of its rate, when the machine's shows `changed_at`.
+  // The rate of the monotonic clock last changed when the machine's monotonic clock showed `changed_at`. At that
+  // moment, the node's monotonic clock was ahead by `lead`.
   long changed_at, lead;
   // The rate minus 1, before and after that change. Both exceed -1, so the clock never goes back.
   double before, after;
 } Setting;
 
-// One look at the clocks: the machine's monotonic time, and how far the node's monotonic time and time of day are
-// ahead.
+// One reading of the clocks: the machine's monotonic time, how far the node's monotonic time is ahead of it (`lead`),
+// and how far the node's time of day is ahead of the machine's (`wall`).
 typedef struct {
   long machine, lead, wall;
 } Reading;
 
-// Room for the translated times of one thread. The kernel is given this copy, so the program's own memory stays as it
-// is. `interval` and `value` form a `struct itimerspec`; a plain time-out uses only `value`. `old` receives results.
+// Room for the translated times of one thread. The tracer points the thread's system call at this copy, so that the
+// program's own memory stays as it is. `interval` and `value` form a `struct itimerspec`, and a plain time-out uses
+// only `value`. `old` is where the kernel writes the previous setting of a timer.
 typedef struct {
   long interval[2], value[2], old[4];
 } Slot;
@@ -40,23 +46,27 @@ typedef struct {
   // Set if the kernel's vDSO makes a system call for each reading on this machine. Ours then makes the call itself.
   bool has_no_fast_clock;
 
-  // While the stage is WANTED, the next process that reads a clock leaves its reading here. That proves to Minos that
-  // the node has seen a fault.
+  // Minos sets the stage to WANTED to ask for a reading. The next process of the node that reads a clock sets it to
+  // TAKING, writes `reading`, and sets it to TAKEN. That reading proves that the node has seen a fault of its clock.
   enum { TAKEN, WANTED, TAKING } stage;
 
   Reading reading;
+  // One slot for each entry of the tracer's table of threads (threads.h).
   Slot slots[MAX_THREADS];
 } SharedClock;
 
-// Each process has our vDSO at this address, which the memory layouts of the sanitizers allow too.
+// Each process has our vDSO at this fixed address. It lies in a range that AddressSanitizer and similar tools leave
+// free.
 #define VDSO_ADDRESS 0x7e9000000000L
 #define VDSO_BYTES 0x2000
-// The last two words of that mapping hold the address of the kernel's __vdso_clock_gettime, and an instruction
-// `syscall` for injected calls. The shared clock follows the mapping.
+// The last word of that mapping holds the address of the kernel's __vdso_clock_gettime. The word before it holds an
+// instruction `syscall`. The tracer points a stopped thread at that instruction, to make the thread execute a system
+// call of the tracer's choice (threads.h). The shared clock is mapped right behind the vDSO.
 #define KERNEL_CLOCK (VDSO_ADDRESS + VDSO_BYTES - 8)
 #define SYSCALL_INSTRUCTION (VDSO_ADDRESS + VDSO_BYTES - 16)
 #define shared_clock ((volatile SharedClock *)(VDSO_ADDRESS + VDSO_BYTES))
 
+// Sets of clocks, with one bit for each id.
 #define BIT(id) (1 << CLOCK_##id)
 #define WALL_CLOCKS (BIT(REALTIME) | BIT(REALTIME_COARSE) | BIT(REALTIME_ALARM) | BIT(TAI))
 #define MONOTONIC_CLOCKS \
@@ -66,7 +76,8 @@ static inline bool is_wall_clock(unsigned id) {
   return id < CLOCK_COUNT && WALL_CLOCKS >> id & 1;
 }
 
-// Whether the node has its own version of this clock. The other clocks count processor time, or belong to a device.
+// Whether the node has its own version of this clock. The other clocks count processor time or belong to a device, and
+// are left as they are.
 static inline bool is_faked(unsigned id) {
   return id < CLOCK_COUNT && (WALL_CLOCKS | MONOTONIC_CLOCKS) >> id & 1;
 }

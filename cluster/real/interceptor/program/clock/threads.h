@@ -13,20 +13,21 @@ typedef struct {
 } Registers;
 
 typedef struct Thread {
-  // The timed call that the thread is in, if the tracer has to see its end. Otherwise null.
+  // The call with a time (timed-calls.h) that the thread is in, if the tracer has to see its end. Otherwise null.
   const TimedCall *call;
   // The registers as the program has left them, during that call or an injected one.
   Registers saved;
-  // The clock of the call's time, and the setting that translated it.
+  // The clock to which the call's time refers, and the setting with which that time was translated.
   int clock;
   Setting setting;
-  // The end of a relative wait on the node's monotonic clock. 0 for a deadline.
+  // For a wait of a given length: when it ends on the node's monotonic clock. 0 for a wait until a given time.
   long wait_end;
   // The function to call when the injected call has returned, and how many stops come until then.
   void (*continuation)(struct Thread *, long result);
   int stops_left;
+  // The program's own mask of blocked signals, while the tracer blocks them all for an injection.
   unsigned long saved_signal_mask;
-  // The timer that the thread is setting or re-arming.
+  // The timer that the thread is setting, for its program or for the tracer (timers.h).
   struct Timer *timer;
   // A parked thread wants to set a timer that another thread is setting, and stays stopped until that is done.
   bool is_parked;
@@ -60,8 +61,8 @@ static Thread *find_thread(int id) {
   return NULL;
 }
 
-// Why the clock cannot work for a program. ../../node-clock.ts explains each obstacle, under the name that is sent
-// below.
+// Why the clock cannot work for a program. `report_obstacle` sends a name for each of these to Minos, and
+// ../../node-clock.ts explains the names.
 typedef enum { HIDDEN, TRACED, NOT_64_BIT, NOT_MAPPED, TOO_MANY, IO_URING } Obstacle;
 
 static void report_obstacle(Obstacle obstacle, int thread_id) {
@@ -69,7 +70,8 @@ static void report_obstacle(Obstacle obstacle, int thread_id) {
   static bool is_reported[COUNT(names)];
   Text line, program;
 
-  // Each obstacle is reported once, because it ends the run. Only io_uring does not, and is reported every time.
+  // Each obstacle is reported only once, because the first report ends the run. A refusal of io_uring does not end it,
+  // and so is reported every time.
   if (is_reported[obstacle] && obstacle != IO_URING) return;
   is_reported[obstacle] = true;
 
@@ -150,6 +152,7 @@ static void inject(Thread *thread, long address, int number, const long argument
   Registers registers = thread->saved;
   registers.rip = address;
   registers.rax = number;
+  // -1 tells the kernel that the thread is in no system call, so that it does not try to restart one.
   registers.orig_rax = -1;
   for (int position = 1; position <= 6; position++) *argument_in(&registers, position) = arguments[position - 1];
 
@@ -158,8 +161,9 @@ static void inject(Thread *thread, long address, int number, const long argument
   thread->stops_left = 2;
 }
 
-// Restores the registers and the signal mask. The final interruption leads the thread through the kernel's handling of
-// signals again. That restarts a call that the thread was in, and stops the thread if its process was paused meanwhile.
+// Restores the registers and the signal mask. PTRACE_INTERRUPT then leads the thread through the kernel's handling of
+// signals once more. There the kernel restarts a call that the thread was in before the injection, and stops the thread
+// if its process was paused meanwhile.
 static void end_injecting(Thread *thread) {
   trace(SETREGS, thread, 0, &thread->saved);
   trace(SETSIGMASK, thread, sizeof thread->saved_signal_mask, &thread->saved_signal_mask);

@@ -11,8 +11,8 @@ typedef enum {
   TIMEOUT_MS,      // the same, with milliseconds in a register
   DEADLINE,        // waits until a time
   SLEEP,           // waits for a length of time or until a time, as a flag says
-  FUTEX,           // waits in either way or not at all, as its operation says
-  SETS_TIMER,      // has an interval and a time
+  FUTEX,           // waits for a length of time, until a time, or not at all, as its operation says
+  SETS_TIMER,      // sets a timer, with an interval and the time of its first expiration
   GETS_TIMER,      // tells what is left of a timer
   ALARM,           // sets a timer in seconds
   SOCKET,          // may set the time-out of a socket
@@ -102,11 +102,12 @@ static bool may_carry_time_of_day(const TimedCall *call) {
 // Appends the instructions that let a call pass if its arguments show nothing to translate. Returns the new end.
 static struct sock_filter *add_conditions(struct sock_filter *next, const TimedCall *call) {
   if (call->use == FUTEX) {
-    // For operations that do not wait, the fourth argument is no address.
+    // Only the operations that wait carry a time. For the others, the fourth argument is not even an address.
     LOAD_ARGUMENT(2);
     *next++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_AND | BPF_K, ~FUTEX_PRIVATE_FLAG);
 
-    // Jump past the last test for each operation that waits: by the time of day, and with `has_rate` by either clock.
+    // An operation that waits jumps past the ONLY_IF below, and so is not let pass. The first round of the loop tests
+    // for waits by the time of day. With `has_rate`, a second round tests for waits by the monotonic clock.
     static const int waits[] = {FUTEX_WAIT_BITSET, FUTEX_WAIT, FUTEX_LOCK_PI2, FUTEX_WAIT_REQUEUE_PI};
     int count = COUNT(waits) * (has_rate ? 2 : 1);
     for (int index = 0; index < count; index++) {
@@ -174,7 +175,8 @@ static long install_clock_filter(void) {
     SKIP_IF(BPF_JEQ, call->number, 0, 0);
     next = add_conditions(next, call);
 
-    // Calls from our own vDSO, and injected ones, have the machine's time already.
+    // Calls made from within our vDSO already have the machine's time, so they pass. That includes the calls that the
+    // tracer injects, because their instruction `syscall` lies there too.
     LOAD(offsetof(struct seccomp_data, instruction_pointer) + 4);
     SKIP_IF(BPF_JEQ, VDSO_ADDRESS >> 32, 0, 3);
     LOAD(offsetof(struct seccomp_data, instruction_pointer));

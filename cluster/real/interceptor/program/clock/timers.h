@@ -14,7 +14,8 @@
 typedef struct Timer {
   // The process that owns the timer, or 0 for a free entry.
   int process;
-  // The call that sets it, its first argument, and the option of a socket.
+  // The call that sets the timer. `id` is that call's first argument, such as the descriptor of a timerfd. For a
+  // socket, `option` is SO_RCVTIMEO or SO_SNDTIMEO.
   const TimedCall *call;
   int id, option;
   // The timer's clock, and the setting with which its times were translated.
@@ -24,9 +25,10 @@ typedef struct Timer {
   long interval;
   // The thread that is setting it now.
   Thread *holder;
-  // The newest process that has inherited its descriptor. It takes the timer over when `process` no longer has it.
+  // The newest process that has inherited the timer's descriptor, or 0. It takes the timer over when `process` has
+  // ended or has closed the descriptor.
   int heir;
-  // Set if re-arming it now would lose an expiration. It is tried again after the next tick.
+  // Set if re-arming the timer now would lose an expiration. The tracer tries again after its next tick (clock.h).
   bool is_postponed;
 } Timer;
 
@@ -47,7 +49,8 @@ static void pass_to_heir(Timer *timer) {
   timer->heir = 0;
 }
 
-// Of all timers, a new process inherits only those that have a descriptor.
+// Call this when a thread has forked. The child becomes the heir of the timers that have a descriptor, because a new
+// process inherits no others.
 static void note_heir(Thread *parent, int child) {
   for (Timer *timer = timers; timer < timers + timer_count; timer++)
     if (timer->process == process_id(parent) &&
@@ -63,7 +66,8 @@ static void release_timer(Thread *thread, bool is_kept) {
   thread->timer = NULL;
 }
 
-// Guesses the clock of a timer, which the call that sets it does not name: the one whose time is nearest the deadline.
+// Guesses the clock of a timer, which the call that sets the timer does not name. The guess is the clock whose current
+// time on the node is nearest to the deadline.
 static int clock_near(long deadline, const Setting *setting, long now) {
   static const int candidates[] = {CLOCK_MONOTONIC, CLOCK_BOOTTIME, CLOCK_REALTIME};
   int best = 0;
@@ -79,7 +83,8 @@ static int clock_near(long deadline, const Setting *setting, long now) {
 }
 
 // Translates the call in `registers`, which sets a timer, and remembers the timer. `now` is the machine's monotonic
-// time. Returns false if the call stays as it is, or if the thread is parked.
+// time. Returns false if the call stays as it is, or if the thread must wait (is parked) because another thread is
+// setting the same timer.
 static bool translate_timer(Thread *thread, const TimedCall *call, Registers *registers, long now) {
   Slot *slot = slot_of(thread);
   const Setting *setting = &thread->setting;
@@ -94,7 +99,7 @@ static bool translate_timer(Thread *thread, const TimedCall *call, Registers *re
     registers->rdi = ITIMER_REAL;
     registers->rdx = (long)slot->old;
   } else if (has_rate || is_absolute) {
-    // The other timers of setitimer count processor time.
+    // Only ITIMER_REAL counts real time. The other timers of setitimer count processor time, and stay as they are.
     if (call->number == __NR_setitimer && (int)registers->rdi != ITIMER_REAL) return false;
     if (!peek(thread, *argument_in(registers, call->time), (long *)slot, call->use == SOCKET ? 2 : 4)) return false;
   }
@@ -108,6 +113,7 @@ static bool translate_timer(Thread *thread, const TimedCall *call, Registers *re
   Timer *timer = find_timer(process_id(thread), call, registers->rdi, option);
   thread->is_parked = timer && timer->holder;
   if (thread->is_parked) return false;
+  // Without changes of the rate, a timer on the monotonic clock needs no translation, and need not be remembered.
   if (!has_rate && !is_wall_clock(clock)) {
     if (timer) timer->process = 0;
     return false;
@@ -159,7 +165,8 @@ static void after_reading_timer(Thread *thread, long result) {
   long left = to_nanoseconds(call->use == SOCKET ? slot->interval : slot->value, call);
   long now = 0;
 
-  // The kernel restarts the interval of setitimer only when the signal has been delivered.
+  // An expired setitimer shows no time left until its signal has been delivered, and only then begins its next
+  // interval. So it is re-armed later.
   if (result == 0 && left == 0 && to_nanoseconds(slot->interval, call) > 0) return postpone(thread);
   // The timer has expired, or is gone.
   if (result < 0 || left <= 0) return after_rearming(thread, -1);
@@ -192,7 +199,8 @@ static Timer *outdated_timer_of(Thread *thread) {
   return NULL;
 }
 
-// `unread` is the result of the poll: positive if a timerfd has expired since its last read. Re-arming would lose that.
+// Asks the kernel how much time the thread's timer has left. `unread` is the result of the poll in `rearm_next`, and is
+// positive if a timerfd has expirations that the program has not read. Re-arming would lose them, so it is postponed.
 static void read_timer(Thread *thread, long unread) {
   Timer *timer = thread->timer;
   Slot *slot = slot_of(thread);
@@ -217,7 +225,8 @@ static void rearm_next(Thread *thread) {
   inject(thread, SYSCALL_INSTRUCTION, __NR_poll, (long[6]){(long)slot_of(thread), 1, 0}, read_timer);
 }
 
-// Whether the thread is in a call that an interruption would end after only a part of its bytes.
+// Whether the thread is in a call that transfers bytes. An interruption would make such a call return after only a part
+// of them, which the program could notice, so the tracer leaves this thread alone.
 static bool is_transferring(Thread *thread) {
   static const int transfers[] = {__NR_write,    __NR_writev,   __NR_sendto, __NR_sendmsg,
                                   __NR_sendmmsg, __NR_sendfile, __NR_splice};
@@ -238,7 +247,8 @@ static bool is_transferring(Thread *thread) {
   return flags & MSG_WAITALL;
 }
 
-// Makes threads stop in each process that has an outdated timer. The first one that is in a call will set it again.
+// Interrupts threads of each process that has an outdated timer. When one of them stops within a system call,
+// `handle_stop` in clock.h uses that thread to re-arm the timer.
 static void request_rearming(void) {
   bool is_needed = false;
   for (Timer *timer = timers; timer < timers + timer_count; timer++) {

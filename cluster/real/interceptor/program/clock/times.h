@@ -1,7 +1,8 @@
 // Converts times from the node's clock to the machine's, and between nanoseconds and the kernel's structures.
 // shared.h has the formula for the other direction.
 
-// About 126 years. A longer wait never ends, and needs no translation. Sums of two such times cannot overflow.
+// About 126 years. A wait that is at least this long is taken to be endless, and needs no translation. The sum of two
+// such times does not overflow.
 static const long forever = 4L * SECOND * SECOND;
 
 static int read_machine(int id, struct timespec *time) {
@@ -23,6 +24,7 @@ static long machine_time(const Setting *setting, int id, long on_node) {
   return change_time + (time < forever ? (long)time + 1 : forever);
 }
 
+// How fast a clock of the node runs compared with the machine's, after the last change of the rate.
 static double rate_of(const Setting *setting, int id) {
   return is_wall_clock(id) ? 1 : 1 + setting->after;
 }
@@ -49,7 +51,9 @@ static void store_nanoseconds(long time[2], double nanoseconds, const TimedCall 
   time[1] = (clamped + unit - 1) % SECOND / unit;
 }
 
-// Returns at least 1, because zero would disarm a timer. A large value grows by as much as a double may round it down.
+// Converts nanoseconds to a double for `store_nanoseconds`. The result is at least 1, because zero would disarm a
+// timer. A double has only 53 bits and may round a large value down, which would end a wait early. The shift makes up
+// for that.
 static double at_least_one(long nanoseconds) {
   return nanoseconds < 1 ? 1 : nanoseconds + (nanoseconds >> 52);
 }

@@ -6,7 +6,7 @@
 #include "shared.h"
 
 // Reads a clock of the machine through the kernel's vDSO. Where that would only make a system call, this makes the call
-// itself, because the filter lets calls from this code pass without a stop.
+// itself. The seccomp filter (timed-calls.h) lets calls from this code pass, but would stop one from the kernel's vDSO.
 static inline int read_machine(int id, struct timespec *time) {
   long result = __NR_clock_gettime;
   if (!shared_clock->has_no_fast_clock && id != CLOCK_REALTIME_ALARM && id != CLOCK_BOOTTIME_ALARM)

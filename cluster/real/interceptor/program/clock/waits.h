@@ -5,11 +5,13 @@
 // time, and `leave_call` gives the program its own registers back. When the clock changes during a wait, the tracer
 // interrupts the wait. The kernel then restarts the call, which is translated anew.
 
-// The kernel's codes for a call that a signal has interrupted. It restarts ERESTARTNOHAND unless a handler runs.
+// The kernel's internal results for a call that a signal has interrupted. After ERESTARTNOHAND, the kernel restarts the
+// call unless a signal handler runs, in which case the call fails with EINTR.
 enum { ERESTARTSYS = 512, ERESTARTNOHAND = 514, ERESTART_RESTARTBLOCK = 516 };
 
-// This bit in the register with the call's number tells a restarted wait, which keeps its end, from a new one. The
-// kernel reads only the lower half of that register, but a restart copies all of it.
+// A restarted wait must end when the original one would have, so the tracer must tell it from a new wait. For that, it
+// sets this bit in the register with the call's number. The kernel reads only the lower half of that register, but a
+// restart keeps all of it.
 static const long restart_mark = 1L << 40;
 
 enum {
@@ -36,7 +38,7 @@ static bool translate_wait(Thread *thread, const TimedCall *call, Registers *reg
     clock = registers->rsi & FUTEX_CLOCK_REALTIME || operation == FUTEX_LOCK_PI ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   }
   if (!is_faked(clock)) return false;
-  // No change of the time of day affects a relative wait.
+  // A wait for a length of time is not affected by the time of day, so it always counts as one on the monotonic clock.
   if (!is_absolute) clock = CLOCK_MONOTONIC;
 
   if (call->use != TIMEOUT_MS && !peek(thread, *argument, time, 2)) return false;
@@ -54,7 +56,7 @@ static bool translate_wait(Thread *thread, const TimedCall *call, Registers *reg
   if (runs_like_machine && !(registers->orig_rax & restart_mark) &&
       end - now - shared_clock->base[clock] < RATE_DELAY_NS)
     return false;
-  // Go's runtime, for example, sleeps for 20 microseconds all the time.
+  // Very short sleeps are left alone too. Go's runtime, for example, sleeps for 20 microseconds all the time.
   if (!is_absolute && requested < MILLISECOND && __builtin_labs(end - now - requested) <= NEGLIGIBLE_NS) return false;
 
   thread->clock = clock;
@@ -67,8 +69,8 @@ static bool translate_wait(Thread *thread, const TimedCall *call, Registers *reg
   return true;
 }
 
-// Whether the call comes from the kernel's vDSO, which makes a system call if the machine has no fast clock. Our vDSO
-// has asked it and applies the setting itself, so the answer must stay the machine's time.
+// Whether the call comes from the kernel's vDSO, which makes a system call if the machine has no fast clock. It was our
+// vDSO that called the kernel's, and ours applies the setting itself. So the answer must stay the machine's time.
 static bool is_from_kernel_vdso(Thread *thread) {
   long kernel_clock;
   if (!peek(thread, KERNEL_CLOCK, &kernel_clock, 1) ||
@@ -87,6 +89,7 @@ static long answer_reading(Thread *thread, const TimedCall *call, long result) {
   long now = 0;
   long status;
 
+  // A call that names no clock reads the time of day, except for times(2), the only one without `left`.
   int id = call->left ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   if (call->clock) id = (int)*argument_in(&thread->saved, call->clock);
   read_with_setting(id, &now, &thread->setting);
@@ -126,7 +129,8 @@ static void enter_call(Thread *thread) {
     return skip_call(thread, -ENOSYS);
   }
 
-  // Old static programs call the vsyscall page, which the kernel emulates without a stop at the end.
+  // Old static programs read the time through the vsyscall page, whose address is negative as a signed number. The
+  // kernel emulates such a call without a stop at its end, so it is answered right here.
   if (call->use == READS_CLOCK && (long)registers.rip < 0) return skip_call(thread, answer_reading(thread, call, 0));
   if (call->use == OWN_TRACER) return report_obstacle(TRACED, id_of(thread));
 
@@ -173,7 +177,8 @@ static void leave_call(Thread *thread) {
       poke(thread, left, time, 2);
     }
 
-    // Ask for a full restart, which passes the filter again. The kernel's restart block would keep the old translation.
+    // Make the kernel restart the call from its beginning, so that it passes the filter and is translated again. The
+    // kernel's usual restart of a sleep (restart_syscall) would keep the old translation.
     if (result == -EINTR || result == -ERESTART_RESTARTBLOCK) result = -ERESTARTNOHAND;
     if (is_interrupted) {
       saved->orig_rax |= restart_mark;
