@@ -35,7 +35,7 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   ),
 };
 
-/** Loads the command of this name, if there is one. Without a name, it loads all. */
+/** Loads the command that is named `only`, or none if there is no such command. Without a name, it loads all. */
 export async function loadCommands(only?: string): Promise<Commands> {
   const wanted = Object.entries(loaders).filter(([name]) => only === undefined || name === only);
   return new Map(await Promise.all(wanted.map(async ([name, load]) => [name, await load()] as const)));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Tally } from "../campaign/record/tally.js";
 import { campaignWork, huntWork, newRecord, newResultsFolder, resultOf } from "../campaign/testing/records.js";
-import { BatchLive, besideEvents, draw, openEvents } from "./batch-live.js";
+import { BatchProgress, terminalBesideEvents, showProgress, openEvents } from "./batch-live.js";
 import { createTerminal, type Terminal } from "./terminal.js";
 
 interface Asked {
@@ -16,7 +16,7 @@ interface Asked {
 
 function campaignOf(all: number, { parallel = 1, leftMs = Infinity, work = campaignWork(all) }: Asked = {}) {
   const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
-  const live = new BatchLive(tally, () => parallel, performance.now() + leftMs);
+  const live = new BatchProgress(tally, () => parallel, performance.now() + leftMs);
   const end = (title: string, code: 0 | 1 | 2): void => {
     tally.ended(tally.runs, resultOf(code), true);
     live.ended(title);
@@ -91,7 +91,7 @@ test("a terminal's line is redrawn each second; a log gets a line after each sil
   const { live } = campaignOf(3);
   const seen = spied(true);
   const plain = spied(false);
-  const drawings = [draw(live, seen.terminal), draw(live, plain.terminal)];
+  const drawings = [showProgress(live, seen.terminal), showProgress(live, plain.terminal)];
   vi.advanceTimersByTime(3_000);
   expect([seen.lines, plain.lines]).toEqual([["status 0/3", "status 0/3", "status 0/3"], []]);
   plain.lines.length = 0;
@@ -120,11 +120,11 @@ test("events are appended to a file, an object a line", () => {
 
 test("with events on standard output nothing else goes there", () => {
   const { terminal, lines } = spied(false);
-  expect(besideEvents(terminal, "events.ndjson")).toBe(terminal);
-  const beside = besideEvents(terminal, "-");
+  expect(terminalBesideEvents(terminal, "events.ndjson")).toBe(terminal);
+  const beside = terminalBesideEvents(terminal, "-");
   beside.out("a result");
   beside.document({ whole: "summary" });
   beside.line(7);
   expect(lines).toEqual(["err a result"]);
-  expect(() => besideEvents({ ...terminal, json: true }, "-")).toThrow("both want standard output");
+  expect(() => terminalBesideEvents({ ...terminal, json: true }, "-")).toThrow("both want standard output");
 });

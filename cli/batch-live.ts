@@ -17,13 +17,16 @@ export const loudLabelOf = (run: Labelled): string => labelOf(run).replace("viol
 const maxNamedRuns = 3;
 
 /** Builds the progress line, such as `7/20  6 valid 1 unknown  about 3m left  running: seed 8 (12s)`. */
-export class BatchLive {
-  /** When each run began, by its title. */
+export class BatchProgress {
+  /** When each active run began, by the run's title, such as "seed 8". */
   readonly #underWay = new Map<string, number>();
   /** How many runs have ended since this process began, and their total duration. */
   readonly #endedRuns = { runs: 0, ms: 0 };
 
-  /** `workers` gives the current number of runs at a time. No run starts after `untilMs`. */
+  /**
+   * `tally` counts the results of the batch so far. `workers` returns how many runs may be active at a time. No run
+   * starts after `untilMs`, a time of `performance.now()`.
+   */
   constructor(
     private readonly tally: Tally,
     private readonly workers: () => number,
@@ -52,7 +55,7 @@ export class BatchLive {
     const leftMs = this.#leftMs(nowMs, (total ?? Infinity) - tally.runs);
     const estimate = leftMs === Infinity ? "" : `about ${roundedDuration(leftMs)} left`;
 
-    // The runs of a simulated hunt end faster than anybody could read their titles, so it shows figures instead.
+    // The runs of a simulated hunt end faster than anybody could read their titles, so the line shows their totals.
     const activity = isSimulatedHunt(tally.header) ? figuresLine(tally.figures()) : this.#describeRunning(nowMs);
     return [progress, results, estimate, activity].filter(Boolean).join("  ");
   }
@@ -65,18 +68,22 @@ export class BatchLive {
     return `running: ${running.slice(0, maxNamedRuns).join(", ")}${more}`;
   }
 
-  /** Estimates the remaining time from the runs that have ended, capped by the budget. Infinity if it is unknown. */
+  /**
+   * Estimates the remaining time from the mean duration of the runs that have ended. Returns Infinity if there is
+   * nothing to estimate from.
+   */
   #leftMs(nowMs: number, runsLeft: number): number {
     if (runsLeft === Infinity) return Math.max(0, this.untilMs - nowMs);
     if (this.#endedRuns.runs === 0 || runsLeft === 0) return Infinity;
 
     const meanMs = Math.max(1, this.#endedRuns.ms / this.#endedRuns.runs);
-    // Subtract the progress of active runs. An overdue run counts as done.
+    // The time that the active runs have already spent is subtracted, but at most one mean duration for each run.
     const progressMs = [...this.#underWay.values()].reduce(
       (sum, startedMs) => sum + Math.min(meanMs, nowMs - startedMs),
       0,
     );
     const neededMs = (meanMs * runsLeft - progressMs) / Math.max(1, Math.min(this.workers(), runsLeft));
+    // No run starts after `untilMs`, so the batch ends about one run later at the latest.
     return Math.min(neededMs, Math.max(0, this.untilMs - nowMs) + meanMs);
   }
 }
@@ -90,7 +97,7 @@ const logEveryMs = 60_000;
 /**
  * Shows the progress line until `stop` is called. Call `refresh` after other output, to draw the line again below it.
  */
-export function draw(live: BatchLive, terminal: Terminal): { refresh(): void; stop(): void } {
+export function showProgress(live: BatchProgress, terminal: Terminal): { refresh(): void; stop(): void } {
   let lastMs = performance.now();
   const timer = setInterval(() => {
     if (terminal.live) terminal.status(live.line());
@@ -124,7 +131,10 @@ export function openEvents(path: string | undefined): Events {
   return (event) => write(`${JSON.stringify({ at: new Date().toISOString(), ...maskedValue(event) })}\n`);
 }
 
-/** Writes synchronously, so that an interrupt loses nothing. Ignores a closed pipe. */
+/**
+ * Writes to standard output synchronously, so that an interrupt loses no event. If the pipe is full (EAGAIN), the text
+ * is queued instead. If the reader has closed the pipe (EPIPE), the text is dropped.
+ */
 function writeOut(text: string): void {
   try {
     writeSync(process.stdout.fd, text);
@@ -136,7 +146,7 @@ function writeOut(text: string): void {
 }
 
 /** If events go to standard output, returns a terminal that prints its text to standard error instead. */
-export function besideEvents(terminal: Terminal, path: string | undefined): Terminal {
+export function terminalBesideEvents(terminal: Terminal, path: string | undefined): Terminal {
   if (path !== "-") return terminal;
   if (terminal.json) throw new UsageError("--events - and --json both want standard output", "name a file for one");
   return { ...terminal, out: (text) => terminal.err(text), document: () => undefined, line: () => undefined };

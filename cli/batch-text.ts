@@ -19,13 +19,14 @@ import type { Terminal } from "./terminal.js";
 const maxRowsOfHunt = 10;
 
 /**
- * Whether a simulated hunt names this run. An unknown run is not worth it, because a hunt's harsh faults cause many.
+ * Whether the terminal names this run of a simulated hunt. Violations and errors are named. Other unknown runs are not,
+ * because the harsh faults of a hunt cause many of them.
  */
 const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || row.error !== undefined;
 
 /** The runs of a hunt that the terminal names. */
 function rowsOfHunt({ results, finds, counts }: Summary): readonly SummaryRow[] {
-  // A hunt on real nodes lists its violations separately, grouped into `finds`.
+  // A hunt on real nodes prints its violations elsewhere, grouped by kind (`finds`). So only its other runs are named.
   if (finds !== null) return results.filter((row) => row.valid !== false).slice(0, maxRowsOfHunt);
 
   const notable = results.filter(isNotable).slice(0, maxRowsOfHunt);
@@ -34,7 +35,10 @@ function rowsOfHunt({ results, finds, counts }: Summary): readonly SummaryRow[] 
   return notable.length === 0 && unknown > valid ? results.slice(0, 1) : notable;
 }
 
-/** Prints a run unless it was valid at its first try. A run is tried again if the machine was too busy (starved). */
+/**
+ * Prints a run, unless it has no result or was valid at its first try. A run gets a second try if it was starved, which
+ * means that its machine was too busy for a verdict.
+ */
 function printRow(row: SummaryRow, terminal: Terminal): void {
   const { exit_code: code, starved_before: starved } = row;
   if (code === null || (code === exitCodes.valid && starved === undefined)) return;

@@ -20,6 +20,7 @@ const nameOf = (commit: Commit): string => `${shortHash(commit)} ${sanitized(com
 /** Shortens a text from a commit or a run, and removes its control characters, which could control the terminal. */
 const sanitized = (text: string): string => text.replaceAll(/[\p{Cc}\s]+/gu, " ").slice(0, 200);
 
+/** The status line while a commit is tested. `needed` is the number of clean runs that make the commit good. */
 export function bisectProgressLine({ commit, stage: activity, tally, needed, left }: BisectProgress): string {
   const { reproduced, clean, other, unknown } = tally;
   const head = `${shortHash(commit)}  ${activity}`;
@@ -36,6 +37,7 @@ export function entryLine({ commit, state, tally, recorded, reason, tookMs }: Co
   const { reproduced, clean, other, unknown } = tally;
   const runs = reproduced + clean + other + unknown;
 
+  // `recorded` says that the recorded run, repeated with its own seed, has failed on this commit too.
   const parts = recorded === true ? ["the recorded schedule reproduces it"] : [];
   if (runs > 0) parts.push(`${countFormat.format(reproduced)} of ${countFormat.format(runs)} seeds reproduce it`);
   if (other > 0) parts.push(`${countFormat.format(other)} show another failure`);
@@ -45,7 +47,10 @@ export function entryLine({ commit, state, tally, recorded, reason, tookMs }: Co
   return `${stateLabels[state]}  ${nameOf(commit)}\n      ${seen}  (${(tookMs / 1000).toFixed(1)} s)`;
 }
 
-/** The final answer, and the statistics behind it. */
+/**
+ * The final answer, and the statistics behind it. The `signature` says which violations counted as the failure: those
+ * with its fingerprints if it has any, and otherwise those of its classes.
+ */
 export function bisectLines(report: BisectReport): readonly string[] {
   const { outcome, rate, needed, runs, tried, commits, elapsedMs, signature } = report;
   const lines = [
@@ -87,6 +92,7 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
       return [`UNDECIDED  ${reason}; ${outcome.commits.length} commits are left:`, ...commitLines(outcome.commits)];
     }
     case "not as said":
+      // The search could not confirm that the bad commit fails and that the good one does not.
       return [`UNDECIDED  ${outcome.why}`];
   }
 }

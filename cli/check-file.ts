@@ -1,4 +1,4 @@
-// Finds the history files that `minos check` is given, and takes each from its file to its verdict.
+// Finds the history files that `minos check` is given, and reads and judges each of them.
 // `minos report` judges a recorded history in the same way.
 import { statSync, readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
@@ -37,11 +37,13 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (stat
     const document = readWithin(timeMs, () => readDocument(file, settings, onStatus), settings.historyMb);
     if (document instanceof Error) return { file, judged: null, error: document.message, exitCode: exitCodes.unknown };
 
+    // Only a document of transactions has the field `history`. One of single operations has them in `packed`.
     const size =
       "history" in document ? `${document.history.count} transactions` : `${document.packed.length} operations`;
     const status = `judging ${file}: ${size}`;
     onStatus(status);
 
+    // A configuration is one state of the search for a linearization. Their number shows that the search advances.
     let visited = 0;
     const onVisited = (configurations: number): void => {
       visited += configurations;
@@ -59,7 +61,10 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (stat
   }
 }
 
-/** A history that is malformed or exceeds a limit is unknown. A file that cannot be read is a mistake of usage. */
+/**
+ * Turns an error into a message and an exit code. A history that is malformed, or takes too much time or memory, is
+ * unknown. A file that is too large or cannot be read is a mistake of usage. Any other error is a crash of Minos.
+ */
 function describeError(error: unknown): { readonly error: string; readonly exitCode: ExitCode } {
   if (error instanceof InputTooSlow)
     return { error: `${error.message}; allow more with --checker-time`, exitCode: exitCodes.unknown };
@@ -92,6 +97,7 @@ function readDocument(file: string, { reading }: JudgeSettings, onStatus: (statu
 /** In the folder of a run, these files all hold the same history. The first that exists is used, gzipped or not. */
 const historyNamesOfRun = ["history.jsonl", "history.edn", "history.txt", "jepsen.log"] as const;
 const historyExtensions = [".jsonl", ".edn", ".log", ".txt", ".bincode"] as const;
+/** How many levels of subfolders are searched for histories. */
 const maxDepth = 8;
 const maxFiles = 10_000;
 
@@ -119,7 +125,7 @@ function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** Resolves links such as store/latest. A missing file is reported later. */
+/** Resolves links such as store/latest. The path of a missing file is kept, so that `checkFile` reports the file. */
 function realPathOf(path: string): string {
   try {
     return realpathSync(path);

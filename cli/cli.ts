@@ -80,6 +80,7 @@ export function programOf(commands: Commands, session: Session): Command {
 
   // Make commander print through the terminal, and throw instead of exiting. With --json, help becomes a document.
   const { terminal } = session;
+  // commander may write the help in several pieces, and the document must hold all of them.
   let helpText = "";
   const writeOut = (text: string): void => {
     helpText += text;
@@ -100,7 +101,8 @@ const withSubcommands = (command: Command): readonly Command[] => [
 ];
 
 /**
- * The headings and summaries of `minos --help`, in order. They stand here, so that the help loads no command's code.
+ * The headings and summaries of `minos --help`, in order. The summaries are here and not in the files of the commands,
+ * so that printing the help loads none of those files.
  */
 const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "Find a bug:": {

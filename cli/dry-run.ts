@@ -1,22 +1,22 @@
-// minos run --dry-run: prints the roles of the nodes and the faults that they can take, without starting anything.
+// minos run --dry-run: prints the roles of the nodes and the faults that they support, without starting anything.
 import { whyUnable } from "../nemesis/index.js";
 import { givenOptions, testOf, workloadNamed } from "../plan/index.js";
 import { prepare, scheduleLimits, type CompleteTest } from "../run/index.js";
 import { faultLines } from "./commands/systems.js";
-import { requestFrom, settingsFrom, type RunFlags } from "./run-options.js";
+import { requestFrom, clusterSettingsFrom, type RunFlags } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
 
 /** Starts nothing, not even a client command. Throws UsageError for options that a run would refuse. */
 export async function printDryRun(options: RunFlags, terminal: Terminal): Promise<void> {
   const request = requestFrom(options);
-  const test = await testOf(request, settingsFrom(options), true);
+  const test = await testOf(request, clusterSettingsFrom(options), true);
   const { plan } = await prepareWithAnyClient(test, givenOptions(request).workload !== undefined);
 
   const { system, on } = test;
   const limits = await scheduleLimits({ ...test, plan });
   const { nodes } = limits;
   const faults = [...limits.kinds.keys()].map((kind) => [kind, whyUnable(kind, limits)] as const);
-  // `faultLines` compares two backends. Here there is only one, so both get the same answer.
+  // `faultLines` expects the reasons of two backends. A dry run has only one backend, so its reason is given for both.
   const support = Object.fromEntries(faults.map(([kind, why]) => [kind, { local: why, docker: why }]));
 
   const roles = on.notes ?? [`nodes on ${on.name}: ${nodes.join(", ")}`];
@@ -32,9 +32,11 @@ export async function printDryRun(options: RunFlags, terminal: Terminal): Promis
 function prepareWithAnyClient(test: CompleteTest, isWorkloadGiven: boolean) {
   if (test.system.clientCommand === undefined) return prepare(test);
 
+  // The most able client reports a leader, and has an admin action. This one is a placeholder that is never performed.
   const adminActions = { ...test.system.adminActions, any: { on: "any", perform: async () => null } } as const;
   const withAllAbilities = { ...test.system, electsLeaders: true, adminActions };
   const systems = [test.system, withAllAbilities];
+  // Unless the user has chosen the workload, the client may turn out to be one for transactions.
   const workloads = isWorkloadGiven ? [test.workload] : [test.workload, workloadNamed("list-append")];
 
   const attempts = workloads.flatMap((workload) =>

@@ -11,7 +11,8 @@ const maxKeys = 10;
 type ReadOperations = () => Sequence<Operation>;
 
 export function printExplanation(verdict: Verdict, read: ReadOperations, terminal: Terminal): void {
-  // Beyond the first few, the first violation of each class is shown, because the summary may name any class.
+  // The first few violations are shown. Of the others, the first one of each class is shown too, because the summary
+  // of the verdict may name any class.
   const { violations } = verdict;
   const shown = violations.filter((violation, index) => {
     if (index < maxViolations) return true;
@@ -34,6 +35,8 @@ function printViolation(violation: Violation, read: ReadOperations, { out, color
   const operations = violation.operations.flatMap((index) => read().at(index) ?? []);
   if (operations.length === 0) return;
 
+  // A certificate is a small set of operations that proves the violation. The verifier is a second, independent
+  // checker.
   const { certificate } = violation;
   const minimal = certificate?.minimal === true ? ", none of which can be left out" : "";
   const verified = certificate?.verified === true ? "; re-checked by the verifier" : "";
@@ -59,7 +62,7 @@ export function callText({ function: name, input, output, outcome }: Operation):
   if (outcome === "fail") return `${call} → (failed)`;
   if (outcome === "info") return `${call} → (indeterminate)`;
 
-  // For a read, null is a value. Any other function has then simply returned nothing.
+  // A read that returns null has found the value null. If any other function returns null, it has no result to show.
   const hasValue = output !== null || name === "get";
   return `${call} → ${hasValue ? shortJson(output) : "ok"}`;
 }

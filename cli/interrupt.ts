@@ -19,7 +19,7 @@ export class Interrupted extends Error {
   }
 }
 
-/** The user did not wait for a clean end. */
+/** The user has pressed Ctrl-C a second time, instead of waiting for a clean end. */
 export class LeftAtOnce extends Error {
   readonly hint = "minos clean removes what is left behind";
   constructor() {
@@ -67,15 +67,16 @@ export async function interruptible<T>(
  * handlers of SIGTERM and SIGHUP are removed, so that these signals end the process.
  */
 export async function endedBySignals<T>(work: () => T): Promise<T> {
-  // Inside a second `interruptible`, the outer one has more to clean up, so the process must not die. And if no
-  // handlers are installed, signals end the process anyway.
+  // In two cases the work is simply called. If one `interruptible` runs inside another, the outer one has something to
+  // clean up, so a signal must not kill the process. And if no handlers are installed, signals end the process anyway.
   if (underWay.size > 1 || process.listenerCount("SIGTERM") === 0) return work();
 
   const [current] = underWay;
   const wasAborted = current?.signal.aborted;
+  // A process that SIGTERM kills runs no exit handler, so a helper process removes its temporary folders then.
   const cancelRemoval = removeFoldersIfKilled();
-  // A signal that has arrived but was not handled yet would be lost with its handler. Two turns of the event loop are
-  // sure to include a poll for signals.
+  // A signal that has arrived but was not handled yet would be lost when its handler is removed. So wait for two turns
+  // of the event loop, which are sure to include a poll for signals.
   await setImmediate().then(() => setImmediate());
 
   const handlers = (["SIGTERM", "SIGHUP"] as const).map((name) => ({ name, listeners: process.listeners(name) }));
@@ -83,6 +84,7 @@ export async function endedBySignals<T>(work: () => T): Promise<T> {
 
   try {
     const wasJustAborted = current?.signal.aborted !== wasAborted;
+    // `runStoppable` returns null if Ctrl-C has broken the work off.
     const outcome = wasJustAborted ? null : runStoppable(() => ({ result: work() }), { breakOnSigint: true });
     if (outcome !== null) return outcome.result;
     interruptAll();

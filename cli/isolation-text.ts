@@ -21,6 +21,7 @@ export function counterexampleLines({ transactions, edges, verified }: Counterex
       `${nameOf(from)} before ${nameOf(to)} (${kind}): client ${transactions[from]?.process ?? ""} ${reason}`,
   );
 
+  // The steps other than reads ("r") of the transactions that can be shown.
   const writes = transactions.slice(0, maxLines + 1).flatMap(({ steps }) => steps.filter(([action]) => action !== "r"));
   return [
     ...truncated(
@@ -40,7 +41,8 @@ function truncated(lines: readonly string[], noun: string): readonly string[] {
 }
 
 /**
- * Formats one transaction. Where a read list is shortened, the values of `writes` stay, since they show the anomaly.
+ * Formats one transaction. A long list that it has read is shortened, but keeps the values that `writes` have written
+ * to that key, because those values show the anomaly.
  */
 function transactionLine(
   { index, process, place, outcome, steps, omittedSteps }: ShownTransaction,
@@ -52,6 +54,7 @@ function transactionLine(
   });
   if (omittedSteps > 0) stepTexts.push(`${omittedSteps} other ${omittedSteps === 1 ? "step" : "steps"}`);
 
+  // `place` says where the transaction is in its file.
   const source = place === undefined ? "" : ` (${place})`;
   const outcomeText = { ok: "", fail: ", aborted", info: ", indeterminate" }[outcome];
   return `T${index} of client ${process}${source}${outcomeText}: ${stepTexts.join("; ")}`;

@@ -92,8 +92,8 @@ export async function writeIssue(
   const archive = page.replace(/(?:\.html)?$/, ".tar.gz");
   const isHistory = typeof subject === "string";
 
-  // A run that a simulated hunt has made has no options that `minos run` could repeat, so it is packed as a replay
-  // file.
+  // The archive normally holds a plan for `minos run`. A run from a simulated hunt was not made from options, so
+  // `minos run` could not repeat it. Such a run is packed as a replay file instead.
   const environment = input.environment as Environment | null;
   const hasOptions = "seed" in (environment?.options ?? {});
   const needsReplay = input.plan.on === "simulation" && !hasOptions;
@@ -102,7 +102,8 @@ export async function writeIssue(
   const planOrFiles = isHistory ? [subject, asked.transactionOrder ?? []].flat() : subject;
   const { entries, settings, folder, lines, isSameBuild } = await archiveOf(planOrFiles, page, fileOf);
 
-  // Packing the files and scanning the logs reveals more secrets. People attach the page too, so it is written again.
+  // While Minos packs the files and scans the logs, it learns further secrets to mask. People attach the HTML report to
+  // their issue too, so the report is written again, without these secrets.
   for (const log of input.logs ?? []) hideInFile(log.lines.join("\n"), true);
   writeReport(page, input);
 
@@ -117,6 +118,7 @@ export async function writeIssue(
   const command = isHistory
     ? checkCommand(subject, asked)
     : allowingCode(`minos ${subcommand} ${archivedPlan}`, subject);
+  // The Unix time at which the run's clock showed zero. It relates the timestamps in the logs to the history.
   const zeroMs = environment?.clock_zero_unix_ms ?? null;
   const logAt = (node: string, causeNs: number) =>
     logExcerpt({ folder: join(dirname(page), "nodes", node), node, zeroMs, causeNs });

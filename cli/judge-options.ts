@@ -1,7 +1,7 @@
 // The options for reading and judging a recorded history, which `minos check` and `minos report` share.
 //
 // Files from other tools often leave open what they mean, such as what a failed cas says about the value. Most options
-// here settle such a question. Together they are what the user has `Asked`.
+// here settle such a question. The type `Asked` holds the user's answers.
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { consistencyModels, consistencyNamed, whyNoLevel, type BudgetLimits } from "../checker/index.js";
 import {
@@ -30,8 +30,12 @@ export interface JudgeOptions extends Omit<Asked, "initial" | "fields" | "functi
   readonly configurations: number;
 }
 
-/** What a failed cas may mean in a Jepsen history. */
+/**
+ * What a cas with the outcome `fail` may mean in a Jepsen history: that the register had another value, or nothing
+ * about the value.
+ */
 const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
+/** The end of the help for each limit of the checker. */
 const beyondLimit = "beyond it the verdict is unknown";
 
 function parseConsistency(name: string): string {
@@ -48,30 +52,35 @@ export function withJudgeOptions(command: Command): Command {
         .default("auto"),
     )
     .addOption(
-      new Option("--model <name>", "the model to judge by, or a workload (default: the file's own)").choices(
+      new Option("--model <name>", "the model to judge by, or a workload (default: what the file says)").choices(
         modelChoices,
       ),
     )
     .addOption(
       new Option(
         "--consistency <model>",
-        "what the system promises (default: the run's own, else linearizable or strict-serializable)",
+        "what the system promises (default: what the run has recorded, else linearizable or strict-serializable)",
       )
         .choices(consistencyModels)
         .argParser(parseConsistency),
     )
     .option("--transaction-order <file>", "Jepsen: a map from the :index of a completion to the version of its writes")
-    .addOption(jsonOption("--initial <json>", "initial value, as JSON (default: the file's own)"))
+    .addOption(jsonOption("--initial <json>", "the initial value, as JSON (default: what the file says)"))
     .option("--keyed", "Jepsen: values are [key value]")
     .option("--no-keyed", "Jepsen: values are plain pairs, not [key value]")
     .addOption(new Option("--failed-cas <meaning>", "Jepsen: what a failed cas means").choices(failedCasMeanings))
     .addOption(
       new Option(
         "--write-answer <meaning>",
-        "what it means if a write answers another value than it was given",
+        "what it means if the result of a write is another value than the one that it wrote",
       ).choices(writeAnswers),
     )
-    .addOption(new Option("--order <by>", "Jepsen: what counts if lines and times disagree").choices(eventOrders))
+    .addOption(
+      new Option(
+        "--order <by>",
+        "Jepsen: what orders the events if the order of the lines and their times disagree",
+      ).choices(eventOrders),
+    )
     .addOption(new Option("--empty-read <meaning>", "Porcupine: what a read without a value means").choices(emptyReads))
     .option(
       "--field <name=meaning>",
@@ -83,7 +92,7 @@ export function withJudgeOptions(command: Command): Command {
     )
     .option(
       "--function <name=meaning>",
-      "what a function of the file, or its number, means: a function of a model, such as read or add, or ignored; repeatable",
+      "what an operation name or number in the file means: a function of a model, such as read or add, or ignored; repeatable",
       collectPairs(
         (meaning) => knownFunction(meaning) !== null || [...modelFunctions, ignoredFunction].includes(meaning),
         `2=delete, with ${ignoredFunction} or one of ${modelFunctions.join(", ")}`,
@@ -93,14 +102,14 @@ export function withJudgeOptions(command: Command): Command {
     .addOption(
       numberOption(
         "--checker-memory <MiB>",
-        `memory for each history, and for its search; ${beyondLimit} (default: half of the machine's, and 1024)`,
+        `memory for each history, and for its search; ${beyondLimit} (default: half of the machine's memory for the history, and 1024 for the search)`,
         [1],
       ),
     )
     .addOption(
       numberOption(
         "--configurations <n>",
-        `limit of configurations searched for each key; ${beyondLimit}`,
+        `the most states that the search for a linearization may visit for each key; ${beyondLimit}`,
         [1],
         20_000_000,
       ),

@@ -17,7 +17,8 @@ export function labelled(label: string, text: string): string {
 /** Like `labelled`, but wraps a long text into several lines. */
 export function folded(label: string, text: string): readonly string[] {
   const textColumns = columns - labelColumns - 1;
-  // No line breaks after "minos", because the terminal must find a command in one piece to rewrite it (terminal.ts).
+  // The text is never wrapped right after "minos". terminal.ts rewrites a command such as `minos logs` to the way in
+  // which the user calls Minos, and finds the command only if both words are on one line.
   const words = text.split(/(?<!\bminos) /);
 
   const lines: string[] = [];

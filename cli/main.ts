@@ -4,12 +4,14 @@
 // Everything is imported inside `try`, so that an error while loading exits with 255 (crash). Node.js itself would exit
 // with 1, which for Minos means a violation.
 const crashExitCode = 255;
-/** With too few file descriptors, Node.js may report an existing file as missing. */
+/**
+ * The hint begins with the limit of open files, because at that limit Node.js may report an existing file as missing.
+ */
 const hint = "raise the limit of open files (ulimit -n 4096); if that does not help, install Minos again";
 
 try {
   const args = process.argv.slice(2);
-  // `minos --help` and `minos --version` name no command, and take the small bundle of `check`.
+  // `minos --help` and `minos --version` name no command. They load only-check.ts, because that is quickest to load.
   const name = args.find((arg) => !arg.startsWith("-") && arg !== "help") ?? "check";
   const { loadCommands, performInProcess } = await (name === "check"
     ? import("./only-check.js")

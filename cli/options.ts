@@ -30,7 +30,7 @@ export function durationOption(flags: string, description: string, defaultValue?
   return defaultValue === undefined ? option : option.default(parseDuration(defaultValue, flags), defaultValue);
 }
 
-/** An option for JSON. It gives `{ value }`, because commander turns a parsed null into "". */
+/** An option for JSON. The parsed value is wrapped as `{ value }`, because commander would turn a bare null into "". */
 export function jsonOption(flags: string, description: string): Option {
   const option: Option = new Option(flags, description);
   return option.argParser((text) => {
@@ -44,8 +44,8 @@ export function jsonOption(flags: string, description: string): Option {
 }
 
 /**
- * An option for a file that Minos replaces as a whole, by a rename. That would also replace a
- * device, a pipe or a link such as /dev/stdout, so the option refuses them.
+ * An option for an output file. Minos writes such a file under a temporary name, and renames it to the path. The rename
+ * would also replace a device, a pipe or a link such as /dev/stdout, so the option refuses these.
  */
 export function outputOption(flags: string, description: string): Option {
   const option: Option = new Option(flags, description);
@@ -70,7 +70,7 @@ export const parallelOption = (description: string): Option =>
 export const jobOption = (): Option =>
   new Option(
     "--job <name>",
-    "with --shard: work in the folder that all shards of this job share, and resume there; exit with 0 when the shard is done, because `minos merge` gives the verdict",
+    "with --shard: the name of the job that this shard belongs to. All its shards share one folder, and each resumes there by itself. A finished shard exits with 0, because `minos merge` gives the verdict",
   ).argParser(parseJobId);
 
 const nameOf = ({ long, flags }: Option): string => long ?? flags;

@@ -31,7 +31,8 @@ export class Output {
 
   /** Resolves when everything that was written has left this process, or never will. */
   async flushed(): Promise<void> {
-    // A stream emits its error after the callback of the failed write.
+    // The callback of an empty write comes after all earlier writes. A stream emits its error only after that callback,
+    // so this waits one more turn of the event loop, by which `failure` is set.
     await new Promise<void>((done) => this.#write("", () => setImmediate(done)));
   }
 }

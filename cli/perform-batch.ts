@@ -1,8 +1,8 @@
 // Carries out a batch (a campaign or a hunt), and prints its progress, a line for each run, and its summary.
 //
-// A session is the work of one process on a batch, which may be resumed later by another. A worker is a session that
-// runs one shard of a job (see commands/jobs.ts). campaign/ schedules the runs; this file is their face on the
-// terminal.
+// A session is the work of one process on a batch, which another process may resume later. It adds its results to the
+// batch's folder through a `BatchRecord`. A batch for many machines is a job, whose runs are divided into shards, and a
+// worker is a session that runs one shard (see commands/jobs.ts). campaign/ schedules the runs, and this file prints.
 import {
   cellOf,
   cellTitle,
@@ -28,7 +28,7 @@ import {
 import { plural, formatDuration } from "../common/index.js";
 import { exitCodes, quoted, type ExitCode } from "../run/index.js";
 import { strengthOf } from "../checker/index.js";
-import { BatchLive, draw, loudLabelOf, openEvents, type Events } from "./batch-live.js";
+import { BatchProgress, showProgress, loudLabelOf, openEvents, type Events } from "./batch-live.js";
 import { printSummary } from "./batch-text.js";
 import { interruptible } from "./interrupt.js";
 import type { Terminal } from "./terminal.js";
@@ -51,7 +51,7 @@ const titleOf = ({ tally }: BatchRecord, run: number): string => cellTitle(tally
 
 /** Formats the result of one run. The report and the summary page list all its reasons. */
 function runLine(title: string, run: RunSummary): string {
-  // Reasons for "unknown" are noise next to a violation.
+  // If a run has a violation, the reasons why parts of it are unknown would only distract, so they are left out.
   const reasons = (run.valid === false ? [] : (run.unknown ?? [])).map(({ code, message }) => `${code}: ${message}`);
   const omitted = reasons.splice(maxReasons).length;
   if (omitted > 0) reasons.push(`and ${omitted} more`);
@@ -103,7 +103,7 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   }
 
   if (stopped === "interrupted" || !isShardDone(record, stopped)) {
-    // This exit code makes the engine start the worker again.
+    // Any exit code but 0 makes the engine, such as Kubernetes, start the worker again.
     terminal.err("this shard is not done; the same command resumes it");
     return exitCodes.unknown;
   }
@@ -114,13 +114,15 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
 }
 
 /**
- * With --on-violation freeze, a run stops and waits for its user. This prints what it says about reaching its nodes.
+ * With --on-violation freeze, a run stops at its first violation and waits for its user. This prints the run's message
+ * on how to reach its nodes.
  */
 const printFrozen = (terminal: Terminal) => (run: number, text: string) => terminal.err(`run ${run + 1} ${text}`);
 
 /** Writes an event for the start and the end of each run. */
 function runEvents(record: BatchRecord, events: Events): Pick<SessionObserver, "onStart" | "onEnd"> {
   const identityOf = (run: number) => {
+    // The events number the runs from 1. A canary, which is a run with falsified answers, has its name instead.
     const { canary } = cellOf(record.header, run);
     return { ...(canary === undefined ? { run: run + 1 } : { canary }), title: titleOf(record, run) };
   };
@@ -148,8 +150,8 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   const left = total === null ? null : total - tally.runs;
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });
 
-  const live = new BatchLive(tally, parallelRuns, untilMs);
-  const drawing = draw(live, terminal);
+  const live = new BatchProgress(tally, parallelRuns, untilMs);
+  const drawing = showProgress(live, terminal);
   return performSession(session, {
     ...observer,
     onFrozen: printFrozen(terminal),
@@ -160,8 +162,8 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
     onEnd(run, result) {
       live.ended(titleOf(record, run));
       observer.onEnd?.(run, result);
-      // A simulated hunt has too many runs to print, so it shows only violations. An error ends it and is in its
-      // summary.
+      // A simulated hunt has too many runs to print, so it prints only those with a violation. A run with an error
+      // needs no line either, because the error ends the hunt and is shown in the summary.
       if (isSimulatedHunt(header) && result.exit_code !== exitCodes.violation) return;
 
       const position = String(tally.runs).padStart(4) + (total === null ? "" : `/${total}`);
@@ -174,7 +176,8 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
 
 /**
  * A run is starved if the machine was too busy for a verdict. If Minos has chosen how many runs share the machine, it
- * may have caused that itself. So each starved run gets one more try, alone.
+ * may have overloaded the machine itself. So each starved run gets one more try, with no other run beside it. This is
+ * not done if the user has fixed --parallel, or in a worker, whose starved runs `minos merge` can repeat.
  */
 async function repeatAlone(session: Session, observer: SessionObserver, terminal: Terminal): Promise<string | null> {
   if (session.record.isWorker || typeof session.workers === "number") return null;

@@ -42,7 +42,7 @@ import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
 
 /** Time between progress lines when the output is not a terminal. */
-const quietEveryMs = 5000;
+const progressEveryMs = 5000;
 
 function observerFor(terminal: Terminal): RunObserver {
   let lastLineMs = performance.now();
@@ -51,7 +51,7 @@ function observerFor(terminal: Terminal): RunObserver {
     progress: (progress) => {
       const line = progressLine(progress);
       if (terminal.live) terminal.status(line);
-      else if (performance.now() - lastLineMs >= quietEveryMs && progress.elapsedMs > 0) {
+      else if (performance.now() - lastLineMs >= progressEveryMs && progress.elapsedMs > 0) {
         lastLineMs = performance.now();
         terminal.err(line);
       }
@@ -63,7 +63,7 @@ function observerFor(terminal: Terminal): RunObserver {
 export function announce(plan: Plan, terminal: Terminal): void {
   const subject = sourceOf(plan).describe(plan);
   const { faults } = plan.nemesis;
-  // A paced schedule waits for the system to recover after each fault, so the time may not suffice for all of them.
+  // In a paced schedule, each fault begins only when the system serves again. So the run may end before the last ones.
   const atMost = timingOf(plan.nemesis) === "paced" ? "up to " : "";
   terminal.err(
     `${subject} ${plan.time_limit_ms / 1000} s, ${atMost}${plural(faults.length, "fault")}, seed ${plan.seed}`,
@@ -85,6 +85,8 @@ export async function performRun(
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
 
+    // `provenance` says where each option of the plan came from, so that the command for a rerun repeats only those
+    // that the user has given. `memory` is the file of --memory.
     const { plan, provenance, freezeForMs = null, memory = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);

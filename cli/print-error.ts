@@ -13,6 +13,7 @@ import { visible } from "./visible.js";
 
 const maxLogLines = 20;
 
+/** Classifies an error. Errors of commander are mistakes of usage, and `failureOf` knows those from outside the CLI. */
 function failureOfCommand(error: unknown): Failure {
   const message = messageOf(error);
   if (error instanceof CommanderError) {
@@ -50,7 +51,7 @@ export function printError(error: unknown, terminal: CommandTerminal): ExitCode 
   try {
     terminal.results(resultsOfError(exitCode, withLogTail(message, logTail), hint));
   } catch (writeError) {
-    // The result files may be the very thing that failed, and that was printed above.
+    // The error that ended the command may itself be that the result files cannot be written. Do not print it twice.
     if (messageOf(writeError) !== message) terminal.err(messageOf(writeError));
   }
   return exitCode;

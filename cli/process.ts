@@ -25,7 +25,7 @@ export async function performInProcess(commands: Commands, args: readonly string
   const terminal = createTerminal(wantsJson(args));
   // Only results go to standard output. Output of a user's module goes to standard error.
   process.stdout.write = process.stderr.write.bind(process.stderr);
-  // A lost message must not change the result.
+  // If standard error cannot be written, the message is lost, but that must not crash the command or change its result.
   process.stderr.on("error", () => undefined);
 
   let isExiting = false;
@@ -45,9 +45,12 @@ export async function performInProcess(commands: Commands, args: readonly string
   let errorExitCode: ExitCode | null = null;
   const onUncaught = (thrown: unknown): void => {
     const error = moduleErrorOf(thrown) ?? thrown;
-    // An error from the user's module goes to the run that has loaded it. Once the result stands, it is ignored.
+    // An error from the user's module is handed to the run that has loaded the module. If the process is already
+    // exiting, the result has been given, and the error is ignored.
     if (error instanceof ModuleError && (isExiting || reportModuleError(error))) return;
 
+    // Only the first error is reported. Running work is then asked to end cleanly. If there is none, or the user will
+    // not wait, the process exits at once.
     if (errorExitCode !== null) return;
     errorExitCode = printError(error, terminal);
     if (error instanceof LeftAtOnce || !interruptAll()) void flushAndExit(errorExitCode);
@@ -55,7 +58,8 @@ export async function performInProcess(commands: Commands, args: readonly string
   };
   const exit = catchAll(onUncaught);
 
-  // By default a signal kills the process. That will not do if it owes a document, or may have temporary files.
+  // By default a signal kills the process. A command that must print a document for --json, or that makes runs and so
+  // has temporary files, handles the signals instead.
   if (terminal.json || ["run", "campaign", "hunt"].includes(args[0] ?? "")) endOnSignals();
 
   // A campaign starts each run as a child with an IPC channel. When that closes, the campaign is gone and the run ends.

@@ -9,6 +9,7 @@ import { exitCodes, makeFolder, writeJson, writeText } from "../run/index.js";
 import { outputOption } from "./options.js";
 import type { CommandTerminal } from "./terminal.js";
 
+/** A path relative to the current folder, with forward slashes, as SARIF and GitHub expect it. */
 const toUri = (path: string): string => relative(process.cwd(), path).split(sep).join("/");
 
 /** Adds --junit and --sarif to a command, and publishes whatever it passes to `terminal.results`, or else its error. */

@@ -22,14 +22,18 @@ import { verdictLabel, violationTitle, withModel } from "./verdict-text.js";
 export interface EndOfRun {
   readonly verdict: Verdict;
   readonly faults: readonly FaultSpan[];
-  /** The run's folder, and its report. */
+  /** The path of the run's folder. */
   readonly directory: string;
+  /** The path of the run's HTML report. */
   readonly report: string;
   /** The command that repeats the run. */
   readonly again: string;
   /** The command that looks for the faults that a violation needs. */
   readonly shrink?: string;
-  /** The same run with the system's own client. If that is valid, the user's client is the likely cause. */
+  /**
+   * The command for a control experiment: the same run with the client that Minos has for the system. If that run is
+   * valid, the user's client is the likely cause of the violation.
+   */
   readonly control?: string | undefined;
   readonly isSimulated: boolean;
   /** Whether the system has logs or a trace, which decides the command that inspects a violation. */
@@ -130,7 +134,10 @@ function documentedLines({ violations }: Verdict): readonly string[] {
   ];
 }
 
-/** Each cause gets one line, so that none hides behind another. The report has all reasons. */
+/**
+ * The lines for an unknown verdict. Its reasons are grouped by cause, and each cause gets one line, so that many
+ * reasons of one cause do not push another cause out. The report has all reasons.
+ */
 function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
   const causes: { readonly why: string; readonly next: string }[] = [];
   for (const [reason, ...alike] of groupBy(withoutSymptoms(verdict.unknown), causeOf).values()) {

@@ -34,7 +34,8 @@ const repeatableOptions: readonly OptionName[] = ["settings", "compose", "profil
 export function flagOf(name: OptionName): Option {
   const { flag, help, type, default: byDefault } = optionNamed(name);
 
-  // The table cannot know the backends. Their names are inserted before the first semicolon of the help, or at its end.
+  // The table is in run/, which may not import the backends. So their names are added here to the help of --on, before
+  // its first semicolon, or else at its end.
   const choices = name === "on" ? `: ${backendNames.join(", ")}` : "";
   const description = [
     help.replace(/(?=;)|$/, choices),
@@ -42,14 +43,14 @@ export function flagOf(name: OptionName): Option {
     byDefault === undefined ? "" : ` (default: ${type.format(byDefault)})`,
   ].join("");
 
-  // `bare` is the value of an option that is given without one.
+  // A flag whose type has `bare` may be given without a value, and then has that value.
   if (type.bare !== undefined) return new Option(`--${flag} [${type.placeholder}]`, description).preset(type.bare);
   const option = new Option(`--${flag} <${type.placeholder}>`, description);
-  return repeatableOptions.includes(name) ? option.argParser(withEarlier) : option;
+  return repeatableOptions.includes(name) ? option.argParser(joinRepeated) : option;
 }
 
 /** A parser for a flag that may be repeated. It joins the values with commas. */
-export const withEarlier = (value: string, earlier?: string): string =>
+export const joinRepeated = (value: string, earlier?: string): string =>
   earlier === undefined ? value : `${earlier},${value}`;
 
 /** The flags as commander parses them. Those of the table are still text, under their names in camelCase. */
@@ -77,7 +78,7 @@ export function addRunOptions(command: Command, except: readonly OptionName[] = 
   return addClusterOptions(command).option("--json", jsonHelp);
 }
 
-/** Adds the options that `settingsFrom` reads. */
+/** Adds the options that `clusterSettingsFrom` reads. */
 export function addClusterOptions(command: Command): Command {
   return command
     .option(
@@ -107,8 +108,10 @@ export function requestFrom(options: RunFlags): PlanRequest {
   const flags = optionsFrom(options);
   if (options.plan === undefined) return withSystemIfRequired({ flags, file: null }, options);
 
-  // A stored plan.json may come from a stranger, so code that it names needs --allow-code, unless a flag replaces that.
-  // The file's name decides this, because the user sees the name, while the content could pose as handwritten.
+  // A stored plan.json may come from a stranger. So code that it names runs only with --allow-code, unless a flag
+  // overrides the option that names the code. A plan with any other file name counts as the user's own. The name
+  // decides and not the content, because the user sees the name, while an attacker could make the content look
+  // handwritten.
   const file = readPlanFile(options.plan);
   if (basename(options.plan) === "plan.json" && options.allowCode !== true) {
     const notOverridden = Object.entries(file.options).filter(([name]) => !(name in flags));
@@ -129,7 +132,7 @@ export function withSystemIfRequired(request: PlanRequest, { requireSystem }: Ru
 }
 
 /** Reads the flags of `addClusterOptions`. */
-export function settingsFrom(options: Pick<RunFlags, "toxiproxy" | "baseImage">): ClusterSettings {
+export function clusterSettingsFrom(options: Pick<RunFlags, "toxiproxy" | "baseImage">): ClusterSettings {
   return { toxiproxy: options.toxiproxy ?? null, baseImage: options.baseImage ?? null };
 }
 

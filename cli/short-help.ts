@@ -3,8 +3,9 @@ import { Help, type Command } from "commander";
 
 const columns = 80;
 
-/** The end of a description, from its first semicolon or from its default. */
+/** The part of a description that the short help leaves out: all from the first semicolon, or from the default. */
 const details = /(?:;| \(default: ).*/;
+/** A default at the very end of a description, such as " (default: 5s)". */
 const trailingDefault = / \(default: [^()]*\)$/;
 
 function shortLine(term: string, description: string): string {

@@ -1,9 +1,9 @@
 // Formats the output of `minos shrink`.
 //
-// Shrinking tries candidates: plans with some of the run's faults. Real runs differ each time, so its result consists
-// of counts. The best candidate is run again several times with all its faults (`withAll`), and without each single
-// one. Only those later runs, called fresh, are counted: the runs that chose the candidate would overstate its
-// failures.
+// Shrinking tries candidates: plans with some of the run's faults. A real run may fail one time and pass the next, so
+// the result consists of counts. The best candidate is run again several times with all its faults (`withAll`), and
+// several times without each one of them. Only these later runs, called fresh, are counted. The earlier runs would
+// overstate how often the candidate fails, because it was chosen for failing in them.
 import {
   classesOf,
   classesOfSignature,
@@ -27,6 +27,7 @@ const maxNamed = 8;
 
 /** What is printed before shrinking begins. */
 export function openingLines({ summary, signature, injected, plan }: PreparedShrink): readonly string[] {
+  // `injected` are the faults of the plan that began before the violation, and `signature` says which violations count.
   const ofPlanned = timingOf(plan.nemesis) === "overlapping" ? "" : ` of ${plan.nemesis.faults.length}`;
   return [
     ...folded("recorded", summary),
@@ -52,7 +53,9 @@ export function endedLine({ number, phase, candidate, run, reproducedAs }: Ended
   );
 }
 
-/** Only runs that reproduced the failure or were clean count as `runs`. Those with another failure or none do not. */
+/**
+ * `runs` counts the runs that reproduced the failure or were valid, and not those with another failure or no verdict.
+ */
 const countsOf = ({ reproduced, clean, other, unknown }: ShrunkRun["withAll"]) => ({
   reproduced,
   runs: reproduced + clean,
@@ -65,7 +68,7 @@ export function shrinkDocument({ directory, plan, signature, kinds }: PreparedSh
   const reproduced = shrunk.runs.filter(
     ({ candidate, reproducedAs }) => candidate === shrunk.best && reproducedAs !== null,
   );
-  // The fresh runs are the last ones.
+  // Of the runs in which the best candidate reproduced the failure, the fresh ones came last.
   const fresh = reproduced.slice(reproduced.length - shrunk.withAll.reproduced);
   const byClass = groupBy(fresh, ({ reproducedAs }) => reproducedAs ?? "");
 
@@ -92,6 +95,7 @@ export function shrinkDocument({ directory, plan, signature, kinds }: PreparedSh
   };
 }
 
+/** The target of a fault in parentheses, such as " (n1, n2)" or " (leader)". Empty if the fault has no target. */
 function targetText(fault: Fault): string {
   if (!("target" in fault)) return "";
   return ` (${fault.target.by === "name" ? fault.target.nodes.join(", ") : fault.target.by})`;
@@ -106,6 +110,7 @@ function countsText({ reproduced, runs, other, unknown }: ShrinkDocument["with_a
   return `${main} ${condition}${notCounted.length === 0 ? "" : ` (not counted: ${notCounted.join(", ")})`}`;
 }
 
+/** What the line of statistics adds for each way in which shrinking can end. */
 const endings = {
   finished: "",
   budget: "; the budget ended the work early: raise --budget or --max-runs",

@@ -90,7 +90,8 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
       publish = next;
     },
     results(value) {
-      // An uncaught error can come before or after the verdict, and neither may hide the other.
+      // This may be called twice: with the verdict, and with an uncaught error before or after it. The results are
+      // merged, so that neither hides the other.
       const exitCode = combineExitCodes([value.exitCode, allResults?.exitCode ?? value.exitCode]);
       allResults = { ...value, exitCode, cases: [...(allResults?.cases ?? []), ...value.cases] };
       publish?.(maskedValue(allResults));
@@ -107,14 +108,14 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
     ...jsonOutput(json, output, called),
     err(text) {
       clearStatus();
-      // GitHub annotations are read on other machines, so their commands are not rewritten.
+      // A line that begins with "::" is an annotation for GitHub. It is read on other machines, so its commands stay.
       process.stderr.write(`${sanitized(text.startsWith("::") ? text : asTyped(text, called))}\n`);
     },
     status(text) {
       if (!live) return;
       clearStatus();
       if (text === "") return;
-      // A line that wraps could not be erased again.
+      // The line is cut to the width of the terminal, because a line that wraps could not be erased again.
       const maxLength = Math.max(20, (process.stderr.columns ?? 120) - 1);
       process.stderr.write(sanitized(text).slice(0, maxLength));
       isStatusDrawn = true;
@@ -132,7 +133,10 @@ function jsonOutput(
   called: () => string,
 ): Pick<CommandTerminal, "document" | "fail" | "line" | "list" | "end"> {
   let document: object | null = null;
-  /** What was printed: nothing, whole lines, the beginning up to its open list, or all of it. */
+  /**
+   * What has been printed so far: nothing; lines of JSON (`line`); the beginning of a document whose list is still
+   * growing (`list`); or the whole document.
+   */
   let printed: "nothing" | "lines" | "open list" | "all" = "nothing";
 
   const rewrite = (value: unknown): unknown => (typeof value === "string" ? asTyped(value, called) : value);

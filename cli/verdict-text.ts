@@ -38,7 +38,7 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   if (more > 0) lines.push(`and ${more} more`);
   lines.push(...stillHolding(verdict));
 
-  // Reasons for "unknown" are noise next to a violation. The verdict file keeps them.
+  // Next to a violation, the reasons why parts of the run are unknown would only distract. The verdict file keeps them.
   if (verdict.valid !== false) {
     for (const reason of verdict.unknown) lines.push(`${colors.yellow(reason.code)}: ${reason.message}`);
     if (advice !== undefined) lines.push(`advice: ${advice}`);
@@ -47,6 +47,7 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   const [headline = verdict.summary, ...others] = lines;
   terminal.out(`\n${verdictLabel(verdict, colors)}  ${withModel(verdict, headline)}`);
   for (const line of others) terminal.out(`  ${line}`);
+  // `allowed` has the anomalies that the requested isolation level permits, but other levels do not.
   for (const anomaly of isolation?.allowed ?? [])
     terminal.out(`  breaks other levels: ${violationTitle(anomaly)}: ${anomaly.message}`);
   for (const warning of verdict.warnings) terminal.out(`  ${colors.yellow("warning")}: ${warning}`);
@@ -65,7 +66,10 @@ export function violationTitle(violation: Violation, paint: (name: string) => st
   return key === null ? paint(name) : `${paint(name)} (key ${asWritten(key)})`;
 }
 
-/** The measures that are shown even if nothing is required of them, because they say the most about test strength. */
+/**
+ * The measures that are shown even if nothing is required of them, because they say the most about test strength: the
+ * share of reads that could have exposed a bug, and the share of deliberately corrupted histories that were caught.
+ */
 const alwaysShown: readonly MeasureId[] = ["exposing_read_share", "corruptions_caught_share"];
 
 /** Prints the test strength: measures of how much the run could have shown, each with what is required of it. */
@@ -76,6 +80,7 @@ export function printStrength(verdict: Verdict, terminal: Terminal): void {
   // The measures whose requirement does not apply to this run, by the reason for that.
   const waived = new Map<string, string[]>();
   for (const measure of verdict.strength) {
+    // `bound` is the minimum or limit that the measure must keep. It is `not-asked` if it does not apply to this run.
     const { id, unit, bound } = measure;
     const { name, meaning } = describeMeasure(measure);
     const value = Number(measure.value.toFixed(3));

@@ -1,7 +1,7 @@
 // Makes control characters visible. Minos prints text from nodes and from other people's files, and an escape sequence
 // in such text could hide or forge lines on the user's terminal.
 
-/** Control characters, except tabs and line ends, and the marks that reorder text. */
+/** Matches the marks that reorder text (bidi overrides), and all control characters except tabs and line ends. */
 const controls = /(?![\t\n]|\r\n)[\p{Cc}\u202A-\u202E\u2066-\u2069]/gu;
 
 /**

@@ -4,7 +4,7 @@ import type { Violation } from "../../checker/index.js";
 import { nodeNames, type GroupStatus, type NodeName, type NodeStatus, type StatusSample } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue, Outcome } from "../../history/index.js";
 import { moduleAdvice, sourceOf } from "../../plan/index.js";
-import { findingsOf, type TriedDescription } from "./findings.js";
+import { findingsOf, type DescriptionTrial } from "./findings.js";
 
 const nodes = nodeNames(3);
 const [n1, n2, n3] = nodes as [NodeName, NodeName, NodeName];
@@ -91,7 +91,7 @@ const calls: readonly Asked[] = [
 const faults = [...fault(0, "kill", n1, 5), ...fault(1, "terminate", n2, 10)];
 
 function tried(
-  given: Partial<TriedDescription> = {},
+  given: Partial<DescriptionTrial> = {},
   more: readonly Asked[] = [],
   extra: readonly HistoryEvent[] = [],
 ) {

@@ -38,12 +38,14 @@ export interface Finding {
    * - `missing`, `unused`: runs would detect fewer bugs than they could.
    */
   readonly kind: "wrong" | "risky" | "missing" | "unused";
+  /** What the trial run has shown. */
   readonly message: string;
+  /** What the user can do about it. */
   readonly advice: string;
 }
 
-/** A description, and the record of its trial run. */
-export interface TriedDescription {
+/** A system's description, and what its trial run has recorded. */
+export interface DescriptionTrial {
   /** The wording of advice, which depends on whether the user has written a module, a compose file or a client. */
   readonly advice: SetupAdvice;
   readonly system: Pick<System, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
@@ -51,6 +53,7 @@ export interface TriedDescription {
   readonly reads?: readonly string[] | undefined;
   readonly nodes: readonly string[];
   readonly operationTimeoutMs: number;
+  /** How long the cluster took to boot. */
   readonly bootMs: number;
   readonly events: readonly HistoryEvent[];
   /** The answers to status requests since the load began. */
@@ -58,13 +61,14 @@ export interface TriedDescription {
   readonly verdict: Pick<Verdict, "violations" | "unknown" | "errors">;
 }
 
-interface Observed extends TriedDescription {
+/** The trial run, with the operations and the faults that its events describe. */
+interface Observed extends DescriptionTrial {
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];
 }
 
 /** All findings, the most serious first. */
-export function findingsOf(tried: TriedDescription): readonly Finding[] {
+export function findingsOf(tried: DescriptionTrial): readonly Finding[] {
   const { events } = tried;
   const observed = { ...tried, operations: operationsOf(events), faults: faultSpans(events) };
   const order = ["wrong", "risky", "missing", "unused"];
@@ -79,6 +83,7 @@ export function findingsOf(tried: TriedDescription): readonly Finding[] {
   ].toSorted((one, other) => order.indexOf(one.kind) - order.indexOf(other.kind));
 }
 
+/** Returns a function that builds findings of one kind. */
 const finding =
   (kind: Finding["kind"]) =>
   (message: string, advice: string): Finding => ({ kind, message, advice });
@@ -89,7 +94,7 @@ const unused = finding("unused");
 const times = (count: number): string => (count === 1 ? "once" : `${count} times`);
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
-/** A status sample is stamped at most this long after the node gave its answer. */
+/** The time of a status sample is at most this much later than the moment at which the node gave its answer. */
 const maxAnswerDelayNs = 1.1e9;
 
 /** Whether no fault affects the node at this time, or has affected it so recently that a request could still fail. */
@@ -113,6 +118,7 @@ function* statusFindings(observed: Observed): Generator<Finding> {
 
     const undisturbed = ofNode.filter(({ time_ns }) => isUndisturbed(observed, node, time_ns));
     const failures = undisturbed.filter(({ status }) => status === null);
+    // A few status requests may fail on a busy machine. More than a tenth point to a mistake in the description.
     if (failures.length > undisturbed.length / 10) {
       const reasons = new ReasonTally();
       for (const { error } of failures) reasons.add(error ?? "no answer");
@@ -127,7 +133,8 @@ function* statusFindings(observed: Observed): Generator<Finding> {
     const hasAnsweredWhileDown = ofNode.some(({ status, time_ns }) => status !== null && wasDownAt(time_ns));
     if (hasAnsweredWhileDown) yield wrong(`${node} gave a status while it was stopped`, advice.statusWhileDown);
 
-    // `process` is what Minos has seen, and `incarnation` is what the node says. Both must change at a restart.
+    // `process` identifies the node's process as Minos has seen it, and `incarnation` is what the node says about
+    // itself. So if `process` has changed, the node has restarted, and `incarnation` must have changed too.
     const identified = ofNode.filter(({ status, process }) => status?.incarnation !== undefined && process != null);
     const [first] = identified;
     const incarnation = first?.status?.incarnation;
@@ -154,6 +161,7 @@ const fieldByChecker: Readonly<Record<string, string>> = {
 /** Checks what the statuses say about leaders and replicated logs, over the whole run. */
 function* groupFindings(observed: Observed): Generator<Finding> {
   const { system, events, samples, operations, verdict, reads, advice } = observed;
+  // A view is what one status says about one replication group. Its `ballot` is the leader's term or epoch.
   const views = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
   const countDistinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
   const leaders = views.map(({ leader }) => leader);
@@ -194,12 +202,15 @@ function* groupFindings(observed: Observed): Generator<Finding> {
       "report a hash of these entries, or leave it out",
     );
 
+  // At the end of a run, Minos compares the data of the replicas, if the description has a `digest` of them.
   for (const { detail } of runnerEvents(events, "replicas-compared"))
     if (detail.incomplete !== undefined)
       yield missing(
         `not all replicas were compared: ${detail.incomplete}`,
         "let `digest` read the node's own data and position",
       );
+
+  // A violation that rests on what the nodes report may only mean that the description reports the wrong thing.
   for (const { checker, message } of verdict.violations) {
     const field = fieldByChecker[checker];
     if (field === undefined) continue;
@@ -223,8 +234,11 @@ function* clientFindings(observed: Observed): Generator<Finding> {
       );
   }
 
+  // If a stopped node seems to answer, the client's requests go to another node than the one that Minos names.
   for (const { cause, message } of verdict.unknown)
     if (cause === "answered-while-down") yield wrong(message, advice.answeredWhileDown);
+
+  // The reason of an error shows if the client has broken its contract, for example by answering too late.
   for (const { outcome, reason, count } of verdict.errors ?? []) {
     const broken = brokenContractIn(reason);
     if (broken !== null)
@@ -240,7 +254,7 @@ function* clientFindings(observed: Observed): Generator<Finding> {
 
 /** Errors after which a request may well have been carried out. */
 const timeoutOrDisconnect = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
-/** A client may know that the time ran out before it sent the write, as while it connected. */
+/** Matches an error in which the client says that it has not sent the request, for example while it connected. */
 const saysNotSent = new RegExp(`\\b${notSent}\\b`, "i");
 
 /** Checks that the client tells `fail` (certainly did not happen) from `info` (may have happened). */
@@ -252,11 +266,12 @@ function* outcomeFindings({
   advice,
 }: Observed): Generator<Finding> {
   const { violations, unknown } = verdict;
+
+  // A client that answers `fail` too readily shows as a read of a failed write. For transactions, that is called G1a.
   const failedButApplied = violations.filter(({ class: name }) => name === "read of a failed write" || name === "G1a");
   // If a broken connection explains the violation, `connectionFindings` reports it with better advice.
-  for (const violation of failedButApplied
-    .filter((candidate) => candidate.brokenConnection === undefined)
-    .slice(0, 1)) {
+  const violation = failedButApplied.find((candidate) => candidate.brokenConnection === undefined);
+  if (violation !== undefined) {
     const involved = [...violation.operations, ...(violation.related ?? [])].map((index) => operations[index]);
     const failed = involved.find((operation) => operation?.outcome === "fail");
     yield wrong(
@@ -266,19 +281,7 @@ function* outcomeFindings({
   }
 
   const writes = operations.filter(({ function: name }) => !(reads ?? ["get", "is-empty"]).includes(name));
-  // A transaction that ends before its commit is sent has definitely failed, whatever the error.
-  // So has a dequeue that ends before its acknowledgement.
-  const uncertain = writes
-    .filter(
-      (operation) =>
-        !isTransaction(operation) && operation.function !== "dequeue" && !saysNotSent.test(operation.error ?? ""),
-    )
-    .filter(
-      ({ outcome, error, callNs, returnNs }) =>
-        outcome === "fail" &&
-        timeoutOrDisconnect.test(error ?? "") &&
-        (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,
-    );
+  const uncertain = writes.filter((operation) => mayHaveHappenedDespiteFail(operation, timeoutMs));
   const [first] = uncertain;
   if (first !== undefined && failedButApplied.length === 0)
     yield wrong(
@@ -299,6 +302,20 @@ function* outcomeFindings({
       "no operation definitely failed (`fail`)",
       "let the client answer `fail` where nothing was sent, where a read was not answered, and for refusals that the system documents as definite",
     );
+}
+
+/** Whether the client has answered `fail` for a write that was probably sent, and then timed out or was cut off. */
+function mayHaveHappenedDespiteFail(write: Operation, timeoutMs: number): boolean {
+  const { outcome, callNs, returnNs } = write;
+  const error = write.error ?? "";
+
+  // A transaction that ends before its commit is sent has definitely failed, whatever the error. So has a dequeue that
+  // ends before the client has told the queue to remove the message.
+  if (isTransaction(write) || write.function === "dequeue" || saysNotSent.test(error)) return false;
+
+  // An error that comes at once, within a tenth of the time-out, probably came before anything was sent.
+  const hasWaited = (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10;
+  return outcome === "fail" && timeoutOrDisconnect.test(error) && hasWaited;
 }
 
 /** Checks that each function of the system was asked for and answered, and that `cas` shows both of its results. */
@@ -326,6 +343,7 @@ function* functionFindings(operations: readonly Operation[], { functions }: Obse
 
 /** Checks that each fault began and ended as planned, and that no node exited without one. */
 function* faultFindings({ faults, events, advice }: Observed): Generator<Finding> {
+  // Minos breaks the connections of a client in a relay. A fault is bypassed if the client does not use that relay.
   const bypassed = faults.find(({ isBypassed }) => isBypassed)?.trouble;
   if (bypassed)
     yield unused(
@@ -340,9 +358,10 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
         advice.faults[kind] ?? "see docs/faults.md",
       );
 
-  const exitedNodes = events.flatMap((event) =>
-    event.type === "node" && event.what === "exited" && !event.expected ? [event.node] : [],
-  );
+  const exitedNodes = events
+    .filter((event) => event.type === "node")
+    .filter((event) => event.what === "exited" && !event.expected)
+    .map((event) => event.node);
   for (const node of new Set(exitedNodes))
     yield wrong(
       `${node} ended though nothing asked it to`,
@@ -350,8 +369,9 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
     );
 }
 
-/** Reports measured times that are too close to the declared limits, since a busy machine would exceed those. */
+/** Reports measured times that are close to the limits of the description, which a busy machine would then exceed. */
 function* timingFindings({ system: { timing }, bootMs, faults, events, advice }: Observed): Generator<Finding> {
+  /** For each fault of these kinds, the time between two of its stages. */
   const durationsMs = (
     kinds: readonly string[],
     from: "requested" | "healRequested",
@@ -363,6 +383,7 @@ function* timingFindings({ system: { timing }, bootMs, faults, events, advice }:
       return kinds.includes(fault.kind) && beganNs !== null && endedNs !== null ? [(endedNs - beganNs) / 1e6] : [];
     });
 
+  // A killed or terminated node is started again when its fault is healed, and the fault is over when it is ready.
   const longestBootMs = Math.max(bootMs, ...durationsMs(["kill", "terminate"], "healRequested", "confirmedOff"));
   if (longestBootMs > timing.bootTimeoutMs / 2)
     yield missing(
@@ -378,6 +399,7 @@ function* timingFindings({ system: { timing }, bootMs, faults, events, advice }:
       "declare at least twice as much",
     );
 
+  // An election is measured from the last fault of the old leader to the moment at which there is a new one.
   for (const event of events) {
     if (event.type !== "node" || event.what !== "leader-change") continue;
     const { from } = event.detail;
@@ -420,8 +442,9 @@ export function* connectionFindings(trial: {
     return;
   }
 
-  // Repeating a write shows as a violation only if another client uses the key at that moment, and a trial run is too
-  // short to count on that. So a write that succeeded despite its broken connection is reported as a risk.
+  // A client that sends a write twice causes a violation only if another client uses the key at that moment, and a
+  // trial run is too short to count on that. So a write that succeeded although its connection was broken (the write
+  // that was `hit`) is reported as a risk. `describeSuspect` says what the client has probably done.
   const hidden = broken.filter(({ hit }) => hit.outcome === "ok" && !onlyReads(hit));
   for (const suspects of [hidden.filter(isRepeated), hidden.filter(isContinued)]) {
     if (suspects[0] === undefined) continue;

@@ -18,8 +18,9 @@ import { findingsOf } from "./findings.js";
 
 /** The time without faults at the beginning. */
 const quietMs = 3_000;
-/** How long each fault of connections lasts, and the time from its start to that of the next. */
+/** How long each fault of the clients' connections lasts. */
 const connectionFaultMs = 2_000;
+/** The time from the start of one fault of connections to the start of the next one. */
 const connectionFaultEveryMs = 2_500;
 
 /** Plans the trial run. `flags` are the user's options, which name `system`. */
@@ -29,12 +30,14 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
   const faultMs = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
   const gapMs = 4 * electionTimeoutMs;
 
+  // Three nodes are enough for the trial, unless the system cannot have that size, as when a compose file fixes it.
   const hasFixedSize = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
   const nodes = hasFixedSize ? (system.defaults?.nodes ?? 3) : 3;
   const on = backendNamed(flags.on ?? "auto", system);
   const group = nodesOn(on, flags.replication ?? flags.nodes ?? nodes);
   const allNodes = nodesOn(on, flags.nodes ?? nodes);
 
+  // A simulation, which runs in virtual time, has no connections of clients to break.
   const ofConnections = on.isVirtual === true ? [] : faultsOfConnections(system, allNodes);
   const nodeFaultsFromMs = quietMs + ofConnections.length * connectionFaultEveryMs + gapMs;
   const ofNodes = faultsOfNodes(system, group, allNodes).map((fault, index) => ({
@@ -43,6 +46,7 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
     for_ms: faultMs,
   }));
 
+  // `register` is the fallback of most systems. The consistency model that the user names may call for another one.
   const fitting = system.defaults?.workload ?? workloadFor(system);
   const workload = fitting === "register" ? defaultWorkloadOf(system, flags.consistency) : fitting;
   const hasTransactions = isTransactionModel(flags.workload ?? workload);
@@ -57,12 +61,13 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
         rate_per_s: 50,
         keys: system.defaults?.keys ?? 4,
         workload,
-        // A bug of the system must not leave faults untried, which would count against its description.
+        // The run goes on after a violation. Otherwise the later faults would be missing, and their absence would be
+        // reported as a flaw of the description.
         on_violation: "continue",
         time_limit_ms: nodeFaultsFromMs + ofNodes.length * (faultMs + gapMs),
       },
       faults: [...ofConnections, ...ofNodes],
-      // The trial run tests the description, so test strength does not matter.
+      // The trial run tests the description, so it need not reach the minimums that make a normal run valid.
       requirements: {
         ...noRequirements,
         leaders_deposed: 0,
@@ -84,7 +89,9 @@ function faultsOfConnections(system: System, nodes: readonly NodeName[]) {
     target: { by: "name", nodes },
     at_ms: quietMs + index * connectionFaultEveryMs,
     for_ms: connectionFaultMs,
+    // `glitch` allows a fault that is shorter than the usual minimum of three operation timeouts.
     glitch: true,
+    // Faults with the same `series` count as one disturbance of the system.
     series: "connections",
   }));
 }
@@ -95,14 +102,16 @@ function faultsOfNodes(system: System, group: readonly NodeName[], allNodes: rea
   if (first === undefined) throw new UsageError(`${system.name} has no node to test`);
   const targeting = (node = first) => ({ by: "name", nodes: [node] });
 
-  // A node that serves no clients, such as the database behind an application, must be tried too.
+  // A node that serves no clients, such as the database behind an application, must be tried too. So the kill hits
+  // such a node if there is one, unless the system has a leader to kill.
   const backingNode = group.find((node) => system.servers?.includes(node) === false);
   const kill = {
     kind: "kill",
     target: system.electsLeaders === true ? { by: "leader", group: 0 } : targeting(backingNode),
   };
 
-  // Two followers may never talk to each other, but the first node talks to someone in its group.
+  // The partition cuts the first node off from all its peers. A cut between just two nodes might hit no traffic,
+  // because two followers may never talk to each other.
   const links = peers.flatMap((peer) => [`${first}>${peer}`, `${peer}>${first}`]);
   const partition = { kind: "partition", shape: "custom", mode: "drop", links };
 
@@ -121,6 +130,7 @@ function faultsOfNodes(system: System, group: readonly NodeName[], allNodes: rea
   ];
 }
 
+/** The name of a workload that needs only the system's functions. Throws UsageError if there is none. */
 function workloadFor(system: System): string {
   const { functions } = system;
   const fitting = fittingWorkload(workloadsOf(system), system);
@@ -134,7 +144,7 @@ function workloadFor(system: System): string {
 /**
  * Judges the description by its trial run. If the description is wrong, the result is unknown, even with a violation.
  */
-export function tryDescription({ system, on, workload, plan }: PreparedTest, result: Run) {
+export function judgeDescription({ system, on, workload, plan }: PreparedTest, result: Run) {
   const { directory, verdict, bootMs } = result;
   const nodes = nodesOn(on, plan.nodes);
   const advice = { ...moduleAdvice, ...sourceOf(plan).advice };

@@ -32,32 +32,32 @@ export function registerBisect(command: Command, session: Session): void {
     .option("--bad <commit>", "a commit with the failure", "HEAD")
     .option(
       "--repository <folder>",
-      "a folder of the git repository; the run's relative paths start there, and the included store is built from its system/store",
+      "a folder in the git repository; the run's relative paths start there, and the included store is built from the system/store below it",
       ".",
     )
     .option(
       "--system <path>",
-      "the module that describes your system, at its present path (default: the recorded run's)",
+      "the module that describes your system, as a path in today's working tree (default: the module of the recorded run)",
     )
     .addOption(allowCodeOption())
     .option("--prepare <command>", "run this command in each commit's files before your system is loaded")
     .addOption(durationOption("--budget <duration>", "start nothing new after this time", "10m"))
-    .addOption(parallelOption("number of threads; runs on real clusters take turns"))
-    .addOption(
-      numberOption("--seed <n>", "the first seed (default: the one after the recorded run's)", [0, largestSeed]),
-    )
+    .addOption(parallelOption("the number of simulated runs at a time; real runs are made one after another"))
+    .addOption(numberOption("--seed <n>", "the first seed (default: the recorded run's seed plus 1)", [0, largestSeed]))
     .action(async (path: string, options: BisectOptions) => {
       session.exitCode = await performBisect(path, options, session.terminal);
     });
 }
 
 async function performBisect(path: string, options: BisectOptions, terminal: Terminal): Promise<ExitCode> {
+  // A repro is a recorded failure: the plan of its run, and a signature that says which violations count as the same.
   const recorded = readRepro(path);
   assertBugOfBuild(recorded);
   const { plan, signature, fingerprints } = recorded;
 
   if (options.allowCode !== true) {
-    // The recorded mutant is not used, and neither is the recorded module if --system replaces it.
+    // A recorded run may name code, which runs only with --allow-code. Its mutant needs no permission, because
+    // bisecting leaves the mutant out. Neither does its module, if --system replaces that.
     const replaced = options.system === undefined ? {} : { system: undefined };
     assertNoCode({ ...withKnownBad(plan, null), ...replaced }, path);
   }
@@ -75,7 +75,8 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
       const system = options.system === undefined ? plan.system : resolve(options.system);
       return await bisect({
         commits: await repository.commitsBetween(good, bad),
-        // Other bugs may come and go between the commits, so only the same fingerprints count.
+        // Other bugs may come and go between the commits, so the signature is narrowed to the fingerprints of the
+        // recorded violations. A regression passes none here, and `bisect` then takes them from its first failing runs.
         repro: { plan, signature: { ...signature, fingerprints } },
         atCommit: commitRunners({
           plan,

@@ -1,8 +1,11 @@
 // minos campaign: makes many runs, and gives one summary.
 //
 // The runs come from a campaign file, or from the options as a matrix of workloads × nemeses × mutants × seeds. Each
-// combination is a cell. A campaign stores its cells in a folder before it starts, so that it can be resumed, or split
-// into shards for several machines. The work of one process on it is a session, which ../perform-batch.ts carries out.
+// combination is a cell, and stands for one run. A campaign stores its cells in a folder before it starts, and adds
+// each result to that folder (`BatchRecord`). So it can be resumed, or split into parts (shards) for several machines.
+// A campaign whose shards share one folder is a job, and a process that runs one of these shards is a worker.
+//
+// The work of one process on a campaign is a session, which ../perform-batch.ts carries out.
 // Without a file and without options for many runs, this command makes a single run, like `minos run`.
 import { cpus } from "node:os";
 import { Option, type Command } from "commander";
@@ -43,13 +46,13 @@ import {
   sourceOf,
   type PreparedRun,
 } from "../../plan/index.js";
-import { besideEvents } from "../batch-live.js";
+import { terminalBesideEvents } from "../batch-live.js";
 import type { Session } from "../cli.js";
 import {
   addRunOptions,
   optionsFrom,
   requestFrom,
-  settingsFrom,
+  clusterSettingsFrom,
   withSystemIfRequired,
   addFreezeOptions,
   freezeForMs,
@@ -110,7 +113,11 @@ export function registerCampaign(command: Command, session: Session): void {
       let fromFile: Campaign | null = null;
       try {
         if (file !== undefined && options.resume === undefined) fromFile = await readCampaign(file);
-        session.exitCode = await performCampaign(fromFile, options, besideEvents(session.terminal, options.events));
+        session.exitCode = await performCampaign(
+          fromFile,
+          options,
+          terminalBesideEvents(session.terminal, options.events),
+        );
       } catch (error) {
         if (options.dryRun === true) throw error;
         // A worker of a job leaves its error in the job's folder, where `minos merge` finds it.
@@ -138,14 +145,15 @@ async function performCampaign(
       "--job goes with --shard, and resumes that shard by itself",
       "see docs/campaigns.md#use-many-machines",
     );
-  if (folder !== undefined) return performMany(() => resume(options, folder, terminal), terminal);
+  if (folder !== undefined) return openAndPerformBatch(() => resumeCampaign(options, folder, terminal), terminal);
 
-  // Here --canary is a switch. It must not reach the runs, where the option of that name chooses one canary.
+  // A canary is a run in which Minos falsifies answers, to show that the test can fail. For a campaign, --canary is a
+  // switch that adds such runs. It must not be passed on to the runs, where the option of that name chooses one canary.
   const { canary, ...withoutCanary } = options;
   if (fromFile !== null) {
-    const campaign = overridden(canary === true ? { ...fromFile, canary } : fromFile, options);
+    const campaign = withCommandLineOptions(canary === true ? { ...fromFile, canary } : fromFile, options);
     if (options.dryRun === true) return printRuns(campaign, options, terminal);
-    return performMany(() => beginCampaign(withoutCanary, campaign, terminal), terminal);
+    return openAndPerformBatch(() => beginCampaign(withoutCanary, campaign, terminal), terminal);
   }
 
   const cells = matrixOf({
@@ -156,6 +164,7 @@ async function performCampaign(
     ),
     seeds: options.seeds === undefined ? [] : parseSeeds(options.seeds),
   });
+  // This call only validates the option, so that --dry-run rejects a wrong value too.
   if (options.parallel !== undefined) parallelFrom(options.parallel);
 
   if (options.dryRun === true) return printRuns({ plans: [planFieldsOf(options)], cells }, options, terminal);
@@ -164,16 +173,20 @@ async function performCampaign(
   if (isSingleRun) return performSingleRun(options, cells[0], terminal);
 
   // This run is prepared only to find the campaign's name. It has no faults, because each cell may choose its own.
-  const prepared = await prepareRun(requestFrom({ ...withoutCanary, nemesis: "none" }), settingsFrom(withoutCanary));
-  return performMany(
+  const prepared = await prepareRun(
+    requestFrom({ ...withoutCanary, nemesis: "none" }),
+    clusterSettingsFrom(withoutCanary),
+  );
+  return openAndPerformBatch(
     () => beginCampaign(withoutCanary, campaignOfOptions(options, cells, prepared), terminal),
     terminal,
   );
 }
 
 /** Opens a session and performs it. Until it ends, uncaught errors of modules are ignored. */
-export async function performMany(open: () => Promise<BatchSession>, terminal: Terminal): Promise<ExitCode> {
-  // Each run loads its module and reports its errors itself. The other runs still take place.
+export async function openAndPerformBatch(open: () => Promise<BatchSession>, terminal: Terminal): Promise<ExitCode> {
+  // This process loads the user's module only to plan the runs. Each run loads the module again and reports its errors
+  // itself, so an error here must not end the whole campaign.
   const stopIgnoring = onModuleError(() => undefined);
   try {
     return await performBatch(await open(), terminal);
@@ -182,11 +195,11 @@ export async function performMany(open: () => Promise<BatchSession>, terminal: T
   }
 }
 
-/** Any of these options makes even a single run a campaign, with its record and summary. */
+/** With any of these options, even a single run is made as a campaign, which has a folder and a summary. */
 const campaignOnlyOptions = ["seeds", "parallel", "budget", "shard", "events", "name"] as const;
 
 /** Applies `--on` to a campaign file, and refuses options that conflict with the file. */
-export function overridden(campaign: Campaign, options: CampaignOptions): Campaign {
+export function withCommandLineOptions(campaign: Campaign, options: CampaignOptions): Campaign {
   for (const name of ["seeds", "workloads", "nemeses", "mutants", "plan"] as const)
     if (options[name] !== undefined)
       throw new UsageError(
@@ -196,7 +209,7 @@ export function overridden(campaign: Campaign, options: CampaignOptions): Campai
 
   const { on } = options;
   if (typeof on !== "string") return campaign;
-  // Cells that differed only in `on` are now equal, and are merged.
+  // Cells that differed only in `on` become equal, so the map keeps only one of them.
   const cells = new Map(campaign.cells.map((cell) => [JSON.stringify({ ...cell, on }), { ...cell, on }]));
   return { ...campaign, cells: [...cells.values()] };
 }
@@ -227,6 +240,7 @@ async function printRuns(
 const splitList = (text: string | undefined): readonly string[] =>
   text === undefined ? [] : text.split(",").filter(Boolean);
 
+/** The name of the system that the options or their plan file choose. */
 const systemNameOf = (options: CampaignOptions): string => sourceOf(givenOptions(requestFrom(options))).name;
 
 async function performSingleRun(
@@ -237,7 +251,7 @@ async function performSingleRun(
   const { flags, file } = requestFrom(options);
   const prepared = await prepareRun(
     { flags: cell === undefined ? flags : cellOptions(cell, flags), file },
-    settingsFrom(options),
+    clusterSettingsFrom(options),
   );
   const { plan } = prepared;
   terminal.err(
@@ -247,6 +261,7 @@ async function performSingleRun(
   return runAndPrint({ ...prepared, freezeForMs: freezeForMs(options, plan) }, options, terminal);
 }
 
+/** The content of the file of --plan, or an empty plan without that option. */
 const planFieldsOf = ({ plan }: CampaignOptions) => (plan === undefined ? {} : readPlanFields(plan));
 
 /** Builds a campaign from the options, with `--plan` as its only plan. */
@@ -254,6 +269,7 @@ function campaignOfOptions(options: CampaignOptions, cells: readonly Cell[], pre
   return {
     name: prepared.plan.name,
     plans: [planFieldsOf(options)],
+    // `entry` is the index of the cell's plan in `plans`.
     cells: cells.map((cell) => ({ ...cell, entry: 0 })),
     canary: options.canary === true,
     parallel: null,
@@ -279,13 +295,14 @@ async function prepareAll(
 
   for (const request of requestsFrom(options, campaign)) {
     try {
-      const prepared = await prepareRun(request, settingsFrom(options));
-      // This only validates the options for freezing.
+      const prepared = await prepareRun(request, clusterSettingsFrom(options));
+      // The result is not needed here. The call throws if --freeze-for or --on-violation freeze does not fit the plan.
       freezeForMs(options, prepared.plan);
       first ??= prepared;
       builds.add(prepared.plan.build ?? prepared.plan.system_version);
     } catch (error) {
-      // A module that fails to load fails its own runs later. The campaign is refused only if no run is left.
+      // If a module fails to load, its runs will report that when they start. So the campaign is refused only if no run
+      // at all can be prepared.
       if (!(error instanceof ModuleError)) throw error;
       moduleError ??= error;
     }
@@ -319,14 +336,17 @@ async function beginCampaign(options: CampaignOptions, campaign: Campaign, termi
     {
       work,
       shard,
+      // The order in which the runs are dealt to the shards. Dealing the slowest first gives each about equal work.
       deal: shard === null ? null : slowFirst({ ...work, cells }),
-      // --budget is stored only for a job. Any other campaign can then be finished by a resume without that option.
+      // --budget is stored only for a job, whose workers must share one deadline. For any other campaign it limits just
+      // this session, so that a --resume without --budget finishes the campaign.
       time_ms: options.job === undefined ? campaign.timeMs : timeMs,
       parallel: options.parallel === undefined ? campaign.parallel : parallelFrom(options.parallel),
     },
     options.job ?? null,
   );
 
+  // The budget of a job counts from the creation of its folder, which another worker may have made long ago.
   const leftMs = (timeMs ?? Infinity) - (options.job === undefined ? 0 : folder.ageMs);
   return sessionOf(options, new BatchRecord(folder, shard), { work, prepared, leftMs }, terminal);
 }
@@ -335,10 +355,16 @@ const budgetOf = ({ budget }: CampaignOptions): number | null =>
   budget === undefined ? null : parseDuration(budget, "--budget");
 
 /** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
-export async function resume(options: CampaignOptions, path: string, terminal: Terminal): Promise<BatchSession> {
+export async function resumeCampaign(
+  options: CampaignOptions,
+  path: string,
+  terminal: Terminal,
+): Promise<BatchSession> {
   const { folder, work } = folderToResume(options.results, path, "campaign");
   const record = new BatchRecord(folder);
   const { header } = folder;
+
+  // `words` are the options of the runs as they were typed. The cells after the first `runs` are those of the canaries.
   const prepared = await prepareAll(
     { ...work.words, results: options.results },
     { ...work, cells: work.cells.slice(0, work.runs) },
@@ -354,9 +380,11 @@ export async function resume(options: CampaignOptions, path: string, terminal: T
 
 /** What a session needs to know of its runs. */
 interface Runs {
+  /** The plans, the typed options (`words`) and the cells of the runs. */
   readonly work: Pick<CampaignWork, "plans" | "words" | "cells">;
+  /** The backend and the plan of the first run, which stands for all. */
   readonly prepared: Pick<PreparedRun, "on" | "plan">;
-  /** The time for which new runs may start. */
+  /** How much longer new runs may start. */
   readonly leftMs: number;
 }
 
@@ -367,18 +395,20 @@ export async function sessionOf(
   { work, prepared, leftMs }: Runs,
   { err: note }: Terminal,
 ): Promise<BatchSession> {
+  // Warn about limits of the backend, and about what killed runs have left behind on this machine.
   for (const text of [...(prepared.on.notes ?? []), ...(await leftoverNotes(prepared.on))]) note(text);
 
   const fixedParallel = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
   const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
-  const realRoom = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesOfCluster;
+  // Without a fixed number, Minos starts a run whenever the machine has the resources that such a run needs.
+  const resourcesOfRealRun = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesOfCluster;
   const executable = process.argv[1] ?? "";
 
   return {
     record,
     executable,
     runner: campaignRunner(work, { record, executable, note }),
-    workers: fixedParallel ?? new AdaptiveParallel(isSimulated ? resourcesOfSimulation : realRoom),
+    workers: fixedParallel ?? new AdaptiveParallel(isSimulated ? resourcesOfSimulation : resourcesOfRealRun),
     eventsTo: options.events,
     file: sourceOf(prepared.plan).file ?? null,
     untilMs: performance.now() + leftMs,

@@ -1,13 +1,13 @@
 // minos check-system: tests what the user has written about a system (its client, compose file or module), before any
 // verdict relies on that. It makes one trial run, and prints the flaws that ../check-system/findings.ts finds in it.
 import type { Command } from "commander";
-import { trialRunOf, tryDescription } from "../check-system/trial-run.js";
+import { trialRunOf, judgeDescription } from "../check-system/trial-run.js";
 import type { Finding } from "../check-system/findings.js";
 import { UsageError } from "../../common/index.js";
 import { exitCodeOf, type ExitCode } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
-import { flagOf, requestFrom, settingsFrom, type RunFlags } from "../run-options.js";
+import { flagOf, requestFrom, clusterSettingsFrom, type RunFlags } from "../run-options.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { resultsOption } from "../options.js";
@@ -48,6 +48,7 @@ export function registerCheckSystem(command: Command, session: Session): void {
 }
 
 async function performCheckSystem(file: string | undefined, options: RunFlags, terminal: Terminal): Promise<ExitCode> {
+  // By default, all nodes form one replication group.
   const request = requestFrom({ replication: options["nodes"], ...options });
   const tested = file ?? sourceOf(request.flags).file;
   if (tested === undefined)
@@ -58,7 +59,7 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   const name = isBareFileName ? `./${file}` : file;
   const flags = { ...request.flags, ...(name === undefined ? {} : { system: name }) };
   const system = await sourceOf(flags).load();
-  const prepared = await prepareRun(trialRunOf(system, flags), settingsFrom(options));
+  const prepared = await prepareRun(trialRunOf(system, flags), clusterSettingsFrom(options));
 
   const { plan } = prepared;
   const size = `${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}`;
@@ -68,7 +69,7 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   );
   const result = await performRun(prepared, options.results, terminal);
 
-  const { valid, findings, subject } = tryDescription(prepared, result);
+  const { valid, findings, subject } = judgeDescription(prepared, result);
   for (const finding of findings) printFinding(finding, terminal);
   terminal.out(`\n${conclusionOf(subject, findings, valid, result.verdict.summary)}`);
   terminal.out(`report   ${result.directory.reportFile}`);

@@ -24,7 +24,7 @@ const footer = `
 docs/checker.md#write-a-history shows the file that your own test can write.
 For a run's directory, Minos judges its history.jsonl; for a folder, every history below it.
 --model and --initial override what a file says. Jepsen's files are cas registers with the first value null (nil).
-Transactions are recognized. The answer lists their isolation levels; the exit code is about that of --consistency.
+Transactions are recognized. The output lists their isolation levels; the exit code is about the level of --consistency.
 A malformed file is unknown (exit code 2). A file that cannot be read is bad usage (254).`;
 
 export function registerCheck(command: Command, session: Session): void {
@@ -48,8 +48,8 @@ export function registerCheck(command: Command, session: Session): void {
 }
 
 async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: AbortSignal | null, terminal: Terminal) {
-  // One measure of test strength judges deliberately corrupted copies of the history. That is slow, so it is left out
-  // unless it will be shown.
+  // Test strength says how much a history could have shown. One measure of it judges deliberately corrupted copies of
+  // the history. That is slow, so no copies are made unless the measure will be shown.
   const showsStrength = terminal.json || flags.explain === true;
   const settings = { ...judgeSettings(flags), ...(showsStrength ? {} : { corruptions: { count: 0 } }) };
   const files = historyFiles(paths);
@@ -68,7 +68,7 @@ async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: A
   const documents: Readonly<Record<string, unknown>>[] = [];
   const codes: ExitCode[] = [];
   for (const [index, file] of files.entries()) {
-    // Judging is synchronous, so this gives the handlers of signals a turn.
+    // Judging blocks the event loop. This pause between two files lets the handlers of pending signals run.
     await setImmediate();
     const prefix = files.length > 1 ? `[${index + 1}/${files.length}] ` : "";
     const checked = await checkUnlessInterrupted(file, prefix);
@@ -107,6 +107,8 @@ function documentOf(checked: Checked, asked: Asked): Readonly<Record<string, unk
   const { file, error, judged } = checked;
   if (judged === null) return { file, error };
 
+  // `assumed` is how Minos has interpreted the file. Each entry of `advice` is another possible interpretation: `when`
+  // says in which case it would be right, and `options` choose it.
   const { assumed, verdict, advice } = judged;
   const alternatives = advice.map(({ when, options }) => ({
     when,
@@ -123,6 +125,7 @@ const adviceForFiles: Partial<Record<Cause, string>> = {
   "unknown-outcomes": "record an operation as fail where it cannot have happened, or let the clients wait longer",
 };
 
+/** Prints how the file was interpreted, its verdict, and commands for other interpretations than `asked`. */
 function printResult(
   file: string,
   { verdict, assumed, advice, document }: JudgedDocument,

@@ -1,9 +1,9 @@
 // minos ci add, and minos ci renew: the commands that maintain the regressions that `minos ci` runs.
 //
 // A regression is a failed run that is kept, so that its bug stays fixed. It may name a known-bad build, one that still
-// has the bug, to prove that it can detect the bug. `add` turns a failed run into a regression. When the system has
-// changed so much that a regression's schedule no longer triggers the bug on that build, `renew` searches for a new
-// one.
+// has the bug, to prove that it can detect the bug. `add` turns a failed run into a regression. The system may later
+// change so much that the recorded faults no longer trigger the bug, even on the known-bad build. `renew` then searches
+// for another run that does.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
@@ -42,7 +42,7 @@ interface RenewFlags {
 export function registerRegressionCommands(ci: Command, session: Session): void {
   ci.command("add")
     .description(
-      "keep a failed run as a regression: a program's replay file, a real run before the fix, or any run with a known-bad build after it",
+      "keep a failed run as a regression. Without a known-bad build, it must be the replay file of a Maelstrom program, or a real run whose bug is not fixed yet",
     )
     .argument("<run>", "a replay file of minos hunt, or the folder of a stored run")
     .option("--name <name>", "name of the regression's folder (default: the bug and the seed)")
@@ -51,7 +51,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     .addOption(
       numberOption(
         "--repeats <n>",
-        "without a known-bad build: the most repeats that measure how often the run fails",
+        "without a known-bad build: repeat the run at most this often, to measure how often it fails",
         [1, 1000],
         defaultRepeats,
       ),
@@ -105,6 +105,7 @@ async function performRenew(names: readonly string[], flags: RenewFlags & Shared
   await interruptible(terminal, null, async (signal) => {
     for (const regression of wanted) {
       const { name } = regression;
+      // Only a regression that is one simulated run with a fixed schedule of faults can be renewed.
       if (regression.kind !== "schedule" || signal.aborted) continue;
 
       terminal.status(`${name} …`);
@@ -129,20 +130,24 @@ async function performRenew(names: readonly string[], flags: RenewFlags & Shared
   return hasFailed ? exitCodes.unknown : exitCodes.valid;
 }
 
-/** Describes what `minos ci` will require of a new regression. */
+/** Describes what `minos ci` will require of a new regression. campaign/repro/regressions/ explains the kinds. */
 function requirementsOf(regression: RegressionFile): readonly string[] {
   switch (regression.kind) {
+    // One simulated run, which must fail on the known-bad build and must still reach certain events.
     case "schedule":
       return [
         `known bad ${regression.known_bad}: ${regression.classes.join(", ")}`,
         `has to reach ${Object.keys(regression.events).join("; ")}`,
       ];
+    // The shrunk run of a Maelstrom program, which only has to pass.
     case "case":
       return [];
+    // Real runs with several seeds, of which one must fail on the known-bad build.
     case "campaign":
       return [
         `known bad ${regression.known_bad}: ${regression.classes.join(", ")}, seeds ${regression.seeds.join(", ")}`,
       ];
+    // A real run without a known-bad build, which must be valid (clean) in enough repeats.
     case "repeats": {
       const { classes, measured, clean_repeats: needed } = regression;
       return [
@@ -150,6 +155,7 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
         `fixed    after ${needed} clean repeats, with ${fixedConfidence * 100} % confidence on a machine like this; until then minos ci is red`,
       ];
     }
+    // A measured cost, which may grow by at most the share `band`.
     case "performance":
       return [`known bad ${regression.known_bad}: slower; more than ${regression.band * 100} % counts as a regression`];
   }

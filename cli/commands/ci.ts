@@ -57,7 +57,7 @@ export function registerCi(ci: Command, session: Session): void {
     )
     .option(
       "--allow-unknown <percent>",
-      "the share that may end without a verdict (default: 10 for a pull request, else 0)",
+      "the percentage of runs that may end without a verdict (default: 10 for a pull request, else 0)",
     )
     .addOption(resultsOption())
     .action(async (options: CiOptions) => {
@@ -93,7 +93,7 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
 
     const kept: CiResult[] = [];
     for (const result of performed) kept.push(await keepViolation(result, options.results, terminal));
-    // An interrupted run has not seen everything, so it tolerates no unknown results.
+    // After an interrupt, some checks have not been made. So no result may be unknown then, or the test could pass.
     return { kept, allowed: signal.aborted ? 0 : allowedShare };
   });
 
@@ -117,7 +117,7 @@ function parseAllowedUnknown(text: string | undefined): number {
 async function keepViolation(result: CheckResult, resultsFolder: string, terminal: Terminal): Promise<CiResult> {
   const { check, outcome } = result;
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
-  // `simulation` is the simulated run of the current build. A real run has none, and has written its report already.
+  // Only a simulated run (`simulation`) can become a replay file. A real run has written its report already.
   const { simulation, report = null } = outcome;
   if (simulation === null) return { ...result, replayFile: null, reportFile: report };
 

@@ -16,7 +16,10 @@ export function registerClean(command: Command, session: Session): void {
       "remove what dead runs left behind (processes, temporary folders, containers, networks, volumes), or old stored runs",
     )
     .option("--older <age>", "instead, remove stored runs and campaigns that are older, e.g. 7d or 12h")
-    .option("--ended <runs...>", "also remove these runs of another machine or container, whose end Minos cannot see")
+    .option(
+      "--ended <runs...>",
+      "also clean up after these runs of another machine or container; Minos cannot see whether they have ended",
+    )
     .addOption(resultsOption())
     .option("--dry-run", "with --older: only list what would be removed")
     .action(async (options: CleanOptions) => {
@@ -26,6 +29,7 @@ export function registerClean(command: Command, session: Session): void {
 
       const reports = [
         await cleanLocal(options.ended),
+        // A draft is a file or folder that a killed process was still writing under a temporary name.
         ...[...privateFolders(), options.results].map(removeDeadDrafts),
         await cleanContainers(terminal.err, options.ended),
       ];

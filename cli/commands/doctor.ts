@@ -15,12 +15,12 @@ import { composeFileIn, probeCompose } from "../../docker/compose/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
 import type { Session } from "../cli.js";
-import { flagOf, withEarlier } from "../run-options.js";
+import { flagOf, joinRepeated } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 
 interface DoctorFlags {
   readonly system?: string;
-  /** `compose`, `profile` and `allow` are lists with commas. */
+  /** `compose`, `profile` and `allow` may each hold several values, separated by commas. */
   readonly compose?: string;
   readonly profile?: string;
   readonly allow?: string;
@@ -31,8 +31,9 @@ interface Finding {
   /** The name of what was checked, such as "docker: engine". */
   readonly what: string;
   readonly works: boolean;
+  /** What was found, or why it does not work. */
   readonly detail: string;
-  /** Whether the user's test can do without it. */
+  /** Whether the user's test can run even if this does not work. */
   readonly optional: boolean;
 }
 
@@ -41,10 +42,10 @@ export function registerDoctor(command: Command, session: Session): void {
     .description(
       "report what works on this machine, first for your compose file or system, and whether the checker detects a falsified answer",
     )
-    .option("--compose <file>", "check what this compose file needs (default: the one in this folder)", withEarlier)
+    .option("--compose <file>", "check what this compose file needs (default: the one in this folder)", joinRepeated)
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))
-    .option("--system <name>", "check what this system needs, and list the faults that it cannot take")
+    .option("--system <name>", "check what this system needs, and list the faults that it does not support")
     .action(async (flags: DoctorFlags) => {
       session.exitCode = await performDoctor(flags, session.terminal);
     });
@@ -74,7 +75,7 @@ async function performDoctor({ system, compose, profile, allow }: DoctorFlags, t
     const ofCompose = await probeCompose(file === undefined ? undefined : project);
     show(findingsOfProbes("compose", ofCompose, isDockerOptional));
   }
-  // The probes for --on docker are slow, and a compose file needs none of them.
+  // These probes test what --on docker needs. They are slow, so they are skipped for a compose file, which needs none.
   if (hasEngine && file === undefined) {
     const ofDocker = { ...(await probeDocker()), "packet rules": await probePackets() };
     show(findingsOfProbes("docker", ofDocker, true));
@@ -97,6 +98,7 @@ function markOf({ works, optional }: Finding, { colors }: Terminal): string {
   return optional ? colors.yellow("–") : colors.red("✗");
 }
 
+/** Turns the results of Docker's probes, by name, into findings whose names begin with `area`. */
 const findingsOfProbes = (
   area: string,
   probed: Readonly<Record<string, ProbeFinding>>,
@@ -117,7 +119,7 @@ const optionalAbility = (what: string, whyMissing: string | null): Finding => ({
   optional: true,
 });
 
-/** Whether the system is installed, and the faults that its local nodes cannot take. Starts nothing. */
+/** Finds out whether the system is installed, and which faults it does not support on local nodes. Starts no node. */
 async function systemFindings(name: string): Promise<readonly Finding[]> {
   const unsupported: Finding[] = [];
   const { findingOf } = await import("../../docker/index.js");
@@ -133,6 +135,7 @@ async function systemFindings(name: string): Promise<readonly Finding[]> {
   return [...findingsOfProbes("system", { [name]: loaded }, false), ...unsupported];
 }
 
+/** Whether this machine has what the faults need that work inside a node's process or disk. */
 const machineFindings = (withClocks: boolean): readonly Finding[] => [
   optionalAbility("crash points", whyNoInterceptors()),
   optionalAbility("power cuts", whyNoDiskHolder()),

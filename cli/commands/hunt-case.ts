@@ -28,7 +28,7 @@ import { visible } from "../visible.js";
 interface Found extends Omit<ShrinkOptions, "onProgress"> {
   /** What the user has fixed about each run of the hunt. */
   readonly load: HuntWork["load"];
-  /** Simulates a plan in a separate thread, which can be stopped if the system hangs. */
+  /** Makes the run of a plan in a separate thread, which can be stopped if the system hangs. */
   readonly tryRun: TryRun;
   readonly resultsFolder: string;
 }
@@ -39,10 +39,11 @@ const sizeOf = ({ run, verdict }: JudgedSimulation) => ({ faults: run.faults, op
  * Shrinks the run, and writes its replay file. Returns the field `replay` of the document of `--json`, which is null if
  * the violation does not repeat.
  */
-export async function keepCase(found: Found, terminal: Terminal) {
+export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   const { plan, system, load, limitMs, resultsFolder } = found;
   const { isEditedInPlace } = sourceOf(plan);
   const original = await simulateAndJudge(plan, system);
+  // A user's Maelstrom program (`needsWatchdog`) may not be deterministic, so its violation may be gone in this repeat.
   if (needsWatchdog(plan) && original.verdict.valid !== false) {
     const { message, hint } = notRepeatable(plan);
     terminal.err(`no replay file, because ${message}; ${hint}`);
@@ -52,7 +53,8 @@ export async function keepCase(found: Found, terminal: Terminal) {
   const smallest = limitMs > 0 ? await shrinkCase(original, found, terminal) : original;
   const folder = join(resolve(resultsFolder), "hunt");
   makeResultsFolder(folder);
-  // The file is named after the program or the mutant. A mutant of the user's own is a path to a patch.
+  // The file is named after the program or the mutant. A user's own mutant is the path of a patch, so only the patch's
+  // file name is used.
   const subject = isEditedInPlace ? `${plan.system}-${plan.workload.name}` : knownBadOf(plan);
   const suffix = subject === null ? "" : `-${basename(subject, ".json")}`;
   const file = join(folder, `seed-${plan.seed}${suffix}.replay.json`);
@@ -109,11 +111,12 @@ const formatSeconds = (ns: number | null): string => (ns === null ? "…" : (ns 
 /** The operations and faults of a shrunk run, in the order of their starts. */
 function caseLines({ events, history }: Pick<SimulatedRun, "events" | "history">): readonly string[] {
   const healTimes = new Map(faultSpans(events).map(({ fault, healRequested }) => [fault, healRequested]));
-  const faults = events.flatMap((event) =>
-    event.type === "fault" && event.words !== undefined
-      ? { fromNs: event.time, toNs: healTimes.get(event.fault) ?? null, text: `fault: ${event.words.begins}` }
-      : [],
-  );
+  // The first event of a fault has `words`, which describe the fault for people.
+  const faults = [];
+  for (const event of events) {
+    if (event.type !== "fault" || event.words === undefined) continue;
+    faults.push({ fromNs: event.time, toNs: healTimes.get(event.fault) ?? null, text: `fault: ${event.words.begins}` });
+  }
 
   const operations = history.operationList().map((operation) => {
     const { callNs, returnNs, node, key } = operation;

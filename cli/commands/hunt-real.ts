@@ -8,50 +8,59 @@ import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/in
 import { messageOf, UsageError } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import type { ExitCode } from "../../run/index.js";
-import { optionsFrom, settingsFrom } from "../run-options.js";
+import { optionsFrom, clusterSettingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
-import { performMany, runOptionsOf, sessionOf } from "./campaign.js";
+import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
 import type { HuntFlags } from "./hunt.js";
 import { performShrink } from "./shrink.js";
 
 /** The options of `minos run` that only a hunt on real nodes takes. */
 // prettier-ignore
-export const realOptions = [
+export const optionsForRealNodes = [
   "on", "client", "compose", "profile", "targets", "serve", "exclude", "allow", "system_version", "thresholds",
   "nodes", "replication", "convergence", "keys", "operation_timeout_ms", "recovery_bound_ms",
   "checker_time_ms", "checker_memory_mb",
 ] as const;
 
-/** Prepares a hunt from the options for its runs, as they were typed. A hunt stores those as its `words`. */
-export const resumeReal = (runOptions: Readonly<Record<string, string>>) =>
-  realHuntOf(optionsFrom(runOptions), settingsFrom(runOptions));
+/**
+ * Prepares a new or resumed hunt from the options for its runs, as the user has typed them. The hunt's folder stores
+ * these options in the field `words`.
+ */
+export const prepareRealHunt = (runOptions: Readonly<Record<string, string>>) =>
+  realHuntOf(optionsFrom(runOptions), clusterSettingsFrom(runOptions));
 
 /** Prepares a new hunt. Returns it with the fields that its folder stores about its runs. Throws UsageError. */
-export async function beginReal(flags: HuntFlags) {
+export async function beginRealHunt(flags: HuntFlags) {
   if ((flags.nodeCount ?? flags.keyCount) !== undefined)
     throw new UsageError("--node-count and --key-count go with --program", "use --nodes and --keys");
 
   const runOptions = runOptionsOf({ ...flags, rate: flags.rate?.toString() });
-  const hunt = await resumeReal(runOptions);
+  const hunt = await prepareRealHunt(runOptions);
   const load = { system: hunt.prepared.plan.system, settings: flags.set };
   return { hunt, words: runOptions, load, load_words: argsOfOptions(runOptions), build: hunt.build };
 }
 
 /** A hunt whose folder is open. */
 interface OpenHunt {
+  /** The hunt's folder, and the results in it. */
   readonly record: BatchRecord;
+  /** What the folder stores about the hunt, such as its first seed and its options. */
   readonly work: HuntWork;
   readonly hunt: RealHunt;
-  /** The time for which new runs may start. */
+  /** How much longer new runs may start. */
   readonly leftMs: number;
 }
 
+/** Makes the runs of the hunt, prints its summary, and returns its exit code. */
 export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: Terminal): Promise<ExitCode> {
   const { record, work, hunt, leftMs } = openHunt;
   const { results, parallel, shrinkTime } = flags;
   const words = { ...work.words, memory: memoryFileOf(openHunt) };
 
-  /** With --shrink-time, shrinks one run of each kind of violation that has a command for that. */
+  /**
+   * With --shrink-time, shrinks one run of each kind of violation that the hunt has found (`finds`). A find that cannot
+   * be shrunk has no `shrink` command. The finds share the time equally.
+   */
   const shrinkFinds = async ({ finds, stopped }: Summary): Promise<object> => {
     if (shrinkTime === undefined || finds === null || stopped === "interrupted") return {};
     const shrinkable = finds.filter(({ shrink }) => shrink !== undefined);
@@ -64,8 +73,9 @@ export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: 
     return {};
   };
 
-  return performMany(async () => {
+  return openAndPerformBatch(async () => {
     const options = { results, ...(parallel && { parallel: String(parallel) }) };
+    // The session is set up like that of a campaign with one run. `realHuntRunner` then draws each actual run.
     const runs = { work: { plans: [{}], words, cells: [cellOf(record.header, 0)] }, prepared: hunt.prepared, leftMs };
     const session = await sessionOf(options, record, runs, terminal);
     return { ...session, runner: realHuntRunner(hunt, record, session.runner), after: shrinkFinds };
@@ -77,5 +87,6 @@ function memoryFileOf({ record, hunt }: OpenHunt): string {
   const { plan, system } = hunt.prepared;
   const subject = `${relative("", sourceOf(plan).file ?? plan.system)}-${system.version}`;
   const name = subject.replaceAll(/\W+/g, "-").slice(-200);
+  // The hunt's folder lies two levels below the results folder.
   return join(record.folder.directory, "..", "..", "memory", `${name}.json`);
 }

@@ -3,7 +3,7 @@
 //
 // If the system can be simulated, the runs are simulated in threads, and the first violation is shrunk into a replay
 // file (hunt-case.ts). Any other system gets real runs (hunt-real.ts). Like a campaign, a hunt records its results in a
-// folder, so it can be resumed or split into shards.
+// folder, so it can be resumed, or split into parts (shards) for several machines.
 import { availableParallelism } from "node:os";
 import { Option, type Command } from "commander";
 import {
@@ -28,14 +28,14 @@ import { givenOptions, huntsInSimulation, sourceOf } from "../../plan/index.js";
 import { UsageError, parseDuration } from "../../common/index.js";
 import { parseOption, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { addClusterOptions, flagOf, optionsFrom, withEarlier } from "../run-options.js";
+import { addClusterOptions, flagOf, optionsFrom, joinRepeated } from "../run-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, resultsOption } from "../options.js";
 import { performBatch } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
 import { addShortHelp } from "../short-help.js";
 import type { Terminal } from "../terminal.js";
-import { keepCase } from "./hunt-case.js";
-import { beginReal, performRealHunt, realOptions, resumeReal } from "./hunt-real.js";
+import { shrinkAndKeep } from "./hunt-case.js";
+import { beginRealHunt, performRealHunt, optionsForRealNodes, prepareRealHunt } from "./hunt-real.js";
 
 /** The parsed options. `searchTime` and `shrinkTime` are in milliseconds. */
 export interface HuntFlags {
@@ -68,7 +68,7 @@ const defaultSimulatedSearchMs = 60_000;
 const defaultRealSearchMs = 600_000;
 const defaultShrinkMs = 30_000;
 
-/** A resumed hunt keeps what it has stored about these options. */
+/** A resumed hunt takes these options from its folder, so they cannot be given together with --resume. */
 // prettier-ignore
 const fixedAtStart = [
   "seed", "runs", "timeLimit", "rate", "system", "program", "nodeCount", "concurrency", "keyCount", "nemesis", "set",
@@ -82,7 +82,9 @@ const helpInHunt: Readonly<Record<string, string>> = {
 };
 
 export function registerHunt(command: Command, session: Session): void {
-  const optionsOfRealRuns = realOptions.map((name) => flagOf(name).helpGroup("For real nodes:").conflicts("resume"));
+  const optionsOfRealRuns = optionsForRealNodes.map((name) =>
+    flagOf(name).helpGroup("For real nodes:").conflicts("resume"),
+  );
   command
     .description("make short runs, each with its own workload, size and faults; simulate them if the system allows it")
     .addOption(numberOption("--seed <n>", "the first seed (default: random, and printed)", [0, largestSeed]))
@@ -100,7 +102,7 @@ export function registerHunt(command: Command, session: Session): void {
     .addOption(
       numberOption(
         "--rate <n>",
-        "the mean number of operations per second (default: the system's; 50 in simulation, and random for a program)",
+        "the mean number of operations per second (default: the system's own rate; 50 in simulation, and random for a program)",
         [1, 100_000],
       ),
     )
@@ -116,16 +118,20 @@ export function registerHunt(command: Command, session: Session): void {
     .option("--concurrency <n>", "on real nodes or with --program: the number of clients; 2n means two per node")
     .option("--key-count <n>", "with --program: the number of keys in use at a time (default: random)")
     .option("--nemesis <faults>", "on real nodes or with --program: the faults of every run (default: random)")
-    .option("--set <name=value>", "fix a setting of the system; in simulation, each seed draws the others", withEarlier)
+    .option(
+      "--set <name=value>",
+      "fix a setting of the system; in simulation, the other settings are random in each run",
+      joinRepeated,
+    )
     .option(
       "-w, --workload <name>",
-      "what the clients do (default: random; in simulation that of the system or the mutant, else register; lin-kv for a program)",
+      "what the clients do (default: random on real nodes; in simulation, the workload of the system or the mutant, else register; lin-kv for a program)",
     )
     .option("--consistency <model>", "what the system promises, as for minos run")
     .option("--mutant <id>", "test a store with a known bug (docs/mutants.md)")
     .addOption(durationOption("--shrink-time <duration>", "how long to shrink (default: 30s; none on real nodes)"))
     .addOption(flagOf("known_bugs").conflicts("resume"))
-    .option("--keep-going", "simulate on after a violation; real runs always go on")
+    .option("--keep-going", "simulate on after a violation; a hunt on real nodes never stops at one")
     .option(
       "--shard <i/n>",
       "run only part i of n of the seeds; needs --seed and --runs; `minos merge` joins the parts",
@@ -139,11 +145,13 @@ export function registerHunt(command: Command, session: Session): void {
     )
     .addOption(resultsOption())
     .action(async (flags: HuntFlags) => {
-      session.exitCode = await withWatchdog((tryRun) => performHunt(flags, tryRun, session.terminal)).catch(
-        (error: unknown) => {
-          throw recordWorkerError(flags, { kind: "hunt", name: "" }, error);
-        },
-      );
+      try {
+        // `tryRun` makes a run in a worker thread, which is stopped if the user's program loops forever.
+        session.exitCode = await withWatchdog((tryRun) => performHunt(flags, tryRun, session.terminal));
+      } catch (error) {
+        // With --job, the error is also left in the job's folder, where `minos merge` finds it.
+        throw recordWorkerError(flags, { kind: "hunt", name: "" }, error);
+      }
     });
 
   for (const option of optionsOfRealRuns)
@@ -162,12 +170,13 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
     : resumeHunt(flags, flags.resume));
   const { settings } = work.load;
   terminal.err(`hunting from seed ${work.first_seed}${settings === undefined ? "" : `, with ${settings}`}`);
-  // Only a hunt on real nodes has `choices`.
+  // Only a hunt on real nodes has the field `choices`, so it tells the two kinds of hunts apart.
   if ("choices" in hunt) return performRealHunt(flags, { record, work, hunt, leftMs }, terminal);
 
   const keepFirstViolation = async ({ results }: Summary): Promise<object> => {
     const found = results.find((row) => labelOf(row) === "violation");
     if (found === undefined) return { replay: null };
+    // The summary numbers the runs from 1, and the seeds follow each other.
     const plan = hunt.planOf(work.first_seed + found.run - 1);
     const options = {
       tryRun,
@@ -175,7 +184,7 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
       resultsFolder: flags.results,
       limitMs: work.keep_going ? 0 : (flags.shrinkTime ?? defaultShrinkMs),
     };
-    return { replay: await keepCase({ plan, system: hunt.system, ...options }, terminal) };
+    return { replay: await shrinkAndKeep({ plan, system: hunt.system, ...options }, terminal) };
   };
 
   const untilMs = performance.now() + leftMs;
@@ -186,11 +195,14 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
   );
 }
 
-/** What the options say about each run of a simulated hunt. */
+/** The load of a simulated hunt: what the options fix for all its runs. Throws UsageError. */
 export function loadOf(flags: HuntFlags): HuntWork["load"] {
-  const realOnly = realOptions.map(flagOf).find((option) => option.name() !== "on" && option.attributeName() in flags);
+  const realOnly = optionsForRealNodes
+    .map(flagOf)
+    .find((option) => option.name() !== "on" && option.attributeName() in flags);
   if (realOnly !== undefined) throw new UsageError(`${realOnly.long} is for a hunt on real nodes`, "add --on local");
 
+  // `drawsLoad` is set for a Maelstrom program, whose hunt draws the numbers of nodes, clients and keys for each run.
   const { drawsLoad, options } = sourceOf(flags);
   const { system = "store", mutant, set, nodeCount, concurrency, keyCount, nemesis, timeLimit } = flags;
   if (!drawsLoad && (nodeCount ?? concurrency ?? keyCount ?? nemesis) !== undefined)
@@ -219,7 +231,10 @@ export function loadOf(flags: HuntFlags): HuntWork["load"] {
   };
 }
 
-/** Prepares a new simulated hunt. A system may first adjust its settings to its own speed (`fittedLoad`). */
+/**
+ * Prepares a new simulated hunt, and checks that its first run is deterministic. If a Maelstrom program is slow to
+ * start serving, `fittedLoad` adapts the settings to that, and the hunt is prepared again with them.
+ */
 async function beginSimulated(flags: HuntFlags, firstSeed: number, tryRun: TryRun) {
   const requested = loadOf(flags);
   const unfitted = await huntOf({ load: requested, first_seed: firstSeed });
@@ -240,7 +255,7 @@ async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
   const shard = parseShard(flags.shard, runs ?? 0);
   const firstSeed = seed ?? Math.floor(Math.random() * 2 ** 31);
   const isSimulated = await huntsInSimulation({ ...flags, settings: flags.set });
-  const { hunt, ...aboutRuns } = await (isSimulated ? beginSimulated(flags, firstSeed, tryRun) : beginReal(flags));
+  const { hunt, ...aboutRuns } = await (isSimulated ? beginSimulated(flags, firstSeed, tryRun) : beginRealHunt(flags));
 
   const work: HuntWork = {
     kind: "hunt",
@@ -248,6 +263,7 @@ async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
     runs,
     first_seed: firstSeed,
     keep_going: !isSimulated || flags.keepGoing === true,
+    // A valid run with fewer operations or faults than this counts as inconclusive.
     least: { completed: 0, faults: flags.nemesis === "none" ? 0 : 1 },
     ...aboutRuns,
   };
@@ -262,7 +278,8 @@ async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
 async function resumeHunt(flags: HuntFlags, path: string) {
   const { folder, work } = folderToResume(flags.results, path, "hunt");
   const record = new BatchRecord(folder);
-  const hunt = await (work.words === undefined ? huntOf(work) : resumeReal(work.words));
+  // Only a hunt on real nodes stores the typed options of its runs (`words`).
+  const hunt = await (work.words === undefined ? huntOf(work) : prepareRealHunt(work.words));
   assertSameBuild(folder.header, "choices" in hunt ? hunt.build : hunt.system.buildHash);
 
   // The stored time limit of a shard applies only to its worker. A person who resumes it wants all its seeds to be run.

@@ -98,8 +98,8 @@ export function composeSetup(flags: ComposeFlags, path: string) {
 }
 
 /**
- * The commands that install Minos in the user's project. They pack it into an archive there, because in CI a link to
- * this copy of Minos would lead nowhere.
+ * The commands that install Minos in the user's project, unless it is installed there. They pack Minos into an archive
+ * in the project. A plain `npm install` would only link to this copy of Minos, which does not exist in CI.
  */
 function installSteps(directory: string): readonly string[] {
   if (isInstalledFor(directory)) return [];
@@ -110,6 +110,7 @@ function installSteps(directory: string): readonly string[] {
   ];
 }
 
+/** The text of a workflow for GitHub Actions that tests the compose file. */
 const workflowOf = (
   file: string,
   { setUp, client }: Language,

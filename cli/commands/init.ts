@@ -1,7 +1,8 @@
 // minos init: writes the files for a first test of the user's own system, and never overwrites one.
 //
-// With a compose file, it finds the role of each service and can write a client (init-compose.ts). Without one, it
-// writes a module that describes a toy server, which the user then replaces with the real system.
+// With a compose file, it finds the role of each service, such as whether it serves clients, and can write a client
+// (init-compose.ts). Without one, it writes a module that describes a toy server, which the user then replaces with the
+// real system.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
@@ -10,7 +11,7 @@ import { packageInfo, UsageError } from "../../common/index.js";
 import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { flagOf, withEarlier } from "../run-options.js";
+import { flagOf, joinRepeated } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { composeSetup, languageNames, type ComposeFlags } from "./init-compose.js";
 
@@ -20,9 +21,17 @@ export function registerInit(command: Command, session: Session): void {
       "write the files to test your own system: the roles of the services in its compose file, a client and a workflow, or else a description in JavaScript with a toy server",
     )
     .argument("[directory]", "where to write the files; existing files are never overwritten", ".")
-    .option("--compose <file>", "the compose file, which stays unchanged (default: the directory's)", withEarlier)
+    .option(
+      "--compose <file>",
+      "the compose file, which stays unchanged (default: the one in the directory)",
+      joinRepeated,
+    )
     .addOption(new Option("--language <name>", "also write a client in this language").choices(languageNames))
-    .addOption(new Option("--client <command>", "your client: find the services that answer it").conflicts("language"))
+    .addOption(
+      new Option("--client <command>", "your existing client; Minos finds out which services answer it").conflicts(
+        "language",
+      ),
+    )
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))
     .action((path: string, flags: ComposeFlags) => performInit(path, flags, session.terminal));
@@ -49,7 +58,7 @@ async function performInit(path: string, flags: ComposeFlags, terminal: Terminal
   for (const [file, content] of files) {
     const target = join(directory, file);
     makeFolder(dirname(target));
-    // The flag refuses to overwrite a file, even one that was created since the check above.
+    // The flag "wx" refuses to overwrite a file, even one that was created since the check above.
     writeFileSync(target, content, { flag: "wx" });
     terminal.out(`wrote    ${join(path, file)}`);
   }

@@ -21,7 +21,7 @@ import { UsageError } from "../../common/index.js";
 import { programOf, type Session } from "../cli.js";
 import { optionsFrom } from "../run-options.js";
 import { durationOption, largestSeed, numberOption } from "../options.js";
-import { overridden, registerCampaign, requestsFrom, runOptionsOf } from "./campaign.js";
+import { withCommandLineOptions, registerCampaign, requestsFrom, runOptionsOf } from "./campaign.js";
 import { loadOf, registerHunt } from "./hunt.js";
 
 interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
@@ -39,7 +39,13 @@ export function registerJobs(command: Command, session: Session): void {
     .argument("<file>", 'a campaign file, or "hunt"')
     .argument("[arguments...]", "after --: options for every worker; a hunt needs --seed and --runs")
     .addOption(numberOption("--workers <n>", "number of workers at a time", [1, 5000], 4))
-    .addOption(numberOption("--shards <n>", "number of parts (default: up to 10 per worker; on github 3)", [1, 50_000]))
+    .addOption(
+      numberOption(
+        "--shards <n>",
+        "number of parts into which the runs are divided (default: up to 10 per worker; on github up to 3 per worker)",
+        [1, 50_000],
+      ),
+    )
     .addOption(
       durationOption(
         "--deadline <duration>",
@@ -51,7 +57,7 @@ export function registerJobs(command: Command, session: Session): void {
     .addOption(numberOption("--memory <gigabytes>", "memory of a worker (default: 2 per processor)", [1, 4096]))
     .option(
       "--volume <name>",
-      "the shared results folder; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
+      "the shared results folder; kubernetes: an existing PersistentVolumeClaim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
     )
     .action(
       async (engine: EngineName, file: string, args: string[], { deadline, memory, ...resources }: JobsOptions) => {
@@ -60,7 +66,8 @@ export function registerJobs(command: Command, session: Session): void {
         await assertRunnable();
 
         const text = textFor(engine, job);
-        // `terminal.out` would rewrite the commands in the text for this machine.
+        // `terminal.out` would rewrite each `minos` in the text to the way in which it is called on this machine, such
+        // as through npx. The text is for other machines, so it is written directly.
         if (!terminal.json) terminal.output.write(text);
         terminal.document({ engine, runs: job.runs, shards: job.shards, workers: job.workers, text });
       },
@@ -105,7 +112,7 @@ function workOf(session: Session, file: string, args: string[]) {
 }
 
 async function workOfCampaign(file: string, command: Command) {
-  const campaign = overridden(await readCampaign(file), command.opts());
+  const campaign = withCommandLineOptions(await readCampaign(file), command.opts());
   const assertRunnable = async (): Promise<void> => {
     for (const request of requestsFrom(command.opts(), campaign))
       await assertWorkersCanRun(request, () => prepareRun(request));
@@ -120,7 +127,7 @@ async function workOfHunt(command: Command) {
     throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
   if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
 
-  // A module that cannot be loaded here may exist on the workers. It is taken as one that can be simulated.
+  // A module that cannot be loaded here may exist on the workers. Its system is then assumed to allow simulation.
   const isSimulated = await huntsInSimulation(command.opts()).catch(() => true);
   const ofSimulation = { ...sourceOf(command.opts()).options, system, mutant, workload, consistency, set, timeLimit };
   const flags = optionsFrom(isSimulated ? { ...ofSimulation, on: "simulation", knownBugs } : runOptionsOf(options));
@@ -130,8 +137,8 @@ async function workOfHunt(command: Command) {
 }
 
 /**
- * Prepares a run, and throws its UsageError if every worker would meet that too. An error is ignored if it may be due
- * to this machine, because the workers can have files and abilities that it lacks.
+ * Calls `prepare`, and throws its UsageError if every worker would get that error too. An error is ignored if it may be
+ * due to this machine, because the workers can have files and abilities that this machine lacks.
  */
 async function assertWorkersCanRun(request: PlanRequest, prepare: () => Promise<unknown>): Promise<void> {
   const [prepared] = await Promise.allSettled([prepare()]);
@@ -139,8 +146,10 @@ async function assertWorkersCanRun(request: PlanRequest, prepare: () => Promise<
   if (!(error instanceof UsageError)) return;
 
   const options = givenOptions(request);
+  // Which faults real nodes support depends on the machine. In simulation it does not.
   if (error instanceof UnsupportedFault && options.on !== "simulation") return;
 
+  // If the system needs files of the user and cannot be loaded here, the files may exist only on the workers.
   const source = sourceOf(options);
   const needsUserFiles = source.commands.length > 0 || needsOf(options).files.length > 0;
   if (!needsUserFiles) throw error;

@@ -31,8 +31,8 @@ interface LogOptions {
 }
 
 const footer = `
-Times are seconds since the load began, and negative before it. A line has the time that the node wrote, if it fits.
-Otherwise it has the time at which Minos saw it, marked "~": up to 100 ms later on local, a few ms in containers.`;
+Times are seconds since the load began, and negative before it. A line shows its own timestamp, if that is plausible.
+Otherwise it shows when Minos saw it, marked "~": up to 100 ms late on local nodes, and a few ms in containers.`;
 
 export function registerLogs(command: Command, session: Session): void {
   command
@@ -44,7 +44,10 @@ export function registerLogs(command: Command, session: Session): void {
     )
     .addOption(durationOption("--window <duration>", "with --around: how much time before and after it", "5s"))
     .option("--node <names>", "only these nodes' logs, e.g. n1,n2")
-    .option("--grep <pattern>", "only lines that match this regular expression; events are always shown")
+    .option(
+      "--grep <pattern>",
+      "only lines that match this regular expression; faults and other events are always shown",
+    )
     .option("--errors", "also show clients' operations that failed or are indeterminate (info)")
     .addHelpText("after", footer)
     .action(async (path: string, options: LogOptions) => {
@@ -93,6 +96,7 @@ async function momentOf(directory: RunDirectory, text: string): Promise<Pick<Log
     return { fromNs: time.callNs, toNs: time.returnNs };
   }
 
+  // A number without a unit means seconds. Only seconds may be negative, for a moment before the load began.
   const seconds = /^-?\d+(?:\.\d+)?(?=s?$)/.exec(text)?.[0];
   if (seconds === undefined && !/^\d+(?:\.\d+)?ms$/.test(text))
     throw new UsageError(
@@ -114,6 +118,7 @@ function violationTime(directory: RunDirectory): number {
 }
 
 async function printLogs(directory: RunDirectory, query: LogQuery, terminal: CommandTerminal): Promise<void> {
+  // `byRunnersClock` counts the lines that have the time at which Minos saw them, and not their own timestamp.
   const counts = { lines: 0, byRunnersClock: 0, events: 0 };
   const list = terminal.json ? terminal.list("entries", { run: directory.path }) : null;
   /** Resolves to false if nobody reads the output any more. */

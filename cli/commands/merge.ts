@@ -26,7 +26,7 @@ import { durationOption } from "../options.js";
 import { repeatRuns } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
-import { resume } from "./campaign.js";
+import { resumeCampaign } from "./campaign.js";
 
 interface MergeOptions {
   readonly out?: string;
@@ -41,9 +41,12 @@ export function registerMerge(command: Command, session: Session): void {
     .description("join the shards of a campaign or a hunt into one summary; a missing shard makes it unknown")
     .argument("<parts...>", "the folder of a job, or the folder of each shard")
     .option("--out <folder>", "where to write the summary (default: the job's folder, else here)")
-    .addOption(durationOption("--wait <duration>", "wait at most so long for the job's workers"))
-    .option("--repeat-starved", "make the job's starved runs once more")
-    .option("--keep-open", "still accept workers afterwards; for an engine that never uses a job's name twice")
+    .addOption(durationOption("--wait <duration>", "wait at most this long for the job's workers"))
+    .option("--repeat-starved", "repeat the job's runs whose machine was too busy for a verdict")
+    .option(
+      "--keep-open",
+      "do not mark the job as ended, so that workers may still join it; use this only if no later job gets the same name",
+    )
     .action(async (parts: readonly string[], options: MergeOptions) => {
       session.exitCode = await performMerge(parts, options, session.terminal);
     });
@@ -86,6 +89,7 @@ function endJob(folder: BatchFolder, terminal: Terminal): void {
   }
 }
 
+/** Opens the folder of a job or of one shard. Throws UsageError for any other path. */
 function shardedFolderAt(path: string): BatchFolder {
   if (!existsSync(headerFile(path)))
     throw new UsageError(
@@ -95,7 +99,8 @@ function shardedFolderAt(path: string): BatchFolder {
 
   const folder = BatchFolder.at(path);
   const { shards, work } = folder.header;
-  // A hunt that is no shard has no fixed set of seeds, so nothing would show that it was killed halfway.
+  // A hunt without shards need not have a fixed set of seeds, so a summary could not show that it was killed halfway.
+  // Such a folder is refused.
   if (shards === null)
     throw new UsageError(`${path} is a whole ${work.kind}, not a shard`, `minos ${work.kind} --resume finishes it`);
   return folder;
@@ -113,7 +118,7 @@ async function finishJob(directory: string, options: MergeOptions, signal: Abort
 
   if (options.repeatStarved !== true || signal.aborted || !existsSync(headerFile(directory))) return stopped;
 
-  // An error here must not cost the job its summary, which then shows the starved runs as unknown.
+  // An error while repeating is only printed, so that the job still gets its summary. The starved runs stay unknown.
   const whyStopped = await repeatStarved(directory, signal, terminal).catch(messageOf);
   if (whyStopped !== null) terminal.err(`not all starved runs were repeated: ${whyStopped}`);
   return stopped;
@@ -125,12 +130,12 @@ async function repeatStarved(directory: string, signal: AbortSignal, terminal: T
   const runs = starvedRuns(new BatchRecord(folder), { skipRepeated: true });
   if (runs.length === 0) return null;
 
-  const session = await resume({ results: directory }, folder.directory, terminal);
+  const session = await resumeCampaign({ results: directory }, folder.directory, terminal);
   const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;
   return repeatRuns({ ...session, untilMs }, runs, { signal }, terminal).finally(() => session.record.close());
 }
 
-/** An engine may need this long to notice a dead machine and to start its workers elsewhere. */
+/** Kubernetes or another engine may need this long to notice a dead machine, and to start its workers elsewhere. */
 const restartMs = 20 * 60_000;
 /** A run may take this many times as long as expected, and its worker records nothing meanwhile. */
 const maxSlowdown = 8;

@@ -1,8 +1,9 @@
-// minos replay: repeats the run in a replay file, which `minos hunt` has written. There are three cases:
+// minos replay: repeats the run in a replay file, which `minos hunt` has written. It works in one of three ways:
 //
 // - Normally the run is simulated again and stored, and its history must be the recorded one, byte for byte.
-// - A Maelstrom program is edited between replays (`isEditedInPlace`), so its history may differ. If the violation is
-//   gone then, that may be a lucky timing. So variations of the run are tried before the program passes.
+// - The user edits a Maelstrom program between replays (`isEditedInPlace`), so its history may differ. If the violation
+//   is gone then, the timing may just have been lucky. So the program passes only if it also passes variations of the
+//   run, which have the same requests and faults with other timings. The recorded run of a program is called its case.
 // - With --on local or docker, real nodes get the same faults several times, to count how often they fail too.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
@@ -49,7 +50,7 @@ import {
   storedTest,
 } from "../../plan/index.js";
 import type { Session } from "../cli.js";
-import { optionsFrom, withEarlier } from "../run-options.js";
+import { optionsFrom, joinRepeated } from "../run-options.js";
 import { allowCodeOption, largestSeed, numberOption, resultsOption } from "../options.js";
 import { performRun, runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
@@ -78,7 +79,7 @@ export function registerReplay(command: Command, session: Session): void {
     .addOption(
       new Option(
         "--on <cluster>",
-        "where to run; a real cluster tries the schedule several times and reports how often the violation is reproduced",
+        "where to run; on local or docker, real nodes get the recorded faults several times, and Minos reports how often the violation occurs",
       )
         .choices(["simulation", "local", "docker"])
         .default("simulation"),
@@ -87,13 +88,18 @@ export function registerReplay(command: Command, session: Session): void {
     .addOption(
       new Option(
         "--rate <operations per second>",
-        "load on a real cluster; more operations make the violation more likely",
+        "the rate of operations on a real cluster; a higher one makes the violation more likely",
       ).argParser((rate) => optionsFrom({ rate }).rate_per_s),
     )
-    .option("--set <text>", "change a setting of the system, as NAME=VALUE; the history may then differ", withEarlier)
-    .option("--program <file>", "run the case of a program with this one instead")
-    .addOption(numberOption("--seed <n>", "run a variation of the timing; the history then differs", [0, largestSeed]))
-    .option("--any-build", "run it even if the system's build has changed; a program may always change")
+    .option("--set <text>", "change a setting of the system, as NAME=VALUE; the history may then differ", joinRepeated)
+    .option("--program <file>", "for the replay file of a Maelstrom program: test this program instead")
+    .addOption(
+      numberOption("--seed <n>", "use another seed, which varies the timing and so the history", [0, largestSeed]),
+    )
+    .option(
+      "--any-build",
+      "replay even if the system's code has changed since the file was made; a Maelstrom program does not need this",
+    )
     .addOption(allowCodeOption())
     .addOption(resultsOption())
     .option("--json", "print one JSON document on standard output, the same on every machine")
@@ -107,7 +113,7 @@ export function registerReplay(command: Command, session: Session): void {
   });
 }
 
-/** A replay file, with the plan and the system that the options make of it. */
+/** A replay file, with its plan and its system after the options have been applied to them. */
 interface Replay {
   readonly path: string;
   readonly file: ReplayFile;
@@ -121,7 +127,8 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
     throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
   const { isEditedInPlace } = sourceOf(stored.plan);
 
-  // Code that the file names runs only with --allow-code. A program that the user names here replaces it, and may run.
+  // Code that the file names runs only with --allow-code. If the user names a program with --program (`commands`),
+  // that program replaces the file's code, and so needs no permission.
   const { options, commands } = sourceOf(flags);
   if (commands.length > 0 && !isEditedInPlace) throw new UsageError(`--program: ${path} is no case of a program`);
   if (isEditedInPlace && flags.on !== "simulation")
@@ -129,14 +136,14 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
   if (flags.allowCode !== true && commands.length === 0) assertNoCode(stored.plan, path);
 
   const file = withSource(stored, options);
-  // The file may contain the patch of a mutant. That is unpacked into the results folder, where the stored run finds
-  // it.
+  // The file may contain the patch of a mutant. The patch is written into the results folder, so that the plan of the
+  // stored run can name it by a path.
   const recorded = { ...unpackPlan(file, resolve(flags.results, "hunt")), seed: flags.seed ?? file.plan.seed };
   const newSettings = optionsFrom({ set: flags.set }).settings;
   const plan =
     newSettings === undefined
       ? recorded
-      : { ...recorded, settings: withEarlier(newSettings, recorded.settings ?? undefined) };
+      : { ...recorded, settings: joinRepeated(newSettings, recorded.settings ?? undefined) };
 
   const system = await loadBuild(buildOf(plan), flags.on);
   const problem = system.refuses(plan.nodes, plan.replication);
@@ -153,8 +160,9 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
 }
 
 /**
- * The hash of a run's history, for comparison with the replay file. The header of a history names the build, which any
- * edit of a program changes. So for a program, the recorded build is put in its place.
+ * The hash of a run's history, for comparison with the replay file. The header of a history names the build, a hash of
+ * the system's code, which any edit of a program changes. So for a program, the build of the recorded `plan` is put
+ * into the header first.
  */
 function historyHashOf({ directory }: Run, plan: Plan): string {
   const { isEditedInPlace } = sourceOf(plan);
@@ -174,17 +182,19 @@ async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Term
   const sha256 = historyHashOf(first, file.plan);
   const identical = sha256 === file.history_sha256;
 
+  // With another build, setting or seed, a different history is expected.
   const isChanged = system.buildHash !== file.plan.build || (flags.set ?? flags.seed) !== undefined;
-  const isRetried = sourceOf(plan).isEditedInPlace === true && !identical;
+  const triesVariations = sourceOf(plan).isEditedInPlace === true && !identical;
   const sameness = identical ? "identical, byte for byte" : "NOT the history that was recorded";
-  const { printed, exitCode, lines }: ReplayResult = isRetried
+  const { printed, exitCode, lines }: ReplayResult = triesVariations
     ? await judgeChanged(file, first, runAndStore, terminal)
     : { printed: first, exitCode: exitCodeOf(first.verdict), lines: [sameness] };
 
   const { verdict, directory } = printed;
   if (flags.trace === true) printTrace(directory, flags, terminal);
-  // A shrunk run is too small to be called valid, and warnings about its test strength would be noise.
-  if (!isRetried || exitCode !== exitCodes.valid) printVerdict(verdict, terminal);
+  // A program that has passed all variations gets only the line PASSED. The verdict of its one small run would add
+  // nothing but warnings that the run has tested too little, so that verdict is not printed.
+  if (!triesVariations || exitCode !== exitCodes.valid) printVerdict(verdict, terminal);
   for (const line of ["", ...lines]) terminal.out(line);
   terminal.out(`report   ${directory.reportFile}`);
   terminal.out(`trace    ${directory.traceFile}`);
@@ -196,7 +206,7 @@ async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Term
     settings: file.plan.settings ?? null,
     build: system.buildHash,
     identical,
-    ...(isRetried ? { passed: exitCode === exitCodes.valid } : {}),
+    ...(triesVariations ? { passed: exitCode === exitCodes.valid } : {}),
     history_sha256: printed === first ? sha256 : historyHashOf(printed, file.plan),
     counts: verdict.counts,
     violations: verdict.violations,
@@ -204,9 +214,10 @@ async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Term
   });
 
   if (identical || isChanged) return exitCode;
-  // Nothing was changed, and yet the history differs. So the replay cannot be trusted.
+  // Nothing that Minos can see was changed, and yet the history differs. So the user is warned, and the replay cannot
+  // pass. Only a program keeps its result, because that rests on the variations and not on an identical history.
   terminal.err(whyDifferent(file));
-  return isRetried ? exitCode : combineExitCodes([exitCode, exitCodes.unknown]);
+  return triesVariations ? exitCode : combineExitCodes([exitCode, exitCodes.unknown]);
 }
 
 /** Guesses why an unchanged build gave another history. The build's hash does not cover imports, Node.js or Minos. */
@@ -229,8 +240,9 @@ interface ReplayResult {
 }
 
 /**
- * Says whether the violation is gone, after the user has changed the program. `first` is its run of the recorded
- * plan. `runAndStore` makes and stores another run.
+ * Decides whether a program's violation is gone, when its history differs from the recorded one. That is usually
+ * because the user has edited the program. `first` is the program's run of the recorded plan, and `runAndStore` makes
+ * and stores another run.
  */
 async function judgeChanged(
   file: ReplayFile,
@@ -247,6 +259,7 @@ async function judgeChanged(
   if (verdict.valid === false) return failing(first, "still fails this case");
 
   terminal.err("the recorded timing shows no violation; trying variations of it");
+  // `withWatchdog` makes the runs in a worker thread, which is stopped if the program loops forever.
   const retried = await withWatchdog((tryRun) => retryCase({ ...file, plan }, tryRun));
   if (retried.kind === "violated") {
     const description = retried.isWithoutFaults
@@ -269,6 +282,8 @@ async function replayOnRealCluster(
   terminal: Terminal,
 ): Promise<ExitCode> {
   const { on, repeats, rate: ratePerS = null, results } = options;
+
+  // The run is first simulated, to learn when its faults took effect. The plan for the real nodes repeats those faults.
   const simulated = await simulateAndJudge(plan, system);
   const real = realPlan(plan, simulated.run.events, { on, ratePerS });
   await assertFaultsSupported(storedTest(real, system));
@@ -290,6 +305,7 @@ async function replayOnRealCluster(
     return verdict;
   });
 
+  // A try has `reproduced` the failure if one of its violations matches the `signature` of the recorded one.
   const tally = await repeat({ plan: real, signature }, { runner, seeds: seedsFrom(plan.seed, { count: repeats }) });
   const rate = { tries: allRuns(tally), reproduced: tally.reproduced, others: tally.other, unknown: tally.unknown };
   terminal.out(

@@ -23,7 +23,7 @@ const outputs = {
   html: "where to write the page of a recorded history (default: the history's name with .html)",
   svg: "write a picture as SVG: verdict, counterexample, timeline, and the command that repeats the run",
   png: "write this picture as PNG; needs Chromium or Chrome on PATH, or its path in MINOS_CHROMIUM",
-  edn: "write the history as Jepsen's history.edn, which a long run does not write itself",
+  edn: "write the history in the format of Jepsen's history.edn; a long run does not write that file by itself",
 };
 
 type ReportOptions = JudgeOptions & Partial<Record<keyof typeof outputs, string>> & { readonly issue?: true };
@@ -63,6 +63,7 @@ async function performReport(path: string, options: ReportOptions, session: Sess
 
   const { input, page } = built;
   const { valid, summary } = input.verdict;
+  // If a stored run had no verdict, as after a kill, it has only just been judged. So its verdict is news to the user.
   const judgedAgain = "judgedAgain" in input && input.judgedAgain;
   if (judgedAgain) terminal.err(summary);
   terminal.out(page);
@@ -89,9 +90,11 @@ async function writePictures(input: ReportInput, { svg, png }: ReportOptions, te
 }
 
 function writeEdn({ events, verdict }: ReportInput, file: string, terminal: Terminal): void {
+  // Only the history of a Minos run has a header. If such a run was not valid, the EDN file notes its verdict. Passing
+  // true leaves that note out, as is right for the history of another tool.
   const isOfRun = events.at(0)?.type === "header";
   makeFolder(dirname(file));
-  writeText(file, ednPieces(events, !isOfRun || verdict.valid));
+  writeText(file, ednPieces(events, isOfRun ? verdict.valid : true));
   terminal.out(file);
 }
 

@@ -9,7 +9,7 @@ import {
   addRunOptions,
   optionsFrom,
   requestFrom,
-  settingsFrom,
+  clusterSettingsFrom,
   addFreezeOptions,
   freezeForMs,
   type RunFlags,
@@ -27,8 +27,11 @@ export function registerRun(command: Command, session: Session): void {
       "--plan <file>",
       "read the options from a YAML or JSON file; flags override it, and a stored plan.json repeats that run",
     )
-    .option("--memory <file>", "remember crash points in this file, and prefer untried ones, as a hunt does")
-    .option("--dry-run", "only print the roles of the nodes and the faults that they can take; it starts nothing")
+    .option(
+      "--memory <file>",
+      "record in this file at which crash points nodes were killed, and prefer the untried ones, as a hunt does",
+    )
+    .option("--dry-run", "only print the roles of the nodes and the faults that they support; it starts nothing")
     .addOption(allowCodeOption());
   addResultOptions(command, session.terminal);
   addFreezeOptions(command);
@@ -46,7 +49,7 @@ export function registerRun(command: Command, session: Session): void {
     const { terminal } = session;
     if (options.dryRun) return printDryRun(options, terminal);
 
-    const prepared = await prepareRun(requestFrom(options), settingsFrom(options));
+    const prepared = await prepareRun(requestFrom(options), clusterSettingsFrom(options));
     const { plan } = prepared;
     const runOptions = { freezeForMs: freezeForMs(options, plan), memory: options.memory ?? null };
     announce(plan, terminal);

@@ -6,7 +6,7 @@ import { prepareShrink, readRepro, shrinkRun } from "../../campaign/index.js";
 import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { addClusterOptions, settingsFrom, withEarlier, type RunFlags } from "../run-options.js";
+import { addClusterOptions, clusterSettingsFrom, joinRepeated, type RunFlags } from "../run-options.js";
 import { allowCodeOption, durationOption, numberOption } from "../options.js";
 import { endedLine, faultsText, openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
 import type { Terminal } from "../terminal.js";
@@ -25,11 +25,13 @@ export function registerShrink(command: Command, session: Session): void {
     .argument("<run>", "the folder of a stored run with a violation")
     .addOption(durationOption("--budget <duration>", "start no run after this time", "30m"))
     .addOption(numberOption("--max-runs <n>", "make at most this many runs", [2], 200))
-    .addOption(numberOption("--repeats <n>", "fresh runs that count how often the smallest plan fails", [1, 1000], 10))
+    .addOption(
+      numberOption("--repeats <n>", "how often the smallest plan is run again, to count its failures", [1, 1000], 10),
+    )
     .option(
       "--class <names>",
       'count only these kinds of violation, such as "lost write,stale read" (default: the worst kind, and those that can have the same cause)',
-      withEarlier,
+      joinRepeated,
     )
     .addOption(allowCodeOption());
   addClusterOptions(command).action(async (path: string, flags: ShrinkFlags) => {
@@ -42,7 +44,7 @@ export async function performShrink(path: string, flags: ShrinkFlags, terminal: 
   const prepared = await prepareShrink(readRepro(path), {
     allowCode: flags.allowCode === true,
     classes: flags.class?.split(",").map((name) => name.trim()),
-    cluster: settingsFrom(flags),
+    cluster: clusterSettingsFrom(flags),
   });
   for (const line of openingLines(prepared)) terminal.err(line);
 
@@ -63,6 +65,7 @@ export async function performShrink(path: string, flags: ShrinkFlags, terminal: 
   terminal.document(document);
   writeJson(join(shrunk.folder, "result.json"), document);
 
+  // `withAll` counts the final repeats of the smallest plan, with all of its faults.
   const isConfirmed = shrunk.end === "finished" && shrunk.withAll.reproduced > 0;
   return isConfirmed ? exitCodes.valid : exitCodes.unknown;
 }

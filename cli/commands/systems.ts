@@ -14,8 +14,10 @@ import { folded, labelled } from "../labelled.js";
 
 export function registerSystems(command: Command, { terminal }: Session): void {
   command
-    .description("list the real systems that --system knows: claims, settings, installed versions, how to install")
-    .argument("[name]", "show this system in detail, with the kinds of faults that it takes")
+    .description(
+      "list the real systems that --system knows: what each promises, its settings, its installed versions, and how to install it",
+    )
+    .argument("[name]", "show this system in detail, with the kinds of faults that it supports")
     .action(async (name: string | undefined) => {
       const entries = name === undefined ? await catalogue() : [await entryNamed(name)];
       const systems = await Promise.all(entries.map(factsOf));
@@ -67,7 +69,7 @@ function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean)
     ...labelledList("install", [
       install.debian,
       ...(install.image === null ? [] : [`or --on docker, with ${install.image}`]),
-      // If Debian has no package, both commands are the same script, which is shown only once.
+      // For a system without a Debian package, `install.debian` is the same script as `install.version`. Show it once.
       ...ifDetailed(install.version.endsWith(install.debian) ? [] : [`or, beside other versions, ${install.version}`]),
     ]),
     ...labelledList("client", install.client === null ? [] : [`missing: ${install.client}`]),
@@ -75,7 +77,7 @@ function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean)
   ];
 }
 
-/** Where a kind of fault works: on both backends, on only one of them, or on neither. */
+/** The labels for where a kind of fault works. "faults" means on both backends, and "unsupported" on neither. */
 const supportLabels = ["faults", "on local", "on docker", "unsupported"] as const;
 
 /** `local` and `docker` say why that backend does not support a fault, and are null if it does. */

@@ -10,7 +10,9 @@ import type { Terminal } from "../terminal.js";
 
 export function registerTrace(command: Command, session: Session): void {
   command
-    .description("print what happened inside a simulated run, or between programs: messages, writes, states and faults")
+    .description(
+      "print what happened inside a simulated run, or between Maelstrom programs: messages, writes, states and faults",
+    )
     .argument("[run]", "the run's directory", "store/latest")
     .option("--json", "print one JSON object per line")
     .action((path: string, options: TraceOptions) => printTrace(runWithHistoryAt(path), options, session.terminal));
@@ -59,7 +61,8 @@ export function printTrace(directory: RunDirectory, options: TraceOptions, termi
     if (!known.has(node)) throw new UsageError(`--node: the trace knows no node ${node}`);
 
   const { dropped } = trace.header;
-  // The trace of real programs (`opaque`) keeps its first events, and that of a simulation its last ones.
+  // A trace has a limited size. That of real Maelstrom programs (`opaque`, because Minos cannot see inside them) keeps
+  // its first events, and that of a simulation keeps its last ones.
   const droppedPart = trace.header.opaque === true ? "later" : "earlier";
   if (dropped > 0) terminal.err(`${dropped} ${droppedPart} events were not kept`);
 

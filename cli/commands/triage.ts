@@ -54,6 +54,8 @@ async function performTriage(resultsFolder: string, terminal: Terminal): Promise
 
 function printGroup(group: TriageGroup, terminal: Terminal): void {
   const { fingerprint, subject, state, count, now, before, first, last, cheapest } = group;
+  // `cheapest` is the run that is suggested for repeating the violation. `now` counts the runs of the latest build, and
+  // `before` those of earlier builds.
   const { bold, red, dim } = terminal.colors;
   const label = isOpen(group) ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
 
