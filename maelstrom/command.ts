@@ -14,7 +14,10 @@ import { programWorkloads } from "./workloads/registry.js";
 
 const largestSeed = optionTable.seed.type.max;
 
-/** The advice of an unknown verdict names options of `minos run`, so they must work here too, without being listed. */
+/**
+ * Declares an option of `minos run` that also works here, but that the help does not list. The advice for an unknown
+ * verdict may name such an option, and the user must be able to follow it.
+ */
 const hiddenRunOption = (flags: string): Option => new Option(flags, "as for minos run").hideHelp();
 
 /** The options as Commander parses them. `register` describes each. */
@@ -58,6 +61,7 @@ interface MaelstromFlags {
   readonly results: string;
 }
 
+/** Declares the arguments, the options and the action of `minos maelstrom` on `command`. */
 export function register(command: Command, { numberOption, run }: CommandHost): void {
   command
     .description("test a program that was written for Maelstrom, with the options of `maelstrom test`")
@@ -127,8 +131,9 @@ export function register(command: Command, { numberOption, run }: CommandHost): 
 const typographicDashes = /^(?:[–—]-?|-[–—])(?=[a-z])/;
 
 /**
- * Published solutions to Maelstrom's exercises have `–-nemesis` with an en dash in their commands. As an argument for
- * the program that would give a valid run without faults, so it is read as the option. Returns the other arguments.
+ * Published solutions to Maelstrom's exercises have `–-nemesis`, with an en dash, in their commands. Commander takes
+ * that for an argument to the program, so the run would have no faults and could pass as valid. This function parses
+ * such arguments as the options that they were meant to be, and returns the remaining arguments.
  */
 function withoutDashedOptions(args: readonly string[], command: Command): readonly string[] {
   const plain = args.map((arg) => arg.replace(typographicDashes, "--"));
@@ -147,7 +152,8 @@ async function performTests(
   command: Command,
   run: CommandHost["run"],
 ): Promise<void> {
-  // Users put `minos maelstrom` in the place of either `./maelstrom` or `./maelstrom test -w`, so both forms must work.
+  // Users put `minos maelstrom` in the place of either `./maelstrom` or `./maelstrom test -w`. In the first case the
+  // word `test` follows, which is skipped. In the second, the first argument is the workload.
   const rest = args.slice(args[0] === "test" ? 1 : 0);
   const [workload = "lin-kv", ...parameters] = options.workload === undefined ? rest : [options.workload, ...rest];
 
@@ -157,12 +163,12 @@ async function performTests(
 
   for (let test = 0; test < options.testCount; test += 1) {
     const seed = options.seed === undefined ? undefined : (options.seed + test) % (largestSeed + 1);
-    const { flags, workloadOptions } = requestOf({ ...options, workload }, parameters, seed);
+    const { flags, workloadOptions } = runOptionsOf({ ...options, workload }, parameters, seed);
     if ((await run(flags, workloadOptions, rerunCommandOf)) !== exitCodes.valid) return;
   }
 }
 
-/** The options that a command which repeats one test gives in another way, or does not need. */
+/** The command that repeats a test names the workload and the seed by itself, and needs neither of the other two. */
 const notRepeated = ["workload", "seed", "testCount", "json"];
 
 /** The options that the user gave and that decide a test, as text for a command line. */
@@ -178,11 +184,13 @@ function optionsToRepeat(command: Command): readonly string[] {
   return texts;
 }
 
-/** Maelstrom's durations are bare seconds. */
+/**
+ * Adds the unit to a duration that is a bare number. Maelstrom's durations are seconds, and `minos run` needs a unit.
+ */
 const withUnit = (text: string | undefined): string | undefined => (/^[\d.]+$/.test(text ?? "") ? `${text}s` : text);
 
 /** Translates the options into the flags of `minos run`, and the options of the workload. Throws UsageError. */
-function requestOf(
+function runOptionsOf(
   options: MaelstromFlags & { readonly workload: string },
   parameters: readonly string[],
   seed?: number,
@@ -191,7 +199,8 @@ function requestOf(
   const program = programTextOf(options, parameters);
   const nodes = options.nodeCount ?? options.nodes?.split(",").length.toString();
 
-  // Published commands ask for partitions of a single node, and Maelstrom runs them. So such faults are left out.
+  // Published commands ask for partitions of a single node, and Maelstrom accepts them. So for a single node, faults of
+  // links are left out and cause no error.
   const askedKinds = options.nemesis === undefined ? [] : kindsIn(options.nemesis);
   const possibleKinds = askedKinds.filter((kind) => Number(nodes) !== 1 || !needsLinks(kind));
   const leavesOutKinds = possibleKinds.length < askedKinds.length;
@@ -206,9 +215,9 @@ function requestOf(
     nodes,
     nemesis: leavesOutKinds ? possibleKinds.join(",") || "none" : options.nemesis,
     seed,
-    // The final reads need a client at each node.
+    // The final reads need a client at each node, so a lower concurrency is raised to one client for each node.
     concurrency: Number(options.concurrency) < Number(nodes ?? 5) ? "1n" : options.concurrency,
-    // Tutorials use the rate 0 to watch elections.
+    // Tutorials use the rate 0 to watch elections. `minos run` needs a positive rate, so it gets a very low one.
     rate: Number(options.rate) === 0 ? "0.1" : options.rate,
     timeLimit: withUnit(options.timeLimit),
     recoveryBound: withUnit(options.recoveryBound ?? options.recoveryTime),

@@ -20,8 +20,8 @@ export interface HuntedProgram {
 }
 
 /**
- * Pairs of a time and its weight. Programs elect within 0.15 to 4 s. A long time makes a long run, so few seeds get
- * one.
+ * The election times that a run may draw, each with its weight. Programs need from 0.15 to 4 s to elect a leader. A
+ * long election time makes a long run, so few seeds get one.
  */
 const electionTimesMs = [
   [defaultElectionMs, 22],
@@ -39,8 +39,9 @@ const sizes = [
 ] as const;
 
 /**
- * Under rough faults, a fragile program does too little to go wrong. So a share of the seeds is "plain": few, long
- * faults.
+ * Under rough faults, a fragile program may complete so few operations that its bug cannot show. So this `share` of the
+ * seeds gets a "plain" run, whose only faults are long isolations of the leader. A plain run has its own election time,
+ * and its own weights for the number of nodes.
  */
 const plain = {
   share: 1 / 8,
@@ -52,8 +53,9 @@ const plain = {
 } as const;
 
 /**
- * Draws the latency of the network, unless the user's settings in `pinned` fix it. Loss of messages comes only as a
- * fault. As a setting, it would go on while the nodes must converge.
+ * Draws the latency of the network, and returns the run's settings as text for `--set`. `pinned` is the user's own
+ * text, and what it sets is not drawn. The setting `loss` is never drawn, because it would also drop messages after the
+ * load, while the nodes must converge. Messages are lost through faults instead.
  */
 function drawSettings(random: Random, pinned = ""): string {
   const drawn = {
@@ -75,29 +77,40 @@ function drawSize(random: Random, options: HuntPlanOptions, isPlain: boolean): P
   const maxNodes = isPerNode ? Infinity : Math.max(3, count);
   const nodes = options.nodes ?? Math.min(random.pickWeighted<number>(isPlain ? plain.sizes : sizes), maxNodes);
   const concurrency = isPerNode ? count * nodes : count;
-  // This form of the test also refuses a concurrency that is not a number.
+  // The test is negated so that it also refuses NaN, which comes from a concurrency that is not a number.
   if (!(concurrency >= nodes))
     throw new UsageError(`--concurrency: ${clients} is less than the ${nodes} nodes`, "each node needs a client");
   return { nodes, concurrency };
 }
 
+/**
+ * Draws the election time of a run. Apart from the default, a time is only drawn if one round of faults fits the run.
+ */
+function drawElectionMs(random: Random, timeLimitMs: number | undefined, isPlain: boolean): number {
+  if (isPlain) return plain.electionMs;
+
+  const fittingTimes = electionTimesMs.filter(
+    ([ms]) => ms === defaultElectionMs || electionsPerRound * ms <= (timeLimitMs ?? Infinity),
+  );
+  return random.fork("beat").pickWeighted(fittingTimes);
+}
+
 /** Returns the plan of a seed, in which all that `options` leaves open is drawn. Throws UsageError. */
 export function huntPlan(seed: number, options: HuntPlanOptions, { program, system, workload }: HuntedProgram): Plan {
   const random = createRandom(seed, "hunt of a program");
-  const isPlain = kindsIn(options.nemesis ?? roughName).includes(roughName) && random.fork("plain").chance(plain.share);
+  const hasRoughFaults = kindsIn(options.nemesis ?? roughName).includes(roughName);
+  const isPlain = hasRoughFaults && random.fork("plain").chance(plain.share);
   const { nodes, concurrency } = drawSize(random.fork("size"), options, isPlain);
   const text = drawSettings(random.fork("settings"), options.settings);
   const settings = orRefusal(() => parseProgramSettings(text), "maelstrom", "--set: ");
 
   // A setting of 0 for `fault-interval-ms` means that the user has not chosen an election time.
-  const fittingTimes = electionTimesMs.filter(
-    ([ms], index) => index === 0 || electionsPerRound * ms <= (options.timeLimitMs ?? Infinity),
-  );
-  const electionMs =
-    settings["fault-interval-ms"] || (isPlain ? plain.electionMs : random.fork("beat").pickWeighted(fittingTimes));
+  const electionMs = settings["fault-interval-ms"] || drawElectionMs(random, options.timeLimitMs, isPlain);
+  // By default, a run has room for three rounds of faults, and for two more election times.
   const timeLimitMs = options.timeLimitMs ?? Math.max(1_000, Math.ceil((2 + 3 * electionsPerRound) * electionMs));
   // The rate is drawn as a number of operations in each election time.
   const ratePerS = options.ratePerS ?? Math.ceil((random.fork("rate").pick([3, 6, 12, 12, 24]) * 1000) / electionMs);
+  // In `lin-kv`, clients stop writing a key after this many writes, and only read it. With 0 they never stop.
   const freezeOption = { [freezeAfter.name]: random.fork("frozen").pick([0, 1, 3, 3, 6]) };
 
   const faultKinds = roughKindsIn(options.nemesis ?? roughName, nodes, true);
@@ -124,15 +137,16 @@ export function huntPlan(seed: number, options: HuntPlanOptions, { program, syst
     labels: { program, settings: text },
   });
 
-  // The replay files of programs have these fields in this order.
+  // The fields are put in the order in which the replay files of programs store them.
   const { name, faults, options: nemesisOptions } = plan.nemesis;
   return { ...plan, nemesis: { name, faults, options: nemesisOptions } };
 }
 
 /**
- * Adapts a hunt to a program that elects slowly. In a run without faults, the first success takes about one election.
- * If that is slow, this returns settings that pin a slightly longer election time. It returns undefined if the default
- * times fit, or if the user has chosen the timing.
+ * Adapts a hunt to a program that elects its leader slowly. `firstOkMs` makes a trial run without faults, and returns
+ * the time of its first successful operation, which is about the length of one election. If that is more than twice the
+ * default, this returns the text of settings that fix a slightly longer election time. It returns undefined if the
+ * default fits, or if the user has set a time limit or a fault interval.
  */
 export async function fitHunt(
   options: HuntPlanOptions,
@@ -154,6 +168,7 @@ export async function fitHunt(
   const tookMs = (await firstOkMs(huntPlan(0, withoutFaults, hunted))) ?? 0;
   if (tookMs <= 2 * defaultElectionMs) return undefined;
 
+  // Add a margin of 20 %, and round to 100 ms.
   const electionMs = 100 * Math.round((1.2 * tookMs) / 100);
   return [settings, `fault-interval-ms=${electionMs}`].filter(Boolean).join(",");
 }

@@ -14,13 +14,17 @@ import {
 import { unknownName, UsageError } from "../common/index.js";
 import type { ProgramSettings } from "./cluster/settings.js";
 
-/** The kinds of faults that a text names. `standard` has no kills, because most programs keep their state in memory. */
+/**
+ * The kinds of faults in the text of `--nemesis`. The word `standard` stands for the faults of the network. It includes
+ * no kills, because most programs keep their state in memory and cannot survive one.
+ */
 export const kindsIn = (text: string): readonly string[] =>
   text === "standard" ? ["partition", "latency", "packet-loss"] : [...new Set(text.trim().split(/\s*,\s*/))];
 
 /** Whether a kind of fault acts on the links between nodes, and so is impossible with a single node. */
 export const needsLinks = (kind: string): boolean => (programKinds[kind]?.minNodes ?? 1) > 1;
 
+/** The word in `--nemesis` that selects short, overlapping faults. */
 export const roughName = "rough";
 
 /**
@@ -33,7 +37,8 @@ export function roughKindsIn(text: string, nodes: number, canPause: boolean): Pi
   for (const kind of named) assertKindSupported(kind, nodes, canPause);
 
   const linkKinds = nodes > 1 ? kindsIn("standard") : [];
-  // A kill that the user did not ask for becomes a pause if the program keeps no state, so it needs pauses too.
+  // `rough` adds kills only where pauses are possible. The reason is that such a kill, which the user did not ask for,
+  // is turned into a pause if the program keeps no state (rough/fault-host.ts).
   const processKinds = canPause ? ["pause", "kill"] : [];
   const roughKinds = asked.includes(roughName) ? [...linkKinds, ...processKinds] : [];
   return { named, kinds: [...new Set([...roughKinds, ...named])] };
@@ -43,8 +48,9 @@ export function roughKindsIn(text: string, nodes: number, canPause: boolean): Pi
 export const hopMsOf = (settings: ProgramSettings): number => settings["latency-ms"] + 0.5;
 
 /**
- * Creates the nemesis for the text of `--nemesis`. If the workload `converges`, a fault lasts until the load ends. The
- * nemesis throws UsageError when it draws its faults, if the cluster cannot take one of the kinds.
+ * Creates the nemesis for `name`, the text of `--nemesis`. `converges` says that the workload gives the nodes time to
+ * converge after the load. The last fault then lasts until the load ends, so that no later request helps the nodes to
+ * catch up. The nemesis throws UsageError when it draws its faults, if the cluster cannot take one of the kinds.
  */
 export function nemesisOf(name: string, settings: ProgramSettings, converges: boolean): Nemesis {
   const intervalMs = settings["fault-interval-ms"];
@@ -55,6 +61,8 @@ export function nemesisOf(name: string, settings: ProgramSettings, converges: bo
     if (!isRough)
       return generators.alternating(name, kinds, { intervalMs, endsInPartition: converges }).draw(seed, limits);
 
+    // Rough faults are scaled to the time that the program needs to elect a leader. `fault-interval-ms` stands for that
+    // time. If the user has not set it, the generator chooses among three guesses.
     const electionTimesMs: RoughOptions["electionTimesMs"] =
       intervalMs > 0 ? [intervalMs] : [defaultElectionMs, 1_000, 3_000];
     const options = { name, kinds, named, electionTimesMs, hopMs: hopMsOf(settings), endsInFault: converges };

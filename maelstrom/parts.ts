@@ -1,15 +1,16 @@
 // Describes a user's program as a `System`, so that the rest of Minos can test it like any other. The system brings its
-// own parts: one workload, the backends `stdio` and `simulation`, a nemesis, and the plans of a hunt. A program has no
-// ports and no status. Its cluster talks to it through standard input and output.
+// own parts: one workload, two backends (`stdio` for real processes, `simulation` for virtual time), a nemesis, and the
+// plans of a hunt. A program has no ports and no status, because its cluster talks to it only through standard input
+// and output.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { orElse, unknownName, UsageError } from "../common/index.js";
-import { nodeNames, completeSystem, type Backend, type PlanDefaults } from "../cluster/index.js";
+import { nodeNames, completeSystem, type Backend, type PlanDefaults, type System } from "../cluster/index.js";
 import { orRefusal, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "../plan/index.js";
 import type { Program } from "./cluster/cluster.js";
-import { commandOf } from "./cluster/command.js";
+import { commandOf, type Command } from "./cluster/command.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { withImports } from "./guest/code/resolve.js";
 import { fitHunt, huntPlan } from "./hunt-plan.js";
@@ -37,62 +38,88 @@ const simulationBackend = (program: Program): Backend => ({
   nodeNames: namesFromZero,
   async create(options) {
     const { VirtualCluster } = await import("./virtual/cluster.js");
-    // A hunt loads the program once, and each seed draws its own network.
-    const drawn = options.plan?.settings;
-    return new VirtualCluster(options, drawn === undefined ? program : { ...program, settings: settingsOf(drawn) });
+    // A hunt loads the program only once, but draws other settings of the network for each seed. So the settings in a
+    // run's plan take the place of those with which the program was loaded.
+    const settingsOfPlan = options.plan?.settings;
+    const settings = settingsOfPlan === undefined ? program.settings : settingsOf(settingsOfPlan);
+    return new VirtualCluster(options, { ...program, settings });
   },
 });
 
+/** Parses the value of `--set`. Throws UsageError. */
 const settingsOf = (text?: string) => orRefusal(() => parseProgramSettings(text), "maelstrom", "--set: ");
 
-/** Throws UsageError. */
-export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {}): SystemWithParts {
-  const { canary, on_violation: onViolation } = choice;
-  if (canary !== undefined || onViolation === "freeze")
+/**
+ * Creates the system that runs a program with one of Maelstrom's workloads. `commandLine` is the value of `--program`,
+ * such as `python3 node.py`, and `choice` has the user's other options. Throws UsageError if the program or the
+ * workload does not exist, if a setting is wrong, or if an option does not work with programs.
+ */
+export function systemOf(commandLine: string, workloadName = "lin-kv", choice: SystemChoice = {}): SystemWithParts {
+  if (choice.canary !== undefined || choice.on_violation === "freeze")
     throw new UsageError("--program does not go with --canary or --on-violation freeze");
-  const workload = programWorkloads.get(name);
-  if (workload === undefined) throw unknownName("workload", name, programWorkloads.keys(), "for a program: ");
-  const command = orRefusal(() => commandOf(text), "maelstrom", "--program: ");
+
+  const workload = programWorkloads.get(workloadName);
+  if (workload === undefined) throw unknownName("workload", workloadName, programWorkloads.keys(), "for a program: ");
+
+  const command = orRefusal(() => commandOf(commandLine), "maelstrom", "--program: ");
   const settings = settingsOf(choice.settings);
   const program = { command, workload, settings };
-  const files = command.filter((arg) => isAbsolute(arg) && arg !== process.execPath);
-  const hash = createHash("sha256");
-  // An argument may be a path that does not exist, or a folder.
-  for (const file of withImports(files)) hash.update(orElse("", () => readFileSync(file)));
+
   const system: SystemWithParts = {
-    ...completeSystem({
-      name: basename(files[0] ?? command[0]),
-      buildHash: hash.digest("hex"),
-      functions: workload.functions,
-      guaranteesRecovery: false,
-      electsLeaders: false,
-      peerAddressing: "per-observer",
-      ports: { client: 0, peer: 0, admin: 0 },
-      // Maelstrom allows 10 s for `init`, too.
-      timing: { electionTimeoutMs: 50, bootTimeoutMs: 10_000, statusEveryMs: 500 },
-      defaults: defaultsOf(program),
-      refuses: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
-      launch: noPorts,
-      status: noPorts,
-      connect: noPorts,
-    }),
+    ...describeAsSystem(program),
     parts: {
       isClosed: true,
       workloads: [workload],
       backends: [stdioBackend(program), simulationBackend(program)],
       nemesis: (kinds) => nemesisOf(kinds, settings, workload.converges),
-      fitHunt: (options, firstOkMs) => fitHunt(options, firstOkMs, { program: text, system, workload }),
-      huntPlan: (seed, options) => huntPlan(seed, options, { program: text, system, workload }),
+      fitHunt: (options, firstOkMs) => fitHunt(options, firstOkMs, { program: commandLine, system, workload }),
+      huntPlan: (seed, options) => huntPlan(seed, options, { program: commandLine, system, workload }),
       deterministicSettings: ["latency-dist=constant", "loss=0"],
     },
   };
   return system;
 }
 
+/** Fills in the fields that every system has. Those about ports are placeholders, because a program has none. */
+function describeAsSystem(program: Program): System {
+  const { command, workload } = program;
+  const paths = pathsIn(command);
+
+  return completeSystem({
+    name: basename(paths[0] ?? command[0]),
+    buildHash: hashOfCode(paths),
+    functions: workload.functions,
+    guaranteesRecovery: false,
+    electsLeaders: false,
+    peerAddressing: "per-observer",
+    ports: { client: 0, peer: 0, admin: 0 },
+    // `bootTimeoutMs` is how long a node may take to answer `init`. Maelstrom allows 10 s too.
+    timing: { electionTimeoutMs: 50, bootTimeoutMs: 10_000, statusEveryMs: 500 },
+    defaults: defaultsOf(program),
+    refuses: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
+    launch: noPorts,
+    status: noPorts,
+    connect: noPorts,
+  });
+}
+
+/** The paths in a command, which `commandOf` has made absolute. Node.js itself is not a part of the program. */
+const pathsIn = (command: Command): readonly string[] =>
+  command.filter((arg) => isAbsolute(arg) && arg !== process.execPath);
+
+/** A hash of these files and of all that they import by relative paths. The hash changes when the user edits one. */
+function hashOfCode(paths: readonly string[]): string {
+  const hash = createHash("sha256");
+  // A path may name a folder, or a file that does not exist. Such a path cannot be read, and counts as an empty file.
+  for (const file of withImports(paths)) hash.update(orElse("", () => readFileSync(file)));
+  return hash.digest("hex");
+}
+
 function noPorts(): never {
   throw new Error("a program on standard input and output has no ports");
 }
 
+/** The values that a plan gets for the options that the user leaves out. */
 function defaultsOf({ workload, settings }: Program): PlanDefaults {
   return {
     nodes: 5,

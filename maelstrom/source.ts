@@ -6,7 +6,8 @@ import type { SystemChoice, SystemSource } from "../plan/index.js";
 import { quoted } from "../run/index.js";
 
 /**
- * Returns null unless the choice names a program. In that case `choice.system` is only the name of the program's file.
+ * Returns the source for the user's `choice` of a system, or null if that choice has no `--program`. If it has one,
+ * `choice.system` does not name a built-in system, and holds only the name of the program's file.
  */
 export function programSource(choice: SystemChoice): SystemSource | null {
   const { program, system = "", on } = choice;
@@ -25,8 +26,8 @@ export function programSource(choice: SystemChoice): SystemSource | null {
         throw new UsageError("--client: the clients of --program speak Maelstrom's protocol", hint);
       return (await import("./parts.js")).systemOf(program, workload, choice);
     },
-    // The workload is a part of the build because it decides which messages the program gets. Settings come with each
-    // plan.
+    // `build` is what another thread needs to load the same system. That includes the workload, because `systemOf`
+    // creates a system for one workload. The settings are left out, because each plan carries its own.
     build: { program, workload },
     bringsNames: true,
     commands: [program],
@@ -39,7 +40,8 @@ export function programSource(choice: SystemChoice): SystemSource | null {
     tracesMessages: true,
     watchdog: {
       advice(plan) {
-        // The default of five nodes would accuse a program that is written for one.
+        // A program that is written for a single node would fail on the default of five. So the command for such a
+        // program keeps the single node.
         const options = plan.nodes > 1 ? "--nemesis rough --time-limit 20" : "--node-count 1";
         return `test it in real time: minos maelstrom -w ${plan.workload.name} --program ${quoted(program)} ${options}`;
       },

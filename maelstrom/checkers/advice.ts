@@ -28,6 +28,8 @@ function valuesOf(operation: Operation, key: JsonValue): ValuesOfKey {
   const { function: name, input, output, outcome } = operation;
   const isOk = outcome === "ok";
 
+  // An operation on a register has the key as its own. Any other operation can touch the key only in the steps of a
+  // transaction.
   if (operation.key !== key) {
     const steps = stepsIn(isOk ? output : input).filter((step) => step.key === key);
     const valuesOfSteps = (isWrite: boolean): readonly JsonValue[] =>
@@ -43,7 +45,10 @@ function valuesOf(operation: Operation, key: JsonValue): ValuesOfKey {
   return { written: [fieldOf(input, "new") ?? null], found: isOk ? [fieldOf(input, "expected") ?? null] : [] };
 }
 
-/** Whether `read` missed `write` only because its node lags. A lost write looks the same at first. */
+/**
+ * Whether `read` missed `write` only because the node of the read lagged behind. A lost write would look the same to
+ * that read, so this needs further evidence: a later request found the value, or a partition had cut the node off.
+ */
 function isStaleRead(run: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
   if (read.node === write.node || endNs(write) >= read.callNs) return false;
 
@@ -67,8 +72,8 @@ function isFoundAfter({ operations }: ProgramRun, read: Operation, write: Operat
 }
 
 /**
- * Whether a partition lets the node of `read` complete no write, while that of `write` can. A node
- * that still accepts writes has a quorum of its own, which is another mistake.
+ * Whether both operations happened during a partition in which the node of `read` tried to write, and never succeeded.
+ * If that node had accepted a write, it would believe that it has a quorum, which is a different mistake.
  */
 function isCutOff({ operations, faults }: ProgramRun, read: Operation, write: Operation): boolean {
   const fault = faultBetween(faults, read.callNs, read.callNs);
@@ -91,10 +96,12 @@ function causeInRegisters(violation: Violation, run: ProgramRun): string | false
   const { class: name, claims = [], culprit = Infinity, key, timeNs } = violation;
   if (name === "read of a failed write")
     return operationsOf(violation, run).some(({ outcome }) => outcome === "fail") && definiteError;
-  // After a fault, two leaders or a repeated request can fork a cas too.
+  // In a forked cas, two cas operations both replaced the same value. After a fault, two leaders or a repeated request
+  // could also cause that, so the advice is only given if no fault came before.
   if (name === "forked CAS") return !hadFaultBy(run, timeNs) && twoSteps;
 
-  // The violation names the write that had replaced the value which the read returned.
+  // For a stale read, `culprit` is the index of the read. The claims, which are the steps of the violation's proof,
+  // name the write that had replaced the value which the read returned.
   const [writeIndex = Infinity] = claims.flatMap((claim) =>
     claim.says === "replaced" || claim.says === "left behind" ? claim.by : [],
   );
@@ -104,7 +111,9 @@ function causeInRegisters(violation: Violation, run: ProgramRun): string | false
   return isStaleRead(run, read, write, key) && staleRead;
 }
 
-/** The names of the cycles that need the order of one process, or that of real time. */
+/**
+ * Matches the names of anomalies, such as `G-single-realtime`, whose cycle has an edge of process or real-time order.
+ */
 const orderAnomaly = /-(?:process|realtime)$/;
 
 const overlap = (first: Operation, second: Operation): boolean =>
@@ -132,8 +141,10 @@ function causeInTransactions({ class: name, counterexample, timeNs }: Violation,
     stepsIn(transactions[position]?.steps ?? [])
       .filter((step) => step.isWrite || !onlyWritten)
       .map(({ key }) => key);
+  // Two transactions conflict if one writes a key that the other uses. For incompatible orders, both must write it.
+  const rivalMustWrite = name === "incompatible orders";
   const conflict = (writer: number, rival: number): boolean =>
-    keysOf(writer, true).some((key) => keysOf(rival, name === "incompatible orders").includes(key));
+    keysOf(writer, true).some((key) => keysOf(rival, rivalMustWrite).includes(key));
   const hasRace = involved.some((first, firstPosition) =>
     involved.some((second, secondPosition) => overlap(first, second) && conflict(firstPosition, secondPosition)),
   );
@@ -149,7 +160,7 @@ function causeInIds(violation: Violation, run: ProgramRun): string {
     : "each node counts by itself. Ids must differ between nodes, too: the node's name can be a part of them";
 }
 
-/** By the name of the checker that found the violation. */
+/** The function that looks for a cause, by the name of the checker that found the violation. */
 const causeFinders: Readonly<Partial<Record<string, typeof causeInRegisters>>> = {
   linearizability: causeInRegisters,
   "failed-but-seen": causeInRegisters,

@@ -24,6 +24,7 @@ import { checkProtocol, checkReplies } from "./replies.js";
 import { whyStricter, type JudgedRun } from "./stricter.js";
 import { checkWriteCycles } from "./write-cycles.js";
 
+/** The checkers of the workloads `echo` and `unique-ids`, and of the eventually consistent sets and counters. */
 export const programCheckers = {
   echo: withModel("echo", { name: "echo", check: (run) => checkEcho(withSequences(run)) }),
   uniqueIds: objectModels.uniqueIds.checker,
@@ -66,7 +67,7 @@ function withAdvice(violation: Violation, run: JudgedRun): Violation {
   return { ...violation, message: sentences.filter(Boolean).join(" ") };
 }
 
-/** Gives stricter.ts the run, and a way to check the violation's key again with other outcomes. */
+/** Returns the run together with `remainsWith`, by which stricter.ts checks the violation's key with other outcomes. */
 function judgedRunOf(checker: Checker, run: Recorded, { key }: Violation, level: string | undefined): JudgedRun {
   return {
     ...withSequences(run),
@@ -88,7 +89,10 @@ function judgedRunOf(checker: Checker, run: Recorded, { key }: Violation, level:
 const protocol: Checker = explained({ name: "protocol", check: (run) => checkProtocol(withSequences(run)) });
 const writeCycles: Checker = { name: "write-cycles", check: checkWriteCycles };
 
-/** The checks that every run of a program gets. `settings.availability` is the share of requests that must succeed. */
+/**
+ * The checks that every run of a program gets, besides that of its workload. `model` names the model of the workload's
+ * checker, such as "cas-register". `settings.availability` is the share of requests that must succeed.
+ */
 export const programChecker = (
   model: string,
   settings: { readonly availability: number; readonly "link-faults-left-out": boolean },
@@ -107,7 +111,8 @@ export const programChecker = (
 
 /**
  * Checks a stored history for the violations of the protocol that its run recorded. Such a violation ended the run, so
- * the operations before it must not pass as valid.
+ * the operations before it must not pass as valid. A history of a program is also checked for cycles of writes. Valid
+ * results are left out, so that this checker adds nothing to the verdict on other histories.
  */
 export const recordedMistakes: Checker = {
   name: protocol.name,

@@ -38,8 +38,8 @@ export const maxShown = 5;
 export { successfulOperations, endOf, nodeOf };
 
 /**
- * Creates a violation that concerns no single key. `shape` is a short name for this kind of mistake, and becomes the
- * last part of the fingerprint.
+ * Creates a violation that concerns no single key. `origin` has the name of the checker and the "shape": a short name
+ * for this kind of mistake, which becomes the last part of the violation's fingerprint.
  */
 export const keylessViolation = (
   origin: readonly [checker: string, shape: string],
@@ -50,7 +50,7 @@ export const keylessViolation = (
 
 /** The operations that a violation names. */
 export const operationsOf = ({ operations, related = [] }: Violation, run: ProgramRun): readonly Operation[] =>
-  [...operations, ...related].flatMap((index) => run.operations.at(index) ?? []);
+  [...operations, ...related].map((index) => run.operations.at(index)).filter((operation) => operation !== undefined);
 
 /** The first fault that may have been in force between two times. */
 export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs: number): FaultSpan | undefined {
@@ -63,7 +63,7 @@ export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs:
 export const recoveryNs = 10e9;
 
 /** How long after the start of the final phase a read was called, in nanoseconds. Null if it is not a final read. */
-export function pauseBefore({ events }: Pick<ProgramRun, "events">, operation: Operation): number | null {
+export function timeIntoFinalReadsNs({ events }: Pick<ProgramRun, "events">, operation: Operation): number | null {
   const beganNs = isCalledIn(events, operation, "final-read") ? startOfPhase(events, "final-read") : null;
   return beganNs === null ? null : operation.callNs - beganNs;
 }
@@ -120,15 +120,18 @@ export function eachKey(check: (run: ProgramRun) => CheckerResult): (recorded: R
   };
 }
 
-/** Marks a result whose violations only say that something was late, which a starved machine could explain. */
+/**
+ * Returns the field `isBoundByTime` for a result, if its violations only say that something was late. Minos turns such
+ * violations into an unknown result if the machine was too busy during the run.
+ */
 export const boundByTimeIf = (isOnlyLate: boolean) => (isOnlyLate ? ({ isBoundByTime: true } as const) : {});
 
 /** Rounds a duration to whole milliseconds, or to tenths if it is below 10 ms. */
 const roundedMs = (durationNs = 0): number =>
   durationNs < 1e7 ? Math.round(durationNs / 1e5) / 10 : Math.round(durationNs / 1e6);
 
-/** A figure with the median of some durations, and the greatest as its detail. Without durations there is no figure. */
-export function latencyOf(name: string, durationsNs: readonly number[]): readonly Figure[] {
+/** Returns a figure for the report with the median and the maximum of some durations, or none if the list is empty. */
+export function latencyFigures(name: string, durationsNs: readonly number[]): readonly Figure[] {
   if (durationsNs.length === 0) return [];
 
   const sorted = durationsNs.toSorted((one, other) => one - other);

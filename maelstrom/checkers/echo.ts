@@ -13,7 +13,8 @@ export function checkEcho({ operations }: ProgramRun): CheckerResult {
     const advice = isEarlierText
       ? "That is the text of an earlier request."
       : 'The field "echo" must come back unchanged.';
-    const message = `${nodeOf(echo)} was asked to echo ${show(echo.input)}, and answered ${show(echo.output)} at ${endOf(echo)}. ${advice}`;
+    const answer = `${nodeOf(echo)} was asked to echo ${show(echo.input)}, and answered ${show(echo.output)}`;
+    const message = `${answer} at ${endOf(echo)}. ${advice}`;
     return keylessViolation(["echo", "changed"], "wrong answer", [echo], message);
   });
   return resultOf("echo", violations, { wrong: wrong.length });

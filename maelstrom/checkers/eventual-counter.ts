@@ -34,6 +34,8 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
 
   const lastAddNs = adds.reduce((last, { callNs, returnNs }) => Math.max(last, returnNs ?? callNs), -Infinity);
   const indeterminateSums = subsetSums(indeterminate.map(amountOf));
+  // A read after the last addition must show the total plus some subset of the indeterminate amounts. A read that
+  // overlaps an addition is left to the general checker of counters.
   const isPossible = (read: Operation): boolean =>
     read.callNs > lastAddNs
       ? isAmong(indeterminateSums, Number(read.output) - total)
@@ -46,12 +48,15 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
       indeterminate.length === 0
         ? ""
         : ` No choice among the indeterminate additions (${indeterminate.length}) explains that.`;
-    const message = `${nodeOf(read)} reads ${Number(read.output)} at ${endOf(read)}, but the ${acknowledged.length} acknowledged additions make ${total}.${allowance} ${advice}`;
+    const actual = `${nodeOf(read)} reads ${Number(read.output)} at ${endOf(read)}`;
+    const expected = `the ${acknowledged.length} acknowledged additions make ${total}`;
+    const message = `${actual}, but ${expected}.${allowance} ${advice}`;
     const exampleAdds = acknowledged.filter(({ node, input }) => node !== read.node && input !== 0).slice(0, 1);
     return keylessViolation([checker, shape], classOf(shape), [...exampleAdds, read], message);
   });
 
-  // A node that only lags shows the sum of some subset of the additions. There are many of them, so the limit is lower.
+  // A node that only lags shows the sum of some subset of all additions. If each final read shows such a sum, more time
+  // might have been enough. All additions have far more sums than the indeterminate ones, so fewer ranges are kept.
   const amounts = [...acknowledged, ...indeterminate].map(amountOf);
   const partialSums = wrongReads.length === 0 ? null : subsetSums(amounts, maxRanges / 100);
   const isOnlyLate = partialSums === null || reads.every(({ output }) => isAmong(partialSums, Number(output)));
@@ -61,6 +66,7 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   return { ...resultOf(checker, violations, {}, unknownReasons), message, ...boundByTimeIf(isOnlyLate) };
 }
 
+/** The class of the violation for a `Diagnosis.shape` from `diagnoseTotal`. */
 function classOf(shape: string): ViolationClass {
   if (shape === "in part") return "wrong answer";
   return shape === "twice" ? "resurrected write" : "lost write";
@@ -72,7 +78,10 @@ type Range = [min: number, max: number];
 const isAmong = (ranges: readonly Range[], sum: number): boolean =>
   ranges.some(([min, max]) => min <= sum && sum <= max);
 
-/** Amounts such as the powers of three have more sums than fit in memory. Beyond this limit, only the bounds count. */
+/**
+ * The most ranges that `subsetSums` keeps. Amounts such as the powers of three have more separate sums than fit in
+ * memory. Beyond this limit, every number between the lowest and the highest sum counts as a possible sum.
+ */
 const maxRanges = 100_000;
 
 /** The sums of all subsets of the amounts, as ascending ranges. */
@@ -104,6 +113,7 @@ function diagnoseTotal(
 ): Diagnosis {
   const value = Number(read.output);
   const total = sumOf(acknowledged);
+  // A "gain" is an addition of a positive amount. `minTotal` and `maxTotal` are the bounds of a right answer.
   const indeterminateGains = sumOf(indeterminate.filter((add) => amountOf(add) > 0));
   const allGains = sumOf(acknowledged.filter((add) => amountOf(add) > 0)) + indeterminateGains;
   const maxTotal = total + indeterminateGains;

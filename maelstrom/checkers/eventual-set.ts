@@ -23,54 +23,55 @@ import {
   keylessViolation,
   nodeOf,
   maxShown,
-  latencyOf,
+  latencyFigures,
   type ProgramRun,
 } from "./common.js";
 import { convergenceName as checker, firstReadCounts, type Diagnosis } from "./convergence.js";
 
-/** An element is still spreading for about this long after its addition, so a fault in that time can catch it. */
+/**
+ * An element is taken to spread between the nodes for this long after its addition. A fault in that time may drop it.
+ */
 const spreadingNs = 1e9;
 
 /** What the history says about one element. */
 interface Element {
-  /** The first addition that was not refused, or else the last refused one. */
+  /** The first addition of the element that did not fail. If all of them failed, the last one. */
   readonly add: Operation;
-  /** How often the element was added and not refused. */
+  /** The number of additions of the element that did not fail. */
   times: number;
-  /** The first answer that proves the addition: its acknowledgement, or a read. */
+  /** The first operation that proves that the element was added: an acknowledged addition, or a read that shows it. */
   proof: Operation | null;
-  /** The call of the last read that lacks the element. */
+  /** When the last read that lacks the element was called. -Infinity if no read lacks it. */
   lackedNs: number;
 }
 
 /**
- * A key for maps of elements. The workloads add whole numbers, and any other value gets a text that no number equals.
+ * The key of an element in maps and sets. A number, which is all that the workloads add, is its own key. Any other
+ * value gets its canonical JSON text, so that equal lists or objects have equal keys.
  */
 const identityOf = (value: JsonValue): string | number => (typeof value === "number" ? value : canonical(value));
 
 const identitiesIn = (read: Operation): ReadonlySet<string | number> =>
   new Set(arrayOrEmpty(read.output).map(identityOf));
 
+/** Whether `diagnoseLoss` gave the violation this `Diagnosis.shape`, with which its fingerprint ends. */
 const hasShape = ({ fingerprint }: Violation, shape: string): boolean => fingerprint.endsWith(`/${shape}`);
 
-/** Judges `add` or `broadcast`, and `get`. The figure "stable latency" is defined as in Jepsen's set-full. */
+/**
+ * Judges `add` or `broadcast`, and `get`. The figure "stable latency" is defined as in Jepsen's set-full: the time from
+ * the proof of an element to the last read that lacks it.
+ */
 export function checkEventualSet(run: ProgramRun): CheckerResult {
   const { operations } = run;
   const elements = elementsOf(selectOperations(operations, (name) => name !== "get"));
 
   const unexpected: Violation[] = [];
   for (const read of successfulOperations(operations, "get")) {
-    const shown = identitiesIn(read);
-    const readNs = read.returnNs ?? Infinity;
-    for (const [identity, element] of elements) {
-      if (element.add.callNs > readNs) break;
-      if (!shown.has(identity)) element.lackedNs = read.callNs;
-      else if (readNs < (element.proof?.returnNs ?? Infinity)) element.proof = read;
-    }
+    noteRead(read, elements);
 
     const neverAdded = arrayOrEmpty(read.output).find((value) => {
       const add = elements.get(identityOf(value))?.add;
-      return add === undefined || add.outcome === "fail" || add.callNs > readNs;
+      return add === undefined || add.outcome === "fail" || add.callNs > (read.returnNs ?? Infinity);
     });
     if (neverAdded !== undefined && unexpected.length < maxShown)
       unexpected.push(unexpectedValueIn(read, neverAdded, elements.get(identityOf(neverAdded))?.add));
@@ -85,7 +86,8 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   const losses = firstOfEachNode(reads.filter(isIncomplete))
     .map((read) => lossIn(read, required, run))
     .filter((loss) => loss !== null);
-  // If a node drops what it had, the losses of the others only follow from that.
+  // If a node has dropped an element that it had shown or acknowledged, other nodes probably lack the element for that
+  // reason alone. Then only the nodes that dropped something are reported.
   const causes = losses.filter((loss) => hasShape(loss, "forgotten") || hasShape(loss, "not kept"));
   const lost = (causes.length > 0 ? causes : losses).slice(0, maxShown);
 
@@ -95,9 +97,20 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   return {
     ...resultOf(checker, [...unexpected, ...lost], {}, unknownReasons),
     message: `In the end, every node holds all ${required.length} values.`,
-    figures: hasConverged ? latencyOf("stable latency", latenciesNs) : [],
+    figures: hasConverged ? latencyFigures("stable latency", latenciesNs) : [],
     ...boundByTimeIf(isOnlyLate),
   };
+}
+
+/** Updates `proof` and `lackedNs` of each element whose addition began before the read returned. */
+function noteRead(read: Operation, elements: ReadonlyMap<string | number, Element>): void {
+  const shown = identitiesIn(read);
+  const readNs = read.returnNs ?? Infinity;
+  for (const [identity, element] of elements) {
+    if (element.add.callNs > readNs) break;
+    if (!shown.has(identity)) element.lackedNs = read.callNs;
+    else if (readNs < (element.proof?.returnNs ?? Infinity)) element.proof = read;
+  }
 }
 
 /** Returns the elements in the order of their additions. */
@@ -105,7 +118,7 @@ function elementsOf(adds: Iterable<Operation>): ReadonlyMap<string | number, Ele
   const elements = new Map<string | number, Element>();
   for (const add of adds) {
     const identity = identityOf(add.input);
-    // If all additions so far were refused, this one takes their place.
+    // If all earlier additions of the element failed, start over, so that this addition becomes its `add`.
     if (elements.get(identity)?.times === 0) elements.delete(identity);
 
     const element = getOrCreate(elements, identity, () => ({ add, times: 0, proof: null, lackedNs: -Infinity }));
@@ -136,8 +149,8 @@ function lossIn(read: Operation, required: readonly Element[], run: ProgramRun):
   const missingValueIn = ({ output }: Operation) =>
     arrayOrEmpty(output).find((value) => missingByIdentity.has(identityOf(value)));
 
-  // The example that says most about the mistake is an element that the node had shown, or else one that it
-  // acknowledged.
+  // The message names one missing element as an example. An element that this node had shown before says most about the
+  // mistake. The next best is one that this node acknowledged, and otherwise any will do.
   const readsOfNode = [...filter(successfulOperations(run.operations, "get"), ({ node }) => node === read.node)];
   const earlierRead = readsOfNode.find(
     (candidate) => (candidate.returnNs ?? Infinity) < read.callNs && missingValueIn(candidate) !== undefined,
@@ -150,16 +163,20 @@ function lossIn(read: Operation, required: readonly Element[], run: ProgramRun):
   if (example?.proof == null) return null;
 
   const { add } = example;
+  // An acknowledgement is the clearer proof, even if a read showed the element sooner.
   const proof = add.outcome === "ok" ? add : example.proof;
   const verb = proof.function === "get" ? "showed" : "acknowledged";
   const noun = add.function === "broadcast" ? "message" : "element";
   const count = missing.length === 1 ? "" : ` It lacks ${missing.length} of ${required.length} ${noun}s.`;
   const { shape, advice } = diagnoseLoss(read, example, { required, missing, noun, earlierRead }, run);
-  const message = `${nodeOf(read)} still lacks the ${noun} ${show(add.input)} at ${endOf(read)}, which ${nodeOf(proof)} ${verb} at ${endOf(proof)}.${count} ${advice}`;
+  const lack = `${nodeOf(read)} still lacks the ${noun} ${show(add.input)} at ${endOf(read)}`;
+  const message = `${lack}, which ${nodeOf(proof)} ${verb} at ${endOf(proof)}.${count} ${advice}`;
   return keylessViolation([checker, shape], "lost write", [add, read], message);
 }
 
+/** What one final read lacks. */
 interface Loss {
+  /** The elements that each final read must show. */
   readonly required: readonly Element[];
   /** The required elements that the read lacks. */
   readonly missing: readonly Element[];
@@ -180,7 +197,8 @@ function diagnoseLoss(
 ): Diagnosis {
   const node = nodeOf(read);
 
-  // A single missing element may be one that was added twice by chance, if a fault can explain its loss.
+  // If only elements that were added twice are missing, the second addition is the likely cause. But with faults, a
+  // single such element may be a coincidence, so it does not count.
   const lacksOnlyRepeated = missing.every(({ times }) => times > 1);
   if (lacksOnlyRepeated && (missing.length > 1 || faults.length === 0))
     return {
@@ -206,7 +224,8 @@ function diagnoseLoss(
   if (laterRead !== undefined && identitiesIn(laterRead).has(identityOf(example.add.input)))
     return { shape: "late", advice: `${node} shows it in a later read. ${firstReadCounts}` };
 
-  // With faults, a node that hands its writes to a leader can lack its own too.
+  // The node lacks an element that it acknowledged itself. This counts only in a run without faults. With faults, a
+  // node that forwards its writes to a leader may never have stored the element.
   if (example.add.node === read.node && example.add.outcome === "ok" && faults.length === 0) {
     const advice = "A node must keep what it acknowledges: a merge must add to its state, and never replace it.";
     return { shape: "not kept", advice };

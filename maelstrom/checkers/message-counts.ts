@@ -9,9 +9,12 @@ import {
   type HistoryEvent,
   type RunnerDetails,
 } from "../../history/index.js";
-import { latencyOf, type ProgramRun } from "./common.js";
+import { latencyFigures, type ProgramRun } from "./common.js";
 
-/** A slow program may stay below `--rate`, but its verdict must not seem to cover that rate. */
+/**
+ * Warns if more requests were dropped than `sent`, because no client was free when they were due. A slow program may
+ * stay below `--rate`, but its verdict must not seem to cover that rate.
+ */
 function unsentWarnings(events: readonly HistoryEvent[], sent: number): readonly string[] {
   const [dropped] = runnerEvents(events, "dropped-arrivals");
   const unsent = dropped?.detail.count ?? 0;
@@ -28,7 +31,10 @@ const floodWarning = "The nodes flood each other, which delays everything. Do th
 export const messageCountsIn = (events: readonly HistoryEvent[]): RunnerDetails["message-counts"] | null =>
   runnerEvents(events, "message-counts")[0]?.detail ?? null;
 
-/** Messages to and from services count too, as in Maelstrom. Those of clients do not. */
+/**
+ * Returns the figures and the warnings. Messages to and from services count, as in Maelstrom, and those of clients do
+ * not. `leftOutLinkFaults` says that the user asked for faults of links, although the run has only one node.
+ */
 export function measureMessages(
   { events, operations, others = toArray(events), nodes = [], model }: ProgramRun & { readonly model: string },
   leftOutLinkFaults = false,
@@ -43,7 +49,8 @@ export function measureMessages(
   if (leftOutLinkFaults)
     warnings.push("No fault of the network ran, although --nemesis asks for one: a single node has no link.");
   if (perOperation >= floodPerOperation) warnings.push(floodWarning);
-  // Only transactions need this warning. In the other workloads that share state, silent nodes fail a check.
+  // Only transactions need this warning. In the other workloads that share state, nodes that send nothing fail the
+  // workload's own check.
   if (sent === 0 && nodes.length > 1 && transactionModels.some((name) => name === model))
     warnings.push(
       "The nodes sent no message, so none knows the writes of another. A weak isolation level allows that.",
@@ -56,6 +63,6 @@ export function measureMessages(
   const figures =
     latenciesNs.length === 0
       ? []
-      : [{ name: "messages per operation", value: perOperation }, ...latencyOf("latency", latenciesNs)];
+      : [{ name: "messages per operation", value: perOperation }, ...latencyFigures("latency", latenciesNs)];
   return { ...resultOf("messages", [], { sent, dropped }), warnings, figures };
 }

@@ -32,8 +32,11 @@ interface RecordedMistake {
 function mistakesOf({ events, operations, others = toArray(events) }: ProgramRun): readonly RecordedMistake[] {
   if (!others.some((event) => event.type === "node" && event.what === "protocol-error")) return [];
 
-  return toArray(events).flatMap((event, eventIndex) => {
-    if (event.type !== "node" || event.what !== "protocol-error") return [];
+  const mistakes: RecordedMistake[] = [];
+  for (const [eventIndex, event] of toArray(events).entries()) {
+    if (event.type !== "node" || event.what !== "protocol-error") continue;
+
+    // The mistake concerns the last operation that its client's thread had called before it.
     const { detail, time } = event;
     const operation = findLast(operations, ({ callEvent }) => {
       const call = events.at(callEvent);
@@ -43,13 +46,15 @@ function mistakesOf({ events, operations, others = toArray(events) }: ProgramRun
     const { mistake: shape, message } = detail;
     const involved = operation === undefined ? [] : [operation];
     const violation = { ...keylessViolation(["protocol", shape], "protocol error", involved, message), timeNs: time };
-    return [{ shape, node: event.node, operation, violation }];
-  });
+    mistakes.push({ shape, node: event.node, operation, violation });
+  }
+  return mistakes;
 }
 
 /** The mistakes that a busy machine can cause too. `checkReplies` judges them. */
 const missingReplyShapes: readonly string[] = ["no-reply", "no-setup"];
 
+/** Reports each recorded mistake as a violation, except for missing replies. */
 export function checkProtocol(run: ProgramRun): CheckerResult {
   const certain = mistakesOf(run).filter(({ shape }) => !missingReplyShapes.includes(shape));
   return resultOf(
@@ -58,7 +63,10 @@ export function checkProtocol(run: ProgramRun): CheckerResult {
   );
 }
 
-/** The nodes of these models must agree before they answer, which may rightly take long. */
+/**
+ * In the workloads with these models, the nodes must agree before they answer, which may rightly take long. So if a
+ * type of request never gets a reply there, the result is unknown and not a violation.
+ */
 const modelsThatNeedAgreement: readonly unknown[] = ["cas-register", "list-append", "rw-register", "offset-log"];
 
 /** The errors of requests that the program had no chance to answer. */
@@ -75,7 +83,8 @@ function metStoppedNode({ events, faults }: ProgramRun, { node, error, callNs, r
 }
 
 /**
- * A restarted node may ask the others before it answers `init`. Finds a fault that may have kept them from answering.
+ * Finds a fault that may explain why a restarted node had not answered `init` by `untilNs`. Such a node may ask the
+ * other nodes before it answers, and a fault may have kept them from replying.
  */
 function faultDuringSetup({ faults }: ProgramRun, node: string, untilNs: number): FaultSpan | undefined {
   const restart = faults.findLast(
@@ -110,8 +119,10 @@ interface Findings {
 const isUnanswered = ({ error }: Operation): boolean => error === noReply;
 
 /**
- * A single request may go unanswered. But it is a violation if no request of a type ever gets a reply although no fault
- * was in the way, or if less than `requiredShare` of all requests succeed.
+ * Judges the requests that got no reply, or no successful one. A single request may go unanswered, except for an echo.
+ * It is a violation if a node does not answer its setup, or if less than `requiredShare` of all requests succeed. It is
+ * also one if no request of a type ever gets a reply although no fault was in the way, unless the nodes must first
+ * agree.
  */
 export function checkReplies(run: RunWithModel, requiredShare: number): CheckerResult {
   const operations = toArray(run.operations);
@@ -127,7 +138,7 @@ export function checkReplies(run: RunWithModel, requiredShare: number): CheckerR
     judgeMissingReplies(run, name, requests, missingReplies, findings);
   }
 
-  // A run that a violation cut short had no chance to meet the remaining demands.
+  // A run that a violation cut short had no time to make enough requests succeed, so it is not judged for that.
   if (run.endedByViolation !== true) {
     judgeProgress(byFunction, findings);
     // Maelstrom fails a run in which one echo does not come back.
@@ -214,6 +225,10 @@ function judgeAvailability(run: ProgramRun, operations: readonly Operation[], sh
   const fault = faultBetween(run.faults, first.callNs, first.returnNs ?? first.callNs);
   const during = fault === undefined ? "" : `, during a ${fault.kind}`;
   const demand = share === 1 ? "all" : `${share * 100} %`;
-  const message = `${failed.length} of ${counted.length} requests did not succeed, and ${demand} must${withCommonestError(failed)}. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
+  const commonestError = withCommonestError(failed);
+  const summary = `${failed.length} of ${counted.length} requests did not succeed, and ${demand} must${commonestError}.`;
+  const firstError = first.error ?? "no reply";
+  const example = `The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${firstError}.`;
+  const message = `${summary} ${example}`;
   findings.violations.push(keylessViolation(["replies", "share"], "unavailable", [first], message));
 }

@@ -9,11 +9,11 @@ import {
   successfulOperations,
   finalReadsOf,
   operationsOf,
-  pauseBefore,
+  timeIntoFinalReadsNs,
   recoveryNs,
   type ProgramRun,
 } from "./common.js";
-import { overwrittenBy } from "./write-cycles.js";
+import { overwrittenReadsOf } from "./write-cycles.js";
 
 /** The run in which a violation was found. */
 export interface JudgedRun extends ProgramRun {
@@ -25,7 +25,7 @@ export interface JudgedRun extends ProgramRun {
 
 /**
  * Says what Maelstrom does instead, or returns false if Maelstrom would find this violation too. `shape` is the last
- * part of the violation's fingerprint.
+ * part of the violation's fingerprint: the short name that its checker gives to this kind of mistake.
  */
 type Difference = (violation: Violation, shape: string, run: JudgedRun) => string | false;
 
@@ -40,11 +40,12 @@ const registers: Difference = (_violation, _shape, run) => {
   return !remains && "the errors 20 and 22, and a read of null, count as answers; Maelstrom ignores them";
 };
 
-/** Timers are not exact, so a pause of this share of Maelstrom's counts as just as long. */
+/** Timers are not exact, so a pause before the final reads counts as Maelstrom's 10 s if it is this share of them. */
 const timerTolerance = 0.99;
 
 const convergence: Difference = (violation, shape, run) => {
   const read = operationsOf(violation, run).at(-1);
+  // The shape "stranger" is a value that no client sent, and "refused" is a value whose addition failed.
   if (shape === "stranger" && typeof arrayOrEmpty(read?.output ?? []).at(0) === "number")
     return "Maelstrom overlooks values that no client sent";
   if (shape === "added twice") return "Maelstrom adds each element only once";
@@ -55,7 +56,7 @@ const convergence: Difference = (violation, shape, run) => {
     return "Maelstrom lets a refused addition take effect";
 
   if (read === undefined || shape === "stranger") return false;
-  const pauseNs = pauseBefore(run, read) ?? recoveryNs;
+  const pauseNs = timeIntoFinalReadsNs(run, read) ?? recoveryNs;
   if (pauseNs < timerTolerance * recoveryNs) return "Maelstrom lets the nodes converge for 10 s";
 
   const sizeOf = ({ output }: Operation): number => new Set(arrayOrEmpty(output)).size;
@@ -75,7 +76,8 @@ const offsetLog: Difference = (violation, shape, run) => {
   const { key } = violation;
   if (poll === undefined || typeof key !== "string" || (shape !== "skip" && shape !== "poll start")) return false;
 
-  // Maelstrom sees a skip only between two polls of one consumer, or inside of one poll.
+  // A poll has skipped a message, or begun too early. Maelstrom notices that only if the poll continues an earlier one
+  // of the same consumer, or if it has a gap within its own offsets.
   const offsetsIn = ({ output }: Operation) =>
     arrayOrEmpty(fieldOf(output, key) ?? []).map((pair) => Number(arrayOrEmpty(pair)[0]));
   const previous = findLast(
@@ -98,6 +100,8 @@ const isolation: Difference = ({ class: name, counterexample }, _shape, { level,
   if (name === "incompatible orders" && level === "read-uncommitted")
     return "at this level, Maelstrom lets reads disagree on the order of a list";
 
+  // Minos may infer the order of two writes to a register from other evidence than a read. Maelstrom misses a cycle if
+  // one of its write-write or read-write edges depends on such an order.
   const { transactions = [], edges = [] } = counterexample ?? {};
   const needsInferredOrder = edges.some(({ kind, from, to, fromStep }) => {
     const [step] = stepsIn(transactions[from]?.steps.slice(fromStep ?? 0) ?? []);
@@ -105,13 +109,15 @@ const isolation: Difference = ({ class: name, counterexample }, _shape, { level,
     if ((kind !== "ww" && kind !== "rw") || step?.value == null || later === undefined) return false;
 
     const writesRegister = arrayOrEmpty(later.input).some((laterStep) => arrayOrEmpty(laterStep)[0] === "w");
-    return writesRegister && !overwrittenBy(later).some(({ key, value }) => key === step.key && value === step.value);
+    return (
+      writesRegister && !overwrittenReadsOf(later).some(({ key, value }) => key === step.key && value === step.value)
+    );
   });
   if (!needsInferredOrder) return false;
   return "Maelstrom orders two writes to a register only if the later transaction has read the earlier";
 };
 
-/** By the name of the checker that found the violation. */
+/** The function that compares with Maelstrom, by the name of the checker that found the violation. */
 const differences: Readonly<Partial<Record<string, Difference>>> = {
   linearizability: registers,
   convergence,
@@ -122,7 +128,8 @@ const differences: Readonly<Partial<Record<string, Difference>>> = {
 /** Returns the sentence for a violation that Maelstrom may let pass, and false for any other. */
 export function whyStricter(violation: Violation, run: JudgedRun): string | false {
   const shape = violation.fingerprint.split("/")[2] ?? "";
-  // A wrong reply without an operation is one to `init` or `topology`, which must be right in Maelstrom too.
+  // A wrong reply without an operation is one to `init` or `topology`. Maelstrom refuses that too, so only a wrong
+  // reply to an operation gets the sentence.
   if (["wrong-reply", "wrong-id"].includes(shape) && violation.operations.length > 0)
     return "Maelstrom fails a run if no reply of one type is right. Minos is stricter, and ends it at the first wrong one.";
 

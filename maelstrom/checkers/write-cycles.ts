@@ -24,8 +24,8 @@ interface Overwrite {
   readonly value: JsonValue;
 }
 
-/** The reads with which a transaction first touched the keys that it wrote afterwards. */
-export function overwrittenBy({ output }: Operation) {
+/** Returns the reads whose value the transaction overwrote: each is its first step on a key that it later writes. */
+export function overwrittenReadsOf({ output }: Operation) {
   const steps = stepsIn(output);
   return steps.filter((step) => {
     if (step.isWrite) return false;
@@ -48,7 +48,7 @@ function cycleIn(operations: Iterable<Operation>): readonly Overwrite[] {
 
   const edgesTo = (later: Operation): Overwrite[] => {
     const edges: Overwrite[] = [];
-    for (const { key, value } of overwrittenBy(later)) {
+    for (const { key, value } of overwrittenReadsOf(later)) {
       const earlier = writers.get(canonical([key, value]));
       if (earlier !== undefined && earlier !== later) edges.push({ earlier, later, key, value });
     }
@@ -92,8 +92,8 @@ function violationOf(cycle: readonly Overwrite[]): Violation {
 }
 
 /**
- * Checks only at read uncommitted. At any stronger level, the checker of isolation finds the same cycle among the
- * reads.
+ * Looks for a cycle only if the run requires read uncommitted. Each edge of such a cycle is also a write-read
+ * dependency, so at any stronger level the checker of isolation already finds it.
  */
 export function checkWriteCycles(run: Recorded): CheckerResult {
   const cycle = run.consistency === "read-uncommitted" ? cycleIn(sequencesOf(run).operations) : [];

@@ -15,7 +15,7 @@ import {
   floatIn,
   isDefinite,
   shortened,
-  surplusIn,
+  describeRefusedField,
   type Body,
   type Message,
   type ProtocolMistake,
@@ -26,10 +26,14 @@ export interface CallerRequest {
   readonly node: NodeName;
   readonly call: Call;
   readonly timeoutMs: number;
-  /** The operation of the load. It is null for the setup requests `init` and `topology`, which a node must answer. */
+  /**
+   * The operation of the load that this request carries out. Null for `init` and `topology`, which are the "setup" of a
+   * node and belong to no operation.
+   */
   readonly operation: { readonly thread: number; readonly key: JsonValue; readonly hooks: ClientHooks } | null;
 }
 
+/** What a caller needs of the router. */
 export interface CallerOptions {
   readonly clock: Clock;
   readonly journal: Journal;
@@ -49,7 +53,7 @@ interface OpenRequest extends CallerRequest {
   /** The request as it was written to the node. */
   readonly line: string;
   cancelTimeOut(): void;
-  /** The line of a reply that arrived for this client with the wrong `in_reply_to`, if any did. */
+  /** The line of a reply that arrived for this client with a wrong or missing `in_reply_to`, if any did. */
   stray: string | null;
   resolve(answer: ClientAnswer): void;
 }
@@ -71,7 +75,7 @@ function flawOf({ request, expects, takesFloats }: Call, body: Body, exact: Body
   if (isInit) return undefined;
 
   const allowed = ["type", "in_reply_to", ...(expects === null ? [] : [expects.field])];
-  return surplusIn(body, allowed, "msg_id");
+  return describeRefusedField(body, allowed, "msg_id");
 }
 
 const replyTypeOf = (call: Call): string => `${call.request.type}_ok`;
@@ -80,7 +84,10 @@ const replyTypeOf = (call: Call): string => `${call.request.type}_ok`;
 const isEarlierId = (id: JsonValue | undefined, currentId: number): boolean =>
   typeof id === "number" && id >= 1 && id < currentId;
 
-/** The outcome that an error reply gives. Some codes are answers, such as "the key does not exist" for a read. */
+/**
+ * The outcome that an error reply gives. Some codes give the outcome `ok`. For example, "the key does not exist" is a
+ * successful read of null.
+ */
 function answerOfError(call: Call, code: number, text: JsonValue | undefined): ClientAnswer {
   const output = call.answers?.[code];
   if (output !== undefined) return { outcome: "ok", output };
@@ -104,7 +111,7 @@ export class Caller {
     const { node, call, timeoutMs, operation } = callerRequest;
     this.#lastId += 1;
     const id = this.#lastId;
-    // In Node.js 20, a spread with a further field is much slower.
+    // This uses `Object.assign` because in Node.js 20, a spread with a further field is much slower.
     const body = Object.assign({}, call.request, { msg_id: id });
 
     operation?.hooks.called();
@@ -130,7 +137,8 @@ export class Caller {
     open.operation?.hooks.returned();
     this.#noteInJournal("answer", open, () => briefOf(body), from);
 
-    // Maelstrom's Go library leaves out the code of a time-out: findings/maelstrom-go-timeout.sh.
+    // An error without a code counts as a time-out. Maelstrom's Go library leaves that code out, because it is 0
+    // (findings/maelstrom-go-timeout.sh).
     const { type, code = errorCodes.timeout, text } = body;
     const isErrorToLoad = type === "error" && open.operation !== null;
     if (isErrorToLoad && typeof code === "number") return this.#end(answerOfError(open.call, code, text));
@@ -152,8 +160,10 @@ export class Caller {
     if (!isMeantAsReply) return;
 
     const isLateReply = isEarlierId(repliedId, open.id);
+    // A late reply to an earlier request explains less, so it never replaces a stray reply that is already known.
     if (!isLateReply || open.stray === null) open.stray = line;
-    // During the setup the reply can only be meant for this request, and a learner should not wait for the time-out.
+    // During the setup, a reply with a wrong id can only be meant for the open request. So the request fails at once,
+    // and the user need not wait for its time-out.
     if (open.operation === null && !isLateReply) this.#giveUp(open.id);
   }
 
@@ -161,7 +171,8 @@ export class Caller {
   receiveSelfAddressed(from: NodeName, line: string, { body }: Message): void {
     const open = this.#open;
     if (open?.node !== from) return;
-    // A node may put off a request of the load by sending it to itself, so only the type of a reply is a mistake there.
+    // A node may put off a request of the load by sending it to itself, which is allowed. So during the load, such a
+    // message is only a mistake if it has the type of the reply.
     if (open.operation !== null && body["type"] !== replyTypeOf(open.call)) return;
 
     const description = `wrote ${shortened(line)} to itself. A reply swaps the "src" and the "dest" of its request.`;
@@ -197,7 +208,7 @@ export class Caller {
     const { node, stray, timeoutMs, operation } = open;
     const request = shortened(open.line);
     const strayId = stray === null ? null : (JSON.parse(stray) as Message).body["in_reply_to"];
-    // A node may repeat an earlier reply, so that proves nothing.
+    // A stray reply with the id of an earlier request may just be late or repeated. Any other is a mistake in the id.
     if (stray !== null && !isEarlierId(strayId, id)) {
       const flaw = strayId === undefined ? 'has no "in_reply_to"' : 'has a wrong "in_reply_to"';
       this.#report(open, node, "wrong-id", `answered ${request} with ${shortened(stray)}, which ${flaw}.`);
@@ -229,6 +240,9 @@ export class Caller {
     this.options.reportMistake({ node, mistake, message, thread, request: call.request.type });
   }
 
+  /**
+   * Notes a request or its reply for the report's diagram. `peer` is the node that got the request or wrote the reply.
+   */
   #noteInJournal(kind: "ask" | "answer", { node, id, operation }: OpenRequest, text: () => string, peer = node): void {
     if (operation === null || !this.options.journal.isKept) return;
 

@@ -19,10 +19,11 @@ export interface Call {
   /** Set if the reply may hold any numbers. Otherwise a whole number must be written as an integer. */
   readonly takesFloats?: true;
   /**
-   * Returns the operation's output, or undefined if the reply is malformed. `exact` is the reply with all digits kept.
+   * Returns the operation's output, or undefined if the reply is malformed. `exact` is the same reply, but with each
+   * number as it was written (`exactBody` in protocol.ts).
    */
   output(reply: Body, exact: Body): JsonValue | undefined;
-  /** The outputs for error codes that are answers, such as "the key does not exist". */
+  /** By error code: the output of an operation that counts as `ok` with this error, as a read of a missing key does. */
   readonly answers?: Readonly<Record<number, JsonValue>>;
 }
 
@@ -46,14 +47,17 @@ function callForField(request: Call["request"], field: string, shown: string, sc
 }
 
 const integer = v.pipe(v.number(), v.safeInteger());
-/** Go writes an empty list or map as null, and Maelstrom accepts that only for lists. */
+/** Go writes an empty list or map as null. Maelstrom accepts that only for a list, so only `list` takes null. */
 const list = (item: v.GenericSchema = v.unknown()) => v.nullable(v.array(item), []);
 const map = (item: v.GenericSchema) => v.pipe(v.unknown(), v.check(isJsonObject), v.record(v.string(), item));
 
 /** For each function of a workload: how a request of that function becomes a call. */
 export type Calls = Readonly<Record<string, (request: ClientRequest) => Call>>;
 
-/** The reply must repeat the transaction, with the values that its reads found. */
+/**
+ * The call of a transaction, whose reply must repeat its steps with the values that its reads found. Such a value must
+ * fit `readSchema`, and `shownRead` stands for it in error messages.
+ */
 const transactionCalls = (shownRead: string, readSchema: v.GenericSchema): Calls => ({
   [transactionFunction]: ({ input }) => {
     const steps = (input as readonly (readonly [string, number, number | null])[]).map(([action, key, value]) =>

@@ -71,13 +71,17 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   /** For each node whose setup is under way: the client that sends it. */
   readonly #settingUp = new Map<NodeName, Caller>();
   readonly #paused = new Set<NodeName>();
-  /** By type of request: when a missing reply was last reported. A fault may explain the first ones. */
+  /**
+   * By type of request: when a missing reply was last reported. One report for each type would not be enough, because a
+   * fault may explain the first missing replies and not the later ones.
+   */
   readonly #unansweredNs = new Map<string | null, number>();
   /**
-   * Events that end the run, and that happened before the load began. They wait because there is no history to record
-   * them in yet. Null once the load has begun.
+   * Events that end the run, and that happened before the load began. These are held back because there is no history
+   * to record them in yet. Null once the load has begun.
    */
   #heldEvents: ClusterEvent[] | null = [];
+  /** Whether the run has ended, so that the nodes' output and exits are ignored. */
   #isOver = false;
 
   constructor(
@@ -174,7 +178,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     return { node, ready: this.#ready.has(node), groups: [{ group: 0, members: this.nodes }] };
   }
 
-  /** The control of processes that both subclasses share. Each builds its `processes` from it. */
+  /** Starts, stops and pauses nodes. Each subclass builds its `processes` from this, and adds or replaces members. */
   protected readonly signals: Processes = {
     start: async (node) => {
       await this.programOf(node).start();
@@ -264,6 +268,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
           return answer;
         }),
       );
+      // `#stop` removes the caller of a node that is killed during its setup.
       const wasStopped = callers.some(({ node, caller }) => this.#settingUp.get(node) !== caller);
       if (wasStopped || answers.some(({ outcome }) => outcome !== "ok")) return;
     }
@@ -276,7 +281,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   }
 
   #stop(node: NodeName, signal: "SIGKILL" | "SIGTERM"): void {
-    // A node that is stopped during its set-up need not answer.
+    // A node that is stopped during its setup need not answer, so its open request ends without a report.
     this.#settingUp.get(node)?.hangUp();
     this.#settingUp.delete(node);
     this.#paused.delete(node);
@@ -321,6 +326,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     else this.end({ ...event, endsRun: true });
   }
 
+  /** Ends the run at any mistake but a missing reply, which is only recorded, at most once a second for each type. */
   #reportMistake(mistake: ProtocolMistake): void {
     const event = { type: "protocol-error", ...mistake } as const;
     if (mistake.mistake !== "no-reply") {
@@ -331,6 +337,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
 
     if (this.clock.nowNs() - (this.#unansweredNs.get(mistake.request) ?? -Infinity) < unansweredEveryNs) return;
     this.#unansweredNs.set(mistake.request, this.clock.nowNs());
+
     this.#emit(event);
   }
 

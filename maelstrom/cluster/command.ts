@@ -23,7 +23,9 @@ const typeScriptEnding = /^\.[cm]?ts$/;
 const interpreterOf = (file: string, ending: string): Command | undefined =>
   typeScriptEnding.test(ending) ? typeScriptRunner(resolve(file)) : interpreters[ending];
 
-/** `existsSync` comes first because any argument may be asked about, and `statSync` throws for too long a name. */
+/**
+ * `existsSync` comes first because `path` may be any argument of a command, and `statSync` throws if it is too long.
+ */
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
 const hasSeparator = (path: string): boolean => /[/\\]/.test(path);
@@ -36,7 +38,8 @@ const shebangOfNodeAlone = /^#![ \t]*\S*\/node(?:js)?[ \t]*\n/;
 const shebangOf = (path: string): string | undefined => shebangProgram.exec(headOf(path))?.[1];
 
 /**
- * Whether an argument names a file or a folder. A bare word such as `run` may be a subcommand, so it is never a folder.
+ * Whether an argument names an existing file or folder. A word without a slash, such as `run`, may be a subcommand, so
+ * it counts only if it names a file.
  */
 function namesPath(arg: string): boolean {
   const looksLikePath = arg === "." || arg === ".." || arg.includes("/");
@@ -82,6 +85,7 @@ export function commandOf(text: string): Command {
   if (shebang?.endsWith("\r") === true)
     throw new Error(`${first} has the line ends of Windows; save it with those of Unix`);
   if (shebang !== undefined && !isFile(shebang)) {
+    // The script names a Node.js that this machine lacks, so the one that runs Minos takes its place.
     if (shebangOfNodeAlone.test(headOf(first)))
       return [...(interpreter ?? [process.execPath]), resolve(first), ...args];
     throw new Error(`the first line of ${first} names ${shebang}, which does not exist`);
@@ -113,7 +117,8 @@ export function windowsCommandOf(first: string, args: readonly string[]): Comman
     throw new Error(`Windows cannot start ${first}; name its interpreter first, or give a program the ending .exe`);
   if (found === undefined && (isPath || interpreter !== undefined)) throw new Error(`there is no program ${first}`);
 
-  // Windows finds a plain program by its own rules, which also cover the aliases of the Microsoft Store.
+  // Unless the program is in the current folder or is a batch file, its name is left for Windows to look up. Windows
+  // also knows the aliases of the Microsoft Store, which the search above misses.
   if (found === undefined || (local === undefined && !isBatchFile(found))) return [first, ...args];
 
   const command = [resolve(found), ...args] as const;
@@ -126,7 +131,7 @@ const plainBatchArgument = /^[\w.:\\/-]+$/;
 const trailingBackslashes = /\\+$/;
 
 function quoteForBatchFile(arg: string): string {
-  // A script that compares %1 with a word would see needless quotes.
+  // A plain argument gets no quotes, because a batch file that compares %1 with a word would see them as a part of it.
   if (plainBatchArgument.test(arg)) return arg;
   // Backslashes at the end are doubled, or they would escape the closing quote.
   const escaped = arg.replace(trailingBackslashes, "$&$&");

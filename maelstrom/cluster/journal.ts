@@ -5,14 +5,15 @@ import type { SendFate, TracedCommand, TraceEvent, TraceHeader } from "../../clu
 import { masked } from "../../history/index.js";
 import { shortened, type Body } from "./protocol.js";
 
-/** The most events to keep for messages between nodes. Messages of clients have the same limit again. */
+/** The most events to keep for messages between nodes. As many again are kept for the messages of clients. */
 const maxEvents = 120_000;
 /** The most log lines to keep. The nodes' own logs have the later lines too. */
 const maxLogLines = 60_000;
 
+/** An event without its time. The condition makes TypeScript apply `Omit` to each member of the union. */
 type Untimed<Event> = Event extends unknown ? Omit<Event, "time_ns"> : never;
 
-/** The body of a longer line is not serialized again, because only its beginning is shown. */
+/** For a line of this length or more, the shown text is cut from the line, which saves serializing a large body. */
 const maxSerializedLength = 1_000;
 
 /** The beginning of a message's body, as the report shows it. */
@@ -43,9 +44,9 @@ interface Entry {
 
 export class Journal {
   readonly #events: Entry[] = [];
-  /** How many more events of each kind of message fit. */
+  /** How many more events fit, for messages between nodes and for those of clients. */
   readonly #room = { nodes: maxEvents, clients: maxEvents };
-  /** Stands for each message that did not fit. */
+  /** What `noteSend` returns for a message that did not fit. Its arrival is only counted. */
   readonly #unnoted: Sent = {
     arrived: () => {
       this.#leftOut += 1;
@@ -98,9 +99,9 @@ export class Journal {
   }
 
   /**
-   * Notes a client's request to `node`, or the reply to it. Neither has a latency, so both ends are noted at once.
-   * `peer` is the node that took the request or wrote the reply, and a reply may come from another node than the asked
-   * one.
+   * Notes a client's request to `node`, or the reply to it. Neither has a latency, so this notes two events at once:
+   * `ask` and `asked`, or `answer` and `answered`. `peer` is the node that took the request or wrote the reply, which
+   * may be another node than the one that was asked. `commandOf` is only called if the events fit.
    */
   noteClientMessage(
     kind: "ask" | "answer",
@@ -137,6 +138,7 @@ export class Journal {
     if (!this.isKept) return false;
 
     this.#room[kind] -= 2;
+    // The arrival of a message between nodes is counted later, by `#unnoted`, and only if the message arrives.
     if (this.#room[kind] < 0) this.#leftOut += kind === "nodes" ? 1 : 2;
     return this.#room[kind] >= 0;
   }

@@ -32,6 +32,7 @@ interface Link {
   /** Random numbers for the jitter and the loss of faults. */
   readonly noise: () => number;
   cut: CutMode | null;
+  /** The latency and the jitter that a fault adds. Empty without such a fault. */
   shape: LinkShape;
   /** Set while a fault drops messages. */
   loss: { readonly share: number; offeredPackets: number; droppedPackets: number } | null;
@@ -40,8 +41,12 @@ interface Link {
   readonly counts: { offeredBytes: number; deliveredBytes: number; lostBytes: number };
 }
 
-/** A sender and a receiver. Each path has its own random numbers, so that a change on one leaves the others alone. */
+/**
+ * The way from one sender to one receiver, either of which may be a service. Each path has its own random numbers, so
+ * that a further message on one path does not change the delays on the others.
+ */
 interface Path {
+  /** Undefined unless the path connects two different nodes. */
   readonly link: Link | undefined;
   readonly noise: () => number;
 }
@@ -54,7 +59,7 @@ const probe: Packet = { bytes: 1, arrive: () => undefined, drop: () => undefined
 
 export class Network {
   readonly #links = new Map<string, Link>();
-  /** By sender and receiver. A path to or from a service, or from a node to itself, is no link. */
+  /** The paths by sender and receiver. Each is created for its first message. */
   readonly #paths = new Map<string, Map<string, Path>>();
   /** The size of all messages that are delayed or held back. */
   bytesUnderWay = 0;
@@ -84,7 +89,8 @@ export class Network {
 
     const delayMs = this.#drawLatencyMs(noise);
     if (link !== undefined && delayMs === 0) return this.#enter(link, packet);
-    this.#delay(delayMs, packet, link === undefined ? () => packet.arrive() : () => this.#enter(link, packet));
+    const afterLatency = link === undefined ? () => packet.arrive() : () => this.#enter(link, packet);
+    this.#delay(delayMs, packet, afterLatency);
   }
 
   cut(links: readonly DirectedLink[], mode: CutMode): void {
@@ -106,7 +112,10 @@ export class Network {
       link.cut = null;
       link.shape = {};
       if (links === undefined) link.loss = null;
-      for (const packet of link.held.splice(0)) {
+
+      // The messages that the cut has held back go on now.
+      const released = link.held.splice(0);
+      for (const packet of released) {
         this.bytesUnderWay -= packet.bytes;
         this.#leave(link, packet);
       }
@@ -132,13 +141,15 @@ export class Network {
   }
 
   observePackets(): readonly PacketCounts[] {
-    return [...this.#links.values()].flatMap((state) => {
-      if (state.loss === null) return [];
+    const counts: PacketCounts[] = [];
+    for (const state of this.#links.values()) {
+      if (state.loss === null) continue;
+
       this.#enter(state, probe);
-      return [
-        { link: state.link, offeredPackets: state.loss.offeredPackets, droppedPackets: state.loss.droppedPackets },
-      ];
-    });
+      const { offeredPackets, droppedPackets } = state.loss;
+      counts.push({ link: state.link, offeredPackets, droppedPackets });
+    }
+    return counts;
   }
 
   #newPath(from: string, to: string): Path {

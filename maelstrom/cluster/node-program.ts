@@ -49,12 +49,15 @@ interface Incarnation {
   readonly ended: Promise<void>;
   /** Whether Minos has sent a signal to end the process, so that its exit is no crash. */
   isEndRequested: boolean;
+  /** Whether the exit of the process has been reported. */
   isOver: boolean;
 }
 
 export class NodeProgram implements ProgramNode {
   readonly #log: LimitedFile;
+  /** Records when each part of the log arrived. */
   readonly #times: LogTimes;
+  /** Reads the log as it grows, to find the messages of a crash. */
   readonly #follower: LogFollower;
   #current: Incarnation | null = null;
   #starts = 0;
@@ -63,7 +66,10 @@ export class NodeProgram implements ProgramNode {
   #output: OutputLines | null = null;
   /** The processes that the last pause stopped. `observe` asks the operating system only about these. */
   #lastPausedPids: readonly number[] = [];
-  /** The same processes, until they are resumed. Afterwards they may end, and unrelated ones may get their pids. */
+  /**
+   * The same processes, but only until they are resumed. They must get no further signal after that, because they may
+   * end, and unrelated processes may get their pids.
+   */
   #pidsToResume: readonly number[] = [];
 
   constructor(private readonly options: NodeProgramOptions) {
@@ -73,7 +79,7 @@ export class NodeProgram implements ProgramNode {
     this.#log = new LimitedFile(join(directory, logFile), (reason) =>
       emit({ type: "error", detail: `the log of ${node} ends here: ${reason}` }),
     );
-    // A silent node has a log too.
+    // Appending nothing creates the file, so that a node which never writes has a log too.
     this.#log.append(Buffer.alloc(0));
     this.#times = new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail }));
     const onPanic = (line: string): void => emit({ type: "panic", node, line });
@@ -118,6 +124,7 @@ export class NodeProgram implements ProgramNode {
 
     const launch = launchOf(command);
     const [file, ...args] = launch.command;
+    // The command gets a mark, by which `RunProcesses` recognizes all processes of this node.
     const [marked, markedArgs] =
       processes === null ? [file, args] : markedCommand(markOf(processes.token, position), launch.command);
     // In a process group of its own, the program gets no Ctrl-C, and one signal reaches all its processes.
@@ -135,7 +142,7 @@ export class NodeProgram implements ProgramNode {
     });
 
     processes?.holdGroup(child);
-    // A write to a dead process fails, and its exit is reported anyway.
+    // A write to a dead process fails. That error is ignored, because `#awaitExit` reports the exit itself.
     for (const emitter of [child, child.stdin]) emitter.on("error", () => undefined);
 
     const output = new OutputLines(this.options);
@@ -174,7 +181,8 @@ export class NodeProgram implements ProgramNode {
   async pause(): Promise<void> {
     const { child } = this.#livingIncarnation();
     const members = (await this.options.processes?.ofNode(this.options.position)) ?? [];
-    // `RunProcesses` knows processes by marks that a program may hide. The first process must be resumed all the same.
+    // `RunProcesses` finds processes by marks that a program can hide. So the pid of the first process is added in any
+    // case, or `resume` might miss it.
     this.#lastPausedPids = [...new Set([...this.pids, ...members.map(({ pid }) => pid)])];
     this.#pidsToResume = this.#lastPausedPids;
 
@@ -264,7 +272,7 @@ function signalAll(child: ChildProcessWithoutNullStreams, signal: NodeJS.Signals
   if (pid === undefined) return;
   if (!isWindows) return sendSignal({ pid: -pid }, signal);
 
-  // Windows soon gives the number of an ended process to another one.
+  // Windows soon gives the pid of an ended process to another one, so an ended process must not be killed by its pid.
   if (child.exitCode !== null || child.signalCode !== null) return;
   const killChildAlone = (): void => void child.kill();
   spawn("taskkill", ["/pid", String(pid), "/t", "/f"], { stdio: "ignore", windowsHide: true })

@@ -30,7 +30,7 @@ export interface NodeHooks {
   emit(event: ClusterEvent): void;
   /** Receives each line of standard output, without its line break. */
   onLine(line: string): void;
-  /** Is called if the output grows beyond `maxLineBytes` without a line break. */
+  /** Is called if the output grows beyond `maxLineBytes` without a line break. `begun` is that unfinished line. */
   onEndlessLine(begun: string): void;
   /** Receives each piece of standard error. */
   onError(text: string): void;

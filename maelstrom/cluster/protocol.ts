@@ -105,8 +105,11 @@ export function floatIn(value: unknown): string | undefined {
   return Object.values(value).reduce<string | undefined>((found, inner) => found ?? floatIn(inner), undefined);
 }
 
-/** Returns a sentence about a field that Maelstrom refuses: one that is not `allowed`, or an id that is no integer. */
-export function surplusIn(fields: object, allowed: readonly string[], idField: string): string | undefined {
+/**
+ * Looks for a field of an object that Maelstrom would refuse, and returns a sentence about it. The field `idField` may
+ * be left out, and must otherwise be an integer. Each other field must be in `allowed`.
+ */
+export function describeRefusedField(fields: object, allowed: readonly string[], idField: string): string | undefined {
   const name = Object.keys(fields).find((field) =>
     field === idField ? !Number.isInteger(Reflect.get(fields, idField)) : !allowed.includes(field),
   );
@@ -137,7 +140,11 @@ export const shortened = (text: string): string =>
 /** What a program can do wrong, apart from giving wrong answers. */
 export interface ProtocolMistake {
   readonly node: NodeName;
-  /** Each kind of mistake ends the run, except `no-reply`: a correct node may be unable to answer a request. */
+  /**
+   * The kind of the mistake. `unknown-name` is a `src` or `dest` that does not exist, `wrong-id` a wrong `in_reply_to`,
+   * and `no-setup` a missing reply to `init` or `topology`. Each kind ends the run, except `no-reply`: a correct node
+   * may be unable to answer a request of the load.
+   */
   readonly mistake:
     | "not-json"
     | "not-a-message"

@@ -20,7 +20,7 @@ import {
   maxLevels,
   parseMessage,
   shortened,
-  surplusIn,
+  describeRefusedField,
   type Message,
   type ProtocolMistake,
 } from "./protocol.js";
@@ -44,7 +44,7 @@ export interface RouterOptions {
   show(line: string): void;
 }
 
-/** A client that cannot be named after its thread gets a number above this one. */
+/** The first client of a thread has the thread's number in its name. Each later one gets a number above this one. */
 const maxThreads = 1_000;
 /** More than this in the network, or in the input of one node, counts as a flood. */
 const maxWaitingBytes = 64 * 2 ** 20;
@@ -78,11 +78,12 @@ export class Router {
   /** How many messages the nodes and services sent each other, and how many of them did not arrive. */
   readonly counts = { sent: 0, dropped: 0 };
   /**
-   * Nodes that were started again and are not yet set up. Programs count on getting `init` and `topology` first, so
-   * messages from other nodes to these are dropped. A node leaves the set early if it sends a message to a node itself.
+   * Nodes that were started again and have not yet answered `init` and `topology`. Programs count on getting those two
+   * first, so messages from other nodes to a restarting node are dropped. A node leaves the set early if it sends a
+   * message to a node itself, because it may need the answer to finish its setup.
    */
   readonly restarting = new Set<string>();
-  /** For each node that has written nothing yet: the arrivals that wait for it. */
+  /** For each node that has written nothing yet: functions that each deliver one message which waits for the node. */
   readonly #waitingArrivals = new Map<string, (() => void)[]>();
   readonly #services: ReadonlyMap<string, Service>;
   readonly #serviceMemory = { bytes: 0 };
@@ -121,8 +122,8 @@ export class Router {
   }
 
   /**
-   * Holds back the messages of faster nodes until `node` has written a line. A program with a thread for each message,
-   * such as Maelstrom's own in Ruby, would otherwise handle them before its `init`.
+   * Holds back the messages to `node` until it has written a line. Nodes that start faster may already send to it. A
+   * program with a thread for each message, such as Maelstrom's own in Ruby, could handle those before its `init`.
    */
   awaitFirstLine(node: NodeName): void {
     this.#waitingArrivals.set(node, []);
@@ -143,7 +144,8 @@ export class Router {
 
   /** Takes a line of a node's standard output. */
   route(from: NodeName, text: string): void {
-    // Maelstrom stops reading a node at an empty line or a byte order mark, which `trim` would hide.
+    // Maelstrom stops reading a node at a byte order mark, so that must be reported as a mistake. `trim` would remove
+    // the mark, so such a line is not trimmed.
     const line = text.startsWith(byteOrderMark) ? text : text.trim();
     if (this.#waitingArrivals.size > 0) this.#release(from);
     this.#lastLineNs.set(from, this.options.clock.nowNs());
@@ -184,7 +186,7 @@ export class Router {
       );
     }
 
-    const surplus = surplusIn(message, envelopeFields, "id");
+    const surplus = describeRefusedField(message, envelopeFields, "id");
     if (surplus !== undefined)
       return reject("not-a-message", `wrote ${shortened(line)}. ${surplus} Expected: ${exampleMessage(from)}`);
 
@@ -202,7 +204,7 @@ export class Router {
 
     const isForNode = this.options.inboxes.has(message.dest as NodeName);
     const levels = this.#services.has(message.dest) ? maxLevels.service : maxLevels.client;
-    // Each level takes two brackets, so a short line needs no test.
+    // Each level takes two brackets, so a line with fewer characters than that cannot be too deep, and is not searched.
     if (!isForNode && line.length > 2 * levels && isDeeperThan(levels, message)) {
       return reject(
         "not-a-message",
@@ -225,7 +227,9 @@ export class Router {
     caller.receive(from, line, message);
   }
 
-  /** Sends a node's message through the network, and shows it to the faults that wait for a message. */
+  /**
+   * Sends a node's message through the network, and tells `traffic`, so that a fault can be triggered by the message.
+   */
   #passOn(from: NodeName, line: string, message: Message): void {
     this.#carry(from, line, message);
     this.traffic.record(from, message.dest, message.body["type"], this.options.clock.nowNs());
@@ -263,7 +267,8 @@ export class Router {
       if (this.restarting.has(dest) && !this.#services.has(from)) return drop("no connection");
 
       sent.arrived();
-      // The line goes on as it is, so that no number loses a digit. Maelstrom adds an id, too.
+      // The line is not serialized again, so that no number loses a digit. As in Maelstrom, it gets an `id` if it has
+      // none.
       if (service === undefined) this.#write(dest, "id" in message ? line : `{"id":${id},${line.slice(1)}`);
       else this.#serve(service, line, message);
     };
@@ -289,7 +294,7 @@ export class Router {
     this.#show("recv", line);
     this.#show("send", text);
 
-    // A request that was passed on as it is has a client as its source.
+    // If a node has forwarded a client's request unchanged, its `src` is that client, which then gets the reply.
     const caller = this.#callers.get(src);
     if (caller !== undefined) caller.receive(dest as NodeName, text, JSON.parse(text) as Message);
     else if (!this.#services.has(src)) this.#carry(dest, text, reply);

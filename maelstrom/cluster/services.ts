@@ -51,27 +51,29 @@ function apply(request: Body, value: Stored): readonly [reply: Body, next: Store
 
 /**
  * A store in which all writes have one order. A request that changes nothing may see any of the last `window` states of
- * the store, but none before the last that its node has seen. With a window of 1, the store is linearizable.
+ * the store, but no older state than the last one that its node has seen. With a window of 1, the store is
+ * linearizable.
  */
 function orderedStore(window: number, random: Random, memory: Memory): Service {
   const values = new Map<string, Stored>();
   /** The latest changes, each with the value that it replaced. */
   const changes: { readonly key: string; readonly before: Stored }[] = [];
-  /** By node: the version that it saw last. */
-  const seenBy = new Map<string, number>();
+  /** For each node: the version of the store that its last request saw. */
+  const lastVersionByNode = new Map<string, number>();
   /** The number of changes so far. */
   let version = 0;
 
   return (from, request) => {
     const key = identityOf(request["key"]);
-    const oldestVersion = Math.max(seenBy.get(from) ?? 0, version - changes.length);
+    const oldestVersion = Math.max(lastVersionByNode.get(from) ?? 0, version - changes.length);
     const seenVersion = random.integer(oldestVersion, version);
+    // In the drawn version, the key had the value that its first later change replaced, or else its present value.
     const laterChange = changes.slice(changes.length - (version - seenVersion)).find((change) => change.key === key);
     const seenValue = laterChange === undefined ? values.get(key) : laterChange.before;
 
     const [staleReply, staleNext] = apply(request, seenValue);
     if (isSame(seenValue, staleNext)) {
-      seenBy.set(from, seenVersion);
+      lastVersionByNode.set(from, seenVersion);
       return staleReply;
     }
 
@@ -83,7 +85,7 @@ function orderedStore(window: number, random: Random, memory: Memory): Service {
     const forgotten = changes.length >= window ? changes.shift() : undefined;
     memory.bytes += bytesOf(key, next) - bytesOf(forgotten?.key ?? "", forgotten?.before);
     version += 1;
-    seenBy.set(from, version);
+    lastVersionByNode.set(from, version);
     return reply;
   };
 }
@@ -105,7 +107,7 @@ function lastWriteWins(random: Random, memory: Memory): Service {
     const replica = random.integer(0, 1);
     const key = identityOf(request["key"]);
     const writeOfReplica = unmerged.findLast((write) => write.replica === replica && write.key === key);
-    // Maelstrom's lww-kv ignores this field.
+    // Maelstrom's lww-kv ignores the field `create_if_not_exists`, so this store turns it off.
     const withoutCreation = { ...request, create_if_not_exists: false };
     const [reply, value] = apply(
       withoutCreation,

@@ -32,7 +32,10 @@ const entries = {
   topology: choice(topologies, "grid"),
   /** The share of the requests that must succeed. */
   availability: numberUpTo(1, "0"),
-  /** The mean length of a fault, and of the time between two; 0 lets the time limit decide. */
+  /**
+   * The mean length of a fault, and of the time between two. With 0, that follows from the time limit. For rough faults
+   * (maelstrom/nemesis.ts), this is the time that the program needs to elect a leader, and with 0 it is guessed.
+   */
   "fault-interval-ms": numberUpTo(3_600_000, "0"),
   /** What all services may store together, in MiB. */
   "service-memory-mb": numberUpTo(1_000_000, "256"),
@@ -58,7 +61,7 @@ export function parseProgramSettings(text = ""): ProgramSettings {
   throw new Error(`${v.getDotPath(parsed.issues[0]) ?? text}: ${parsed.issues[0].message}`);
 }
 
-/** On a slow network, the default limits grow to the time of this many messages in a row. */
+/** On a slow network, the limits of `limitsOf` grow to the time that this many messages need, one after another. */
 const maxHops = 10;
 
 /**

@@ -10,7 +10,7 @@ const { raw } = String;
 const stringContent = raw`[^"\\\x00-\x1f]*`;
 const scalar = raw`"${stringContent}"|-?(?:0|[1-9]\d*)(?:\.\d+)?|true|false|null`;
 
-/** A pattern for items between two brackets. Each item has either a comma and another item after it, or the bracket. */
+/** A pattern for a list of items between two brackets. After each item comes either a comma and an item, or `close`. */
 const listPattern = (open: string, item: string, close: string): string =>
   `\\${open}(?:${item}(?:,(?!\\${close})|(?=\\${close})))*\\${close}`;
 
@@ -27,7 +27,7 @@ function valuePattern(levels: number): string {
 /** A body whose first field is its only "type". */
 const body = raw`\{"type":"(${stringContent})"(?:,(?!"type")"${stringContent}":${valuePattern(4)})*\}`;
 const typicalLine = new RegExp(raw`^\{"src":"(\w+)","dest":"(\w+)","body":${body}\}$`);
-/** Longer lines are not tried, because the stack of a match grows with the line. */
+/** Longer lines are not tried, because the regular expression needs more stack the longer the line is. */
 const maxLength = 100_000;
 
 /**

@@ -1,5 +1,7 @@
-// Starts one incarnation of a guest, and gives the outside a handle to control it. index.ts defines both terms. This
-// file puts the parts together: a realm, an event loop, a `process`, open files and a module system.
+// Starts one "incarnation" of a "guest": one life, from start to exit or kill, of a program that runs inside of Minos
+// in virtual time. This file puts the parts together: a realm, an event loop, a `process`, open files and a module
+// system. The caller gets a handle to control the guest. A "turn" is one callback of the guest, with the ticks and
+// promises that follow from it (incarnation/turn.ts).
 import type { Random } from "../../common/index.js";
 import { Modules } from "./code/modules.js";
 import type { GuestProgram } from "./code/program.js";
@@ -41,9 +43,9 @@ export interface Guest {
   /** Ends the incarnation without `onEnd`. Call this after a run too, so that the next run can use the realm again. */
   kill(): void;
   /**
-   * Kills the incarnation just before a later step on its disk (files/open-files.ts), after `skips` steps have passed.
-   * That may be in the middle of a function such as `writeFileSync`. `onKilled` comes during the guest's turn, as
-   * `onOutput` does.
+   * Kills the incarnation just before a later "step": a system call that changes its disk (files/open-files.ts). The
+   * first `skips` steps still pass. The kill may come in the middle of a function such as `writeFileSync`. `onKilled`
+   * is called during the guest's turn, so the rule of `onOutput` holds for it too.
    */
   killAtStep(skips: number, onKilled: () => void): void;
 }
@@ -127,6 +129,7 @@ export function startGuest(options: GuestOptions): Guest {
 
         loop.kill();
         onKilled();
+        // The error only unwinds the guest's stack, so that the system call does not happen.
         throw new Error("the process has ended");
       };
     },

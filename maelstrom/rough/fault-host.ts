@@ -1,11 +1,11 @@
-// Lets the executor of overlapping faults work on a cluster of programs, in real and in virtual time. The executor
-// decides when each "rough" fault begins and ends: short faults that overlap, and that may be triggered by a message.
-// It asks its `FaultHost` for the state of the cluster, and to confirm each fault. Two things are special about
-// programs:
+// Connects "rough" faults to a cluster of programs, in real and in virtual time. Rough faults are short, overlap, and
+// may be fired by a "trigger": a rule that waits for a node to send a certain message. An executor in nemesis/ decides
+// when each fault begins and ends. It asks its `FaultHost`, which this file implements, for the state of the cluster,
+// and to confirm each fault. Two things are special about programs:
 //
-// - A program names no leader, so the node that sends the most messages stands for it.
-// - Most programs keep their state in memory, and cannot survive a kill. Unless the user asks for kills, they become
-//   pauses until a node seems to keep its state in a file.
+// - A program does not say which node leads, so the node that sends the most messages is taken for the leader.
+// - Most programs keep their state in memory, and cannot survive a kill. So unless the user asks for kills, each kill
+//   is turned into a pause, until some node seems to keep its state in a file.
 import { unknownReason, arrayOrEmpty, resultOf, type Checker } from "../../checker/index.js";
 import {
   diskFaults,
@@ -54,12 +54,15 @@ type State = ProcessObservation["state"];
 /** The state of a process while this fault is in force. */
 const stateUnder = ({ kind }: Fault): State => (kind === "pause" ? "paused" : "exited");
 const stateAfterHeal: State = "running";
-/** A link can be cut or slow, but never both. Packet loss is independent of these, and may come on top. */
+/**
+ * A link can be cut or slow, but never both, while packet loss may come on top of either. So two faults compete for a
+ * link only if both are packet loss, or neither is.
+ */
 const isLoss = ({ kind }: Pick<Fault, "kind">): boolean => kind === "packet-loss";
 
 /**
- * How long to wait for a node's state. That is longer than `init` may take, so the cluster reports a missing answer
- * first.
+ * How long to wait for a node to reach a state. This is longer than `init` may take, so that for a node which does not
+ * answer `init`, the cluster's more helpful report comes first.
  */
 const timeoutMs = 60_000;
 const maxPollEveryMs = 25;
@@ -73,7 +76,7 @@ const killedWarning = (file: string): string =>
 export class ProgramHost implements FaultHost {
   readonly #injectedKinds = new Set<unknown>();
   #hasSkippedKills = false;
-  /** The file of state that has allowed kills which the user did not ask for. */
+  /** The file in which a node seems to keep its state, once one is found. From then on, kills stay kills. */
   #stateFile: string | undefined;
   /** When the last message that a fault has delayed must have arrived. */
   #lateUntilMs = -Infinity;
@@ -99,7 +102,9 @@ export class ProgramHost implements FaultHost {
 
       const warnings = this.#hasSkippedKills ? [noKillsWarning] : [];
       const file = endedByViolation === true && this.#injectedKinds.has("kill") ? this.#stateFile : undefined;
-      // In virtual time the node has read the file back, so only a name that suggests no state is worth a warning.
+      // A violation after a kill that the user did not ask for may only mean that the file holds no state, so the
+      // verdict warns of that. In virtual time (with a `runtime`) a trial restart has shown that the node reads the
+      // file back. There the warning is only given if the file's name does not suggest state.
       if (file !== undefined && (this.run.cluster.runtime === undefined || !isNamedAsState(file)))
         warnings.push(killedWarning(file));
       return { ...resultOf("rough-faults", [], undefined, unknownReasons), warnings };
@@ -118,10 +123,13 @@ export class ProgramHost implements FaultHost {
     }
 
     this.inside.traffic.listener = ({ from, to, type, rank, quietMs }) => {
-      // A trigger names either a type, or a rare message: one of a rank (0 for any) that follows a silence.
+      // A trigger waits either for a type of message, or for a rare message: one whose type the node has not sent for
+      // `quiet_ms`. `place` limits that to the type with this rank (traffic.ts), and 0 allows any type.
       const typeIfMatching = (on: Trigger["on"]): string | null => {
-        const matches = typeof on === "string" ? on === type : quietMs >= on.quiet_ms && [0, rank].includes(on.place);
-        return matches ? type : null;
+        if (typeof on === "string") return on === type ? type : null;
+
+        const hasRank = on.place === 0 || on.place === rank;
+        return hasRank && quietMs >= on.quiet_ms ? type : null;
       };
       notice("sent", from, to as NodeName, typeIfMatching);
     };
@@ -139,8 +147,8 @@ export class ProgramHost implements FaultHost {
   }
 
   /**
-   * The cluster as a new fault of this kind finds it, given the `open` faults. A fault keeps its node until that is
-   * ready again, so no other fault disturbs its `init`.
+   * Returns the cluster as a new fault of this kind finds it, given the `open` faults that have not ended yet. A kill
+   * stays open until its node has answered `init` again, so no other fault of processes disturbs that setup.
    */
   view(spec: Pick<Fault, "kind">, open: Iterable<Injection>): ClusterView {
     const { nodes } = this.run.cluster;
@@ -157,12 +165,14 @@ export class ProgramHost implements FaultHost {
       nodes,
       groups: [{ group: 0, members: nodes }],
       leaders: new Map([[0, busiest]]),
-      // Links of a dead node may be cut too, to test what it misses after its return.
+      // For a fault of links, all nodes count as running. It may then cut off a dead node too, which tests how the node
+      // copes when it returns.
       processes: definitionOf(spec, this.run.kinds).layer === "links" ? running : states,
       busyLinks,
     };
   }
 
+  /** Whether this host can carry out a trigger: one that waits for a sent message, and causes no fault of a disk. */
   takes(trigger: Trigger): boolean {
     return trigger.what === "sent" && diskFaults.every((diskFault) => diskFault !== trigger.do);
   }
@@ -170,7 +180,7 @@ export class ProgramHost implements FaultHost {
   /** Plans the fault of a trigger that has fired on a node. Returns null if the fault is not possible now. */
   injectionOf(trigger: Trigger, node: NodeName, { nowMs, forMs }: Moment, open: Iterable<Injection>): Injection | null {
     const { cluster, kinds, random } = this.run;
-    // The receiver of a message may be a service.
+    // A trigger may aim at the receiver of a message. If that is a service, no fault can hit it.
     if (!cluster.nodes.includes(node)) return null;
     const kind = trigger.do === "cut" ? "partition" : trigger.do;
     const view = this.view({ kind }, open);
@@ -234,12 +244,14 @@ export class ProgramHost implements FaultHost {
     }
   }
 
+  /** Waits until all nodes run again after the last fault. Returns a message if some do not, and else an empty list. */
   async problemsAfterHeal(): Promise<readonly string[]> {
     const { cluster, nowMs, delay } = this.run;
     this.#hasSkippedKills =
       this.#skipsKills() && !this.#injectedKinds.has("kill") && !this.#injectedKinds.has("power-cut");
 
-    // A late message must not use up the time that the nodes get to converge.
+    // A message that a fault has delayed may still be under way. Wait for it, so that its delay does not use up the
+    // time that the nodes get to converge.
     if (this.#lateUntilMs > nowMs()) await delay(this.#lateUntilMs - nowMs(), neverAborted);
     const { confirmed, evidence } = await this.#waitForState(cluster.nodes, "running");
     return confirmed ? [] : [`not all nodes are ready: ${JSON.stringify(evidence)}`];

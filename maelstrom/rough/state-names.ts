@@ -1,8 +1,8 @@
 // Guesses from its name whether a file holds a program's state. Minos kills nodes without being asked only if they seem
 // to keep state, and for a real process it has nothing but the names of the files to go by.
 //
-// The guess is cautious. A wrong yes brings kills that accuse a correct program. A wrong no only means that no node is
-// killed, and the verdict says so.
+// The guess is cautious. If it wrongly finds state, nodes are killed and a correct program is accused. If it misses
+// state, no node is killed, and the verdict says so.
 
 /** The short words `wal`, `term` and `kv` count only if they are not part of a longer word. */
 const wordsOfState =

@@ -17,11 +17,11 @@ export interface Sent {
   readonly quietMs: number;
 }
 
-/** Further types are ignored, because a program may put a counter into its types. */
+/** The most types of messages to track. A program may put a counter into its types, and so create ever new ones. */
 const maxTypes = 100;
 /**
- * The busiest node is judged by this many of the latest messages for each node, which covers a few rounds of
- * heartbeats.
+ * `busiestOf` looks at the latest messages of the cluster: this many times the number of nodes. That covers a few
+ * rounds of heartbeats.
  */
 const latestPerNode = 8;
 
@@ -53,7 +53,10 @@ export class Traffic {
     this.listener?.({ from, to, type: name, rank: known.rank, quietMs });
   }
 
-  /** Leaves a pause out of a node's silence, so that its usual messages do not count as rare when it resumes. */
+  /**
+   * Subtracts a pause from the time for which the node has not sent each type. Otherwise its usual messages would count
+   * as rare when it resumes.
+   */
   discountPause(node: NodeName, pausedNs: number): void {
     for (const { lastNs } of this.#types.values()) lastNs.set(node, (lastNs.get(node) ?? -Infinity) + pausedNs);
   }

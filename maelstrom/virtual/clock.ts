@@ -33,6 +33,7 @@ export class VirtualClock implements Clock {
     let state = 0;
     return () => {
       const { nowNs } = this.queue;
+      // At each new time, the state starts from a hash of the salt and of the high and low 32 bits of that time.
       if (nowNs !== lastNs) state = splitMix(splitMix(salt + nowNs / 0x1_0000_0000) ^ nowNs);
       lastNs = nowNs;
       // This is the increment of SplitMix, which gives several draws at one time different numbers.

@@ -38,18 +38,23 @@ const refusalMs = 0.1;
 /** How much of each node's log is kept. Without a trace, a log only serves to explain a crash. */
 const logBytes = { traced: 8 * 2 ** 20, untraced: 4_096 };
 /**
- * The most events and messages in a simulated second. Computing takes no virtual time, so nothing else limits a storm.
+ * The most events and messages in a simulated second, beyond which the verdict is unknown. Computing takes no virtual
+ * time, so without this limit, nodes that never wait could keep the run from ending.
  */
 const maxStepsPerSecond = 500_000;
 /** If a run outlasts its plan by this much virtual time, Minos itself is taken to hang. */
 const graceMs = 3_600_000;
 /**
  * Work on a simulated disk takes little or no time, so a kill at a fixed time would hardly ever interrupt it. Therefore
- * this `share` of the kills waits up to `withinMs` for a system call on the disk. Each lets a random number of calls
- * pass first, up to one of `maxSkips`, so most hit one of the first calls.
+ * this `share` of the kills is "aimed": it waits up to `withinMs`, and hits just before a system call on the disk. An
+ * aimed kill first lets some calls pass. Their number is drawn from 0 to a limit, which is itself drawn from
+ * `maxSkips`, so most kills hit one of the first few calls.
  */
 const aimedKills = { share: 1 / 3, withinMs: 200, maxSkips: [3, 7, 7, 31] };
-/** The chance that the file system's journal has just committed when an aimed kill hits. */
+/**
+ * The chance that the file system's journal has just committed when an aimed kill hits. A power cut at that moment
+ * keeps the names and the truncations of files, but not their unsynced data (guest/files/disk.ts).
+ */
 const committedShare = 0.75;
 
 export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
@@ -113,8 +118,8 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
   /** Kills a node. `hasCommitted` says whether the journal of the node's file system is up to date at that moment. */
   async #kill(node: NodeName): Promise<{ readonly hasCommitted: boolean }> {
     const { share, withinMs, maxSkips } = aimedKills;
-    // The draws depend on the time, so that nodes which die together all wait or none does, and shrinking keeps the
-    // draws.
+    // The draws depend only on the seed and the time, in steps of 100 ms. So of nodes that are killed together, either
+    // all kills are aimed or none is. The draws also stay the same if shrinking removes an earlier fault.
     const random = createRandom(this.options.plan?.seed ?? 0, `kill at ${Math.floor(this.clock.nowNs() / 1e8)}`);
     const isAtStep =
       random.chance(share) &&
@@ -197,8 +202,8 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     const client = this.messages.clientOf(node, thread);
     return {
       invoke: ({ function: name, key, input }, timeoutMs, events) => {
-        // The answer is passed on in an event, where an error fails the run. In a promise it would be taken for the
-        // program's.
+        // The answer is passed on in an event of the clock, where an error of Minos fails the run. Thrown in a promise,
+        // that error could be taken for an unhandled rejection of the program.
         client.invoke({ function: name, key, input, timeoutMs, repeat: null }, events).then(
           (answer) => this.clock.after(answer.outcome === "fail" ? refusalMs : 0, () => events.done(replyOf(answer))),
           (error: unknown) =>
@@ -216,7 +221,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     return { time_ns: this.clock.nowNs() - this.#originNs, node, status: this.statusOf(node), ...unmeasured };
   }
 
-  /** Lets virtual time pass until `work` has settled, and watches for a run that never ends or a storm of events. */
+  /** Lets virtual time pass until `work` has settled. Enforces `graceMs` and `maxStepsPerSecond` meanwhile. */
   #drive<T>(work: Promise<T>): Promise<T> {
     const { queue } = this.clock;
     const { time_limit_ms: loadMs = 0, recovery_bound_ms: recoveryMs = 0 } = this.options.plan ?? {};

@@ -11,7 +11,7 @@ import type { VirtualClock } from "./clock.js";
 import type { NodeLog } from "./node-log.js";
 import type { StateProbe } from "./state-probe.js";
 
-/** The delay of a pipe. Without one, no two requests would ever overlap. */
+/** A pipe delays its text by `min` plus a random part of `spread`. Without a delay, no two requests would overlap. */
 const delayNs = { min: 50_000, spread: 200_000 };
 
 /** As with a real pipe, the reader gets in one piece all that was written before it woke up. */
@@ -101,7 +101,7 @@ export class VirtualNode implements ProgramNode {
     const { node, clock, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
 
-    // The last incarnation may have ignored SIGTERM.
+    // The last incarnation may have ignored SIGTERM, so make sure that it has ended, and read its remaining output.
     this.end("SIGKILL");
     this.#current?.output.flush();
 
@@ -207,12 +207,12 @@ export class VirtualNode implements ProgramNode {
 
   #onGuestEnd(current: Incarnation, end: GuestEnd): void {
     if (end.type === "not-simulated") return this.options.onNotSimulated(end.reason);
-    // Packages probe odd corners of Node.js while they load. So an early end may be the simulation's fault, and only a
-    // run in real time can tell.
+    // The program has ended by itself before its first message. Packages use rare features of Node.js while they load,
+    // so the cause may be a gap in the simulation. Only a run in real time can tell, so this does not count as a crash.
     if (!this.#hasWrittenOutput && !current.isEndRequested)
       return this.options.onNotSimulated(this.#describeEarlyEnd());
 
-    // The program's last lines may show its mistake.
+    // The output is read before the exit is reported, because the program's last lines may show its mistake.
     current.output.flush();
     this.#reportExit(
       current,

@@ -25,6 +25,7 @@ interface Trial {
 const phase = { durationNs: 2e9, maxEvents: 5_000 };
 /** Only about this much of the node's input is kept for the copies. */
 const maxInputLength = 2 ** 16;
+/** A number of 12 digits or more, which is taken for a timestamp. */
 const timestampPattern = /\d{12,}(?:\.\d+)?/g;
 
 export class StateProbe {
@@ -50,8 +51,12 @@ export class StateProbe {
     if (this.#inputLength < maxInputLength) this.#inputs.push(text);
     this.#inputLength += text.length;
 
-    // Each probe needs twice as many writes as the one before, so a program that only logs is probed ever more rarely.
-    if (this.#inputs.length < 2 || disk.writes <= 2 * this.#writesAtLastProbe || !disk.seeksOwnFile) return;
+    // A probe is costly. So the next one waits until the node has written more than twice as often as at the last, and
+    // a program that only logs is probed ever more rarely.
+    const hasHandledInit = this.#inputs.length >= 2;
+    const hasWrittenEnough = disk.writes > 2 * this.#writesAtLastProbe;
+    if (!hasHandledInit || !hasWrittenEnough || !disk.seeksOwnFile) return;
+
     this.#writesAtLastProbe = disk.writes;
     this.file = this.#probe();
   }
@@ -66,11 +71,14 @@ export class StateProbe {
       .filter((path) => !path.startsWith(".."));
     if (pathsRead.length === 0) return undefined;
 
-    // A program may read its old log or its statistics, without sending any of it.
+    // A program may read its old log or its statistics, without acting on them. Such files hold no state, so the copy
+    // must send other messages than one that starts on an empty disk.
     const fresh = this.#runTrial(this.disk.copy({ isEmpty: true }));
     if (restarted.sent === fresh.sent) return undefined;
 
-    // A pid, a lock and default settings are the same after every start. A count of the starts is not.
+    // A file with a pid, a lock or default settings is the same after every start, and holds no state. So a file counts
+    // only if it has changed since `init`, or if a restart leaves it different from a first start, as a counter would
+    // be.
     const statePath = pathsRead.find(
       (path) => differs(path, currentFiles, this.#afterInit) || differs(path, restarted.files, fresh.files),
     );
@@ -100,11 +108,11 @@ export class StateProbe {
     };
     runPhase(this.#inputs[0] ?? "", 0);
     const files = disk.files();
-    // Some programs read a file only when a request needs it.
+    // Some programs read a file only when a request needs it, so the copy also gets the later input.
     runPhase(this.#inputs.slice(1).join(""), phase.durationNs);
     guest.kill();
 
-    // Work on the disk takes time, so the timestamps in the messages differ in any case.
+    // Work on the disk takes time, so the timestamps of two trials always differ. They are removed for the comparison.
     return { files, sent: sent.replaceAll(timestampPattern, "") };
   }
 }

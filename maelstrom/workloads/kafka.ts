@@ -14,7 +14,7 @@ type Offsets = Record<string, number>;
 
 type Pair = readonly [offset: number, message: JsonValue];
 
-function step(name: string, input: JsonValue, key: JsonValue = null): ClientRequest {
+function requestOf(name: string, input: JsonValue, key: JsonValue = null): ClientRequest {
   return { function: name, key, input };
 }
 
@@ -38,7 +38,10 @@ class Logs {
   readonly #inUse: { readonly key: string; sent: number }[];
   /** The highest acknowledged offset of each key. */
   readonly acknowledged = new Map<string, number>();
-  /** By thread: for each key, the offset after the last that its node has shown it. Another node may be further. */
+  /**
+   * For each thread and key: the offset after the last message that the thread has polled. This is kept by thread,
+   * because another node may already have more messages than the thread's own.
+   */
   readonly #next = new Map<number, Offsets>();
   #keyCount: number;
 
@@ -65,8 +68,9 @@ class Logs {
     }
 
     return {
-      // No message equals its offset, so a program that confuses the two is caught.
-      first: step("send", 100 + 3 * log.sent, key),
+      // The messages 103, 106, … differ from the offsets that logs usually give, which catches a program that confuses
+      // the two.
+      first: requestOf("send", 100 + 3 * log.sent, key),
       after: ({ outcome, output }) => {
         if (outcome === "ok") this.acknowledged.set(key, Math.max(Number(output), this.acknowledged.get(key) ?? 0));
         return null;
@@ -79,14 +83,15 @@ class Logs {
     const next = getOrCreate(this.#next, thread, (): Offsets => ({}));
     const count = random.chance(unassignedShare) ? 0 : random.integer(1, 3);
     const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, count);
-    // A poll never begins beyond what this thread has seen, because a committed offset may be ahead of its node.
+    // A committed offset may be ahead of what this thread's node has. So a poll begins at `from` only as far as this
+    // thread has already read.
     const poll = (from: Offsets): ClientRequest => {
       const offsets = keys.map((key) => [key, Math.max(0, Math.min(from[key] ?? 0, next[key] ?? 0))] as const);
-      return step("poll", Object.fromEntries(offsets));
+      return requestOf("poll", Object.fromEntries(offsets));
     };
 
     return {
-      first: count > 0 && random.chance(newConsumerShare) ? step("list-committed", keys) : poll(next),
+      first: count > 0 && random.chance(newConsumerShare) ? requestOf("list-committed", keys) : poll(next),
       after: ({ outcome, output }, { function: name }) => {
         // After an indeterminate outcome the thread gets a new client, which has seen nothing.
         if (outcome === "info") this.#next.delete(thread);
@@ -95,7 +100,7 @@ class Logs {
 
         const highest = Object.entries(highestIn(output)).filter(([key]) => keys.includes(key));
         for (const [key, offset] of highest) next[key] = Math.max(offset + 1, next[key] ?? 0);
-        return highest.length === 0 ? null : step("commit", Object.fromEntries(highest));
+        return highest.length === 0 ? null : requestOf("commit", Object.fromEntries(highest));
       },
     };
   }
@@ -128,7 +133,7 @@ function finalPolls(acknowledged: ReadonlyMap<string, number>, nodeCount: number
       const input = Object.fromEntries([...(readers[thread]?.next ?? [])].slice(0, keysInPoll));
       return {
         type: "operation",
-        operation: { ...step("poll", input), thread, intendedMs: nowMs, phase: "final-read" },
+        operation: { ...requestOf("poll", input), thread, intendedMs: nowMs, phase: "final-read" },
       };
     },
     update({ nowMs, operation, reply }) {
@@ -139,7 +144,8 @@ function finalPolls(acknowledged: ReadonlyMap<string, number>, nodeCount: number
       reader.dueMs = nowMs + pollAgainMs;
       for (const [key, from] of Object.entries(operation.input as Offsets)) {
         const next = Math.max(from, (highest[key] ?? -1) + 1);
-        // The key goes to the back, so that a stuck one does not block the others.
+        // Deleting the key and setting it again moves it to the end of the map, so a stuck log does not block the
+        // others.
         reader.next.delete(key);
         if (next <= (acknowledged.get(key) ?? 0)) reader.next.set(key, next);
         if (next > from) reader.dueMs = nowMs;
@@ -155,8 +161,9 @@ const keysBeyondStart = (offsets: JsonValue): readonly string[] =>
     .map(([key]) => key);
 
 /**
- * A commit answers nothing, so only `list-committed` shows its effect. Maelstrom lets each node keep its own commits,
- * so a listing must show only those that went through the same node.
+ * The effect (workloads/effects.ts) of `list-committed`. The reply to a commit has no content, so only a later listing
+ * shows that the commit was stored. Maelstrom lets each node keep its own commits, so a listing is only expected to
+ * show a commit that went through the same node.
  */
 const showsCommit: Effect = {
   did: "showed the offset of a commit",

@@ -1,8 +1,9 @@
 // Maelstrom's workload `lin-kv`: clients read, write and compare-and-set registers, which must be linearizable.
 //
 // Half of the keys take the few values that Maelstrom writes. The other half get unique values, so that each read shows
-// which write it saw. In a hunt, a key may also be "frozen" after some writes: clients then only read it. The next
-// write would hide a wrong value, but on a frozen key that value stays until a read reaches the node that holds it.
+// which write it saw. In a hunt, a key may also be "frozen" after some writes: clients then only read it. On other
+// keys, the next write soon hides a wrong value that one node holds. On a frozen key, that value stays until a read
+// finds it.
 import { linearizable } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
 import { fieldOf, type JsonValue, type Outcome } from "../../history/index.js";
@@ -13,8 +14,8 @@ import { programWorkload } from "./load.js";
 /** Maelstrom writes only the values from 0 to this one. */
 const largestRepeated = 4;
 /**
- * A key with repeated values is replaced after this many writes, or this many indeterminate ones. Its check needs a
- * search, which grows with each of them.
+ * A key with repeated values "retires" after this many writes, or this many indeterminate ones: a new key takes its
+ * place. Checking such a key needs a search, whose cost grows with both numbers.
  */
 const retireAfter = { writes: 60, indeterminate: 10 };
 
@@ -112,7 +113,7 @@ export const linKv = programWorkload(
     description: "Clients read, write and compare-and-set keys, which must be linearizable.",
     checker: linearizable("cas-register"),
     calls: calls.registers,
-    // Clients of a consensus protocol must give up soon on a lost leader.
+    // A request to a lost leader never gets a reply, so clients give up soon and are free for the next request.
     timeoutMs: 1_000,
     overlaps: true,
     options: [freezeAfter],

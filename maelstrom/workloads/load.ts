@@ -25,6 +25,7 @@ import type { Calls } from "../cluster/calls.js";
 
 /** What a workload creates for one run. */
 export interface ProgramLoad {
+  /** Creates the source of the load's tasks (workloads/task-load.ts). */
   readonly source: (random: Random) => TaskSource;
   /** The share of tasks that only read. */
   readonly readShare: number;
@@ -50,8 +51,11 @@ interface Specification
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
     Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">>,
     Pick<Workload, "reads" | "overwrites" | "notTested"> {
+  /** The options that only this workload has. */
   readonly options?: readonly OptionDeclaration[];
-  /** What counts as the effect of each function that no other workload has. */
+  /**
+   * What counts as the effect (workloads/effects.ts) of each function that Minos does not know from other workloads.
+   */
   readonly effects?: Readonly<Record<string, Effect>>;
   /** If true, requests start in pairs, because a fast program would otherwise never see two at once. */
   readonly overlaps?: boolean;
@@ -102,15 +106,15 @@ export function programWorkload(
 }
 
 /**
- * About how many requests `endingWith` replaces. With more, a node that polls seq-kv now and then would stay behind
- * much more often than in Maelstrom.
+ * About how many requests `endingWith` replaces. With more, a node that only reads seq-kv now and then would miss the
+ * last writes much more often than it does in Maelstrom.
  */
 const lastRequests = 4;
 
 /**
- * Replaces the last few operations of a load with this request, sent through the first node. A node with a slightly old
- * view lacks only the last writes, and Maelstrom's load ends with some writes by chance. The requests belong to the
- * load, because one that came after the faults could make up for a lost message.
+ * Replaces the last few operations of a load with this request, sent through the first node. This exposes a node with a
+ * slightly old view, which lacks only the very last writes. Maelstrom's load ends with such writes by chance. The
+ * requests are a part of the load, because a write after the faults could make up for a message that a fault dropped.
  */
 function endingWith(request: ClientRequest, load: Generator, options: WorkloadOptions): Generator {
   const { timeLimitMs, ratePerS, nodes } = options;
@@ -130,7 +134,10 @@ function endingWith(request: ClientRequest, load: Generator, options: WorkloadOp
   };
 }
 
-/** Maelstrom's `--max-writes-per-key`. Published commands give millions, so that no key is ever replaced. */
+/**
+ * Maelstrom's `--max-writes-per-key`. The option has no practical maximum, because published commands set it to
+ * millions so that no key is ever replaced.
+ */
 export const retireAfter = wholeNumber(
   "retire_after",
   32,

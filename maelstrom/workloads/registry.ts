@@ -53,7 +53,8 @@ const missesStaleReads = { "stale-reads": "The nodes must agree only in the end,
 /** Each read returns the whole set. Beyond this size reads become rarer, or the history would not fit in memory. */
 const fullyReadElements = 2_000;
 /**
- * One of this many elements is added twice. Most are added once, because a second addition can make up for a lost one.
+ * One in this many elements is added twice, to test that a second addition changes nothing. The others are added only
+ * once, because a second addition could hide the loss of the first.
  */
 const addedTwiceEvery = 8;
 

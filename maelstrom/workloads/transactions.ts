@@ -15,9 +15,10 @@ const longestList = 1_000;
  * overwrites the other. Only two transactions that each overwrite what the other wrote show a cycle of writes.
  */
 const crossingShare = 0.15;
-/** In a load with fewer writing transactions, it may happen that no two of them meet on a key. */
+/** In a load with fewer writing transactions than this, it may happen that no two of them overlap on a key. */
 const fewTransactions = 100;
 
+/** `action` is the step that writes: an append to a list, or a write to a register. */
 function loadOf(action: "append" | "w", loadContext: LoadContext): ProgramLoad {
   const { options } = loadContext;
   const numberOption = (name: string): number =>
@@ -25,7 +26,9 @@ function loadOf(action: "append" | "w", loadContext: LoadContext): ProgramLoad {
       ? Math.min(longestList, loadContext.numberOption(name))
       : loadContext.numberOption(name);
 
-  const transactions = new Transactions(action, { ...loadContext, numberOption }, (key) => Number(key.slice(1)));
+  // Minos names keys `k0`, `k1`, and so on, while programs expect the bare numbers.
+  const keyAsNumber = (key: string): number => Number(key.slice(1));
+  const transactions = new Transactions(action, { ...loadContext, numberOption }, keyAsNumber);
   const allowsLength = (steps: number): boolean =>
     numberOption("min_steps") <= steps && steps <= numberOption("max_steps");
   const crossingTransaction = (keyIndex: number): Task =>
@@ -58,6 +61,7 @@ function loadOf(action: "append" | "w", loadContext: LoadContext): ProgramLoad {
     source,
     readShare: numberOption("read_only_share"),
     finalReads() {
+      // `inTurn()` without generators is done at once, so these loads have no final reads.
       if (writes >= fewTransactions || !allowsLength(2)) return inTurn();
       // A short load ends with concurrent updates of one key, and then with reads of it.
       return inTurn(throughAllNodes("read", "write"), throughAllNodes("read"));

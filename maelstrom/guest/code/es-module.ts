@@ -13,8 +13,8 @@ import { messageOf } from "../../../common/index.js";
 import { acorn } from "./tools.js";
 
 /**
- * The parameter through which a module reaches Minos. It replaces `import` in `import()` and `import.meta`, and is as
- * long.
+ * The name of the "hook": the parameter through which a rewritten module reaches Minos. It replaces the word `import`
+ * in `import()` and `import.meta`, and has the same length, so that all other code keeps its column.
  */
 export const hook = "$mport";
 
@@ -124,6 +124,7 @@ class Rewriter {
 
     if (name !== undefined) return this.#replace(start, declaration.start);
     this.#replace(start, this.code.indexOf("default", start) + "default".length, "let $default =");
+    // An anonymous function or class has become the value of a `let` statement, which needs a semicolon.
     if (isDeclaration) this.#characters[end - 1] += ";";
   }
 
@@ -156,8 +157,8 @@ function parseModule(code: string, file: string) {
 }
 
 /**
- * The keyword `assert` in the import of a JSON file. Node.js 20 still takes it in the place of `with`, but Acorn does
- * not.
+ * Matches the keyword `assert` in the import of a JSON file. Node.js 20 still takes it in the place of `with`, but
+ * Acorn does not. So Acorn gets the code with `with` instead, padded with spaces to the same length.
  */
 const oldAttribute = /(?<=\.json["']\s*)assert(?=\s*\{)/g;
 

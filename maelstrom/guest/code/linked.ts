@@ -82,8 +82,8 @@ export class EsModule extends LinkedModule {
   #failure: { readonly error: unknown } | undefined;
 
   /**
-   * `find` returns the module for a name in an import. `start` calls this module's function, with `members` on its
-   * hook.
+   * Connects this module's imports and exports. `find` returns the module for a name in an import. `start` calls the
+   * rewritten module's function, in which `members` become the members of `$mport`, and returns its generator.
    */
   link(source: ModuleSource, find: (name: string) => LinkedModule, start: (members: object) => Steps): void {
     this.#needed = source.requests.map(find);
@@ -101,7 +101,7 @@ export class EsModule extends LinkedModule {
     const addExports = (getters: [string, () => unknown][]): void =>
       getters.forEach(([name, get]) => this.#getters.set(name, get));
     this.#steps = start({ scope, export: addExports });
-    // The first step only calls `export`.
+    // The generator's first step only hands over the module's exports, and runs none of the module's own code.
     void this.#steps.next();
   }
 
@@ -112,7 +112,7 @@ export class EsModule extends LinkedModule {
     this.#steps = undefined;
 
     try {
-      const waits = this.#needed.flatMap((module) => module.evaluate() ?? []);
+      const waits = this.#needed.map((module) => module.evaluate()).filter((wait) => wait !== undefined);
       const result: unknown = waits.length === 0 ? steps.next() : Promise.all(waits).then((): unknown => steps.next());
       if (types.isPromise(result)) {
         this.#waiting = result.then(() => {

@@ -1,6 +1,6 @@
-// The module system of one incarnation of a simulated program: `require`, `import` and their caches. Each incarnation
-// runs all modules anew, in its own realm, so that no state survives a kill or is shared between nodes. The files are
-// found and translated only once, by `GuestProgram`.
+// The module system of a simulated program (a "guest"): `require`, `import` and their caches. Each "incarnation", that
+// is, each start of a node, runs all modules anew in its own realm. So no state survives a kill, or is shared between
+// nodes. The files are found and translated only once, by `GuestProgram`.
 import { isBuiltin } from "node:module";
 import { dirname, isAbsolute, resolve as resolvePath } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -28,8 +28,8 @@ interface CommonModule {
 }
 
 /**
- * These modules teach Node.js to run TypeScript or to use source maps. A guest can do both, so they load as empty
- * objects.
+ * Matches the modules that teach Node.js to run TypeScript or to use source maps. Minos already does both for a guest,
+ * so these modules load as empty objects.
  */
 const needlessHooks = /^((ts-node|source-map-support|tsconfig-paths)\/register|tsx\/(cjs|esm)$)/;
 /** The imports of Deno and Bun, and others that name no file. */
@@ -142,7 +142,8 @@ export class Modules {
 
   async #import(name: string, from: string): Promise<object> {
     const module = this.#link(this.#resolve({ name, from, by: "import" }));
-    // The first step of an asynchronous generator ends a moment after its call.
+    // A module with a top-level `await` is an asynchronous generator. Its first step, which `#link` has started, only
+    // ends in a later microtask, so wait for that before the second step.
     await Promise.resolve();
     await module.evaluate();
     return module.namespace;
@@ -187,12 +188,16 @@ export class Modules {
     return { url, filename: from, dirname: dirname(from), main: from === this.program.file, resolve };
   }
 
-  /** Compiles a file into a function, once for each realm, and calls it. The hook (es-module.ts) gets the `members`. */
+  /**
+   * Compiles a file into a function, once for each realm, and calls it. The function's first parameter is the hook
+   * `$mport` (es-module.ts), which serves as `import()` and has the given `members`.
+   */
   #runCode(source: Source, module: CommonModule, members: object): unknown {
     const { filename, path, exports } = module;
     const { compiled, global } = this.realm;
     const isModule = source.format === "module";
-    // Runners of TypeScript let a file mix both kinds of modules.
+    // tsx and ts-node let a TypeScript file mix both kinds of modules, so it also gets `require`, `module` and the
+    // rest.
     const names = isModule && !isTypeScript(filename) ? [hook] : parameters;
     const options = { filename, parsingContext: global, columnOffset: isModule ? -source.prefixLength : 0 };
 

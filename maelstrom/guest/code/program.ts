@@ -10,8 +10,8 @@ import { readSource, type Source } from "./source.js";
 import { asHost } from "../incarnation/turn.js";
 
 /**
- * A program's code, with caches of its translated files and resolved imports. All its incarnations in a thread share
- * it.
+ * The code of a "guest", a program that runs in virtual time, with caches of its translated files and resolved imports.
+ * All nodes and runs in a thread share one instance.
  */
 export class GuestProgram {
   readonly environment: Readonly<NodeJS.ProcessEnv> = { ...process.env };
@@ -24,6 +24,7 @@ export class GuestProgram {
     readonly args: readonly string[],
   ) {}
 
+  /** Reads and translates a file. `asHost` runs that as code of Minos, with the real `process` and not the guest's. */
   sourceOf(file: string): Source {
     const source = this.#sources.get(file) ?? asHost(() => readSource(file));
     this.#sources.set(file, source);

@@ -33,7 +33,7 @@ function isDeclaredModule(file: string): boolean {
 /** Translates TypeScript by the rules of its tsconfig.json. */
 function translate(file: string, format: "cjs" | "esm"): string {
   const { outputFiles } = esbuild().buildSync({
-    // The default is the working folder of the time when esbuild was loaded, which may be gone.
+    // By default, esbuild uses the working folder of the time when it was loaded, which may have been removed since.
     absWorkingDir: process.cwd(),
     entryPoints: [file],
     outfile: `${file}.js`,

@@ -1,9 +1,12 @@
 // The simulated disk of one node. The files that the program writes live in memory, and outlive a kill. The program can
 // also read the machine's real files, such as its own code, but it never changes them.
 //
-// A power cut leaves each file as it was at its last sync. It leaves the names as they were at the last
-// sync of any file or folder, as a file system with one journal does. POSIX promises less, but
-// programs that rely on this are safe in practice. The journal may also have committed by itself, just before the cut.
+// A power cut leaves the content of each file as it was at that file's last sync. The names of all files and folders go
+// back to the last sync of anything on the disk, as on a file system with one journal. POSIX promises less, but
+// programs that rely on this are safe in practice. The journal may also have committed by itself just before the cut,
+// and then the names stay as they are.
+//
+// An "incarnation" is one life of the node's program, from its start to its exit or kill.
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { orElse } from "../../../common/index.js";
@@ -36,6 +39,7 @@ export class GuestDisk {
   readonly #entries = new Map<string, Entry>();
   /** For each path that has changed since the last sync: what it named then. A power cut restores these. */
   readonly #syncedEntries = new Map<string, Entry | undefined>();
+  /** The paths of the machine's real files that the program has read. */
   readonly #realFilesRead = new Set<string>();
   #starts = 0;
 
@@ -43,14 +47,16 @@ export class GuestDisk {
     private readonly node: NodeName,
     /** The disks of all nodes in the run, including this one. */
     private readonly all: readonly GuestDisk[],
-    /** The process id of every incarnation, for a copy of a disk. */
+    /** Set for a copy of a disk: the process id that each program on it gets. */
     private readonly fixedPid?: number,
   ) {
     this.home = join(root, node, "data");
     for (const path of [root, dirname(this.home), this.home]) this.#entries.set(path, "folder");
   }
 
-  /** Whether the program has looked for one of its own files. */
+  /**
+   * Whether the program has tried to read, or has asked about, a file that it has written, or has listed its folder.
+   */
   get seeksOwnFile(): boolean {
     const isSought = (path: string): boolean => this.sought.has(path) || this.sought.has(dirname(path) + sep);
     return [...this.#entries].some(([path, entry]) => entry !== "folder" && isSought(path));
@@ -125,7 +131,10 @@ export class GuestDisk {
     return content;
   }
 
-  /** What a program finds if it changes this path. A real file does not count, because it stems from another run. */
+  /**
+   * What a program finds if it changes this path. A real file counts as missing, because it was left by another run,
+   * such as one in real time. If the program has already read that real file, the run ends as "not simulated".
+   */
   findForChange(path: string): Entry | undefined {
     if (this.#realFilesRead.has(path)) refuse(`it reads and changes ${path}, which is left from before the run`);
     return this.#entries.get(path) ?? (realStats(path)?.isDirectory() === true ? "folder" : undefined);

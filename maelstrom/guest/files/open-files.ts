@@ -1,6 +1,6 @@
-// The file system calls of one incarnation: its file descriptors and its working folder, on top of the node's disk
-// (disk.ts). Calls fail with the errors of Linux. The module `fs` of a simulated program is built on these calls
-// (node/fs-sync.ts).
+// The file system calls of one "incarnation", which is one life of a simulated program: its file descriptors and its
+// working folder, on top of the node's disk (disk.ts). Calls fail with the errors of Linux. The module `fs` of a
+// simulated program is built on these calls (node/fs-sync.ts).
 //
 // Each call that changes the disk, or closes a written file, is a "step". A kill can be aimed just before a step, so it
 // can fall between the truncation and the write of one `writeFileSync`.
@@ -44,7 +44,7 @@ const canWrite = (flags: number): boolean => (flags & (O_WRONLY | O_RDWR)) !== 0
 
 export class OpenFiles {
   workingFolder: string;
-  /** By file descriptor. */
+  /** The open files, by file descriptor. Null marks a descriptor that was closed, and can be used again. */
   readonly #open: (OpenFile | null)[] = devices.map((target) => ({ target, flags: O_RDWR, position: 0 }));
   /** Is called before each step. It may end the incarnation. */
   onStep: (() => void) | null = null;
@@ -109,7 +109,8 @@ export class OpenFiles {
   }
 
   /**
-   * Reads bytes without copying them, so the next change may alter them. Without a position, uses and moves the file's.
+   * Reads bytes without copying them, so the next change to the file may alter them. If `position` is null, the read
+   * begins at the file's current position, and moves it.
    */
   read(fd: number, length: number, position: number | null): Buffer {
     const file = this.#fileOf(fd, "read");
@@ -174,7 +175,9 @@ export class OpenFiles {
     this.#create(to, entry === "folder" ? fail("EPERM", call) : entry, call);
   }
 
-  /** Removes a file, or a folder with all that it holds. Each name is one step, and the longest go first. */
+  /**
+   * Removes a file, or a folder with all that it holds. Each removal is one step, and a folder goes after its content.
+   */
   remove(path: string): void {
     if (this.#findForChange(path) === undefined) return;
     const paths = this.disk.tree(this.absolute(path)).map(([entryPath]) => entryPath);
@@ -209,7 +212,10 @@ export class OpenFiles {
     this.#assertGone(from);
   }
 
-  /** A real folder is still there after its simulated removal. The program would notice, so that is not simulated. */
+  /**
+   * Ends the run as "not simulated" if a removed path still exists. That happens for a real folder of the machine,
+   * which the simulation never removes.
+   */
   #assertGone(path: string): void {
     if (this.#findForChange(path) !== undefined) refuse(`it removes ${path}, which exists outside of the run`);
   }
@@ -222,8 +228,8 @@ export class OpenFiles {
   #openForWriting(path: string, flags: number): Content {
     const call = ["open", path] as const;
     this.#beginStep();
-    // With these flags the program depends on a real file that may be there. Reading it lets the disk refuse the
-    // change.
+    // With these flags, the result depends on whether the file exists, and a real file of that name may. `find` notes
+    // such a file as read, so that `#findForChange` then ends the run as "not simulated".
     if (flags & (O_RDWR | O_EXCL)) this.find(path);
 
     let entry = this.#findForChange(path);

@@ -1,5 +1,7 @@
-// The event loop of one incarnation. It plans the guest's timers, immediates and requests as events on the simulation's
-// clock, and gives each a turn (turn.ts) when it is due. While the guest is paused or busy, due tasks are held back.
+// The event loop of one "incarnation", which is one life of a simulated program (a "guest"). The loop plans the guest's
+// timers, immediates and requests to the thread pool as events on the simulation's clock. When such a task is due, it
+// gets a "turn": its callback runs, with all ticks and promises that follow from it (turn.ts). While the guest is
+// paused or busy, due tasks are held back.
 //
 // Computing takes no virtual time. But a program that waits in a loop for `Date.now()` to change would then never end.
 // So each reading of a clock moves the guest's own time a little ahead of the simulation's. A guest that is far ahead
@@ -53,8 +55,8 @@ const systemCallNs = 10_000;
 /** A guest whose own time is further ahead of the clock than this is busy. */
 const maxAheadNs = 20_000;
 /**
- * The time between two rounds of immediates. It grows with each round of an unbroken chain, or a program that polls
- * with `setImmediate` would nearly stop the clock.
+ * The time until the next "round", in which all waiting immediates run. It grows with each round whose immediates plan
+ * further ones. Otherwise a program that polls with `setImmediate` would nearly stop the clock.
  */
 const roundNs = { first: 2_000, growth: 50, max: 1_000_000 };
 
@@ -75,11 +77,17 @@ export class EventLoop {
 
   /** The guest's own time as of its last reading of a clock. */
   #ownNs = 0;
-  /** When a real process would have done the same work. Only a program that reads a clock has to wait for that. */
+  /**
+   * When a real process would have finished the guest's start and system calls so far. That time does not delay the
+   * guest by itself. But the next reading of a clock returns at least this time, so that the work seems to have taken
+   * it.
+   */
   #workedUntilNs = 0;
   /** When a real process would have reached its first line. */
   readonly #startedNs: number;
+  /** The random numbers for the length of the start, and of each reading of a clock. */
   readonly #jitter: Random;
+  /** The guest gets no task before this time, because its own time is ahead of the simulation's. */
   #busyUntilNs = 0;
   /** The due time of the last task that ran. */
   #lastDueNs = -1;
@@ -91,7 +99,7 @@ export class EventLoop {
   #immediates: Task[] = [];
   /** The task that runs the waiting immediates, unless another task comes first. */
   #round: Task | null = null;
-  /** The number of rounds in the current chain of immediates. */
+  /** How many rounds in a row have planned further immediates. */
   #rounds = 0;
 
   constructor(
@@ -125,7 +133,8 @@ export class EventLoop {
   }
 
   /**
-   * Like `readClockNs`, for a clock that outlives the process. Such a clock also shows how long the start has taken.
+   * Like `readClockNs`, but for a clock of the machine, such as `Date.now()`. A program can compare such a clock with
+   * readings from before its start, so the result also includes the time that Node.js needs to start.
    */
   readMachineClockNs(): number {
     this.#workedUntilNs = Math.max(this.#workedUntilNs, this.#startedNs);
@@ -194,7 +203,8 @@ export class EventLoop {
 
   resume(): void {
     this.#isPaused = false;
-    // Processes that are resumed together do not wake up in the same nanosecond.
+    // Real processes that are resumed together do not wake up in the same nanosecond. So each guest's clocks go on
+    // after its own small delay.
     this.#workedUntilNs = Math.max(this.#workedUntilNs, this.clock.nowNs + this.lateNs);
     this.clock.at(this.clock.nowNs, () => this.#runHeld());
   }
@@ -233,7 +243,7 @@ export class EventLoop {
   }
 
   #runOrHold(task: Task): void {
-    // The ticks and promises of Minos must be done before a turn begins.
+    // Run the waiting ticks and promises of Minos first. Otherwise they would run within the guest's turn.
     drain();
     if (this.isOver) return;
     if (this.#mustWait || this.#held.length > 0) this.#held.push(task);
@@ -253,8 +263,11 @@ export class EventLoop {
   }
 
   #runTask(task: Task): void {
-    // Tasks of equal time share a phase of Node.js's loop. Immediates run between two phases.
-    if (this.#round !== null && (task.dueNs !== this.#lastDueNs || task === this.#round)) this.#runRound(this.#round);
+    // Tasks with the same due time stand for one phase of Node.js's event loop, and immediates run between two phases.
+    // So the waiting immediates run first if this task begins a new phase, or if it is the one that was planned for
+    // them.
+    const beginsPhase = task.dueNs !== this.#lastDueNs;
+    if (this.#round !== null && (beginsPhase || task === this.#round)) this.#runRound(this.#round);
 
     this.#lastDueNs = task.dueNs;
     this.turn(task.run);

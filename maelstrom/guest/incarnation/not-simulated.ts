@@ -1,5 +1,6 @@
 // Only a part of Node.js is simulated. A program that needs more, such as a socket, cannot be judged in virtual time.
-// Its incarnation then ends as "not simulated", which makes the verdict unknown and never accuses the program.
+// Its "incarnation", the current life of its process, then ends as "not simulated". That makes the verdict unknown, and
+// never accuses the program.
 //
 // Libraries often import modules that they do not use. So a program may import anything, and gets stand-ins for the
 // missing functions. Only a call of one ends the incarnation.

@@ -1,5 +1,6 @@
-// A realm is a global object with its own `Object`, `Array` and so on. Each incarnation runs in a realm of its own, so
-// that nodes share no globals with each other or with Minos, whose realm is called the host's.
+// A realm is a global object with its own `Object`, `Array` and so on. Each "incarnation", which is one life of a
+// simulated program (a "guest"), runs in a realm of its own. So nodes share no globals with each other, or with Minos
+// (the "host").
 //
 // A new realm is costly, and V8 must optimize a program again in each. So a later incarnation gets the realm of an
 // ended one, unless the program has changed one of the language's own objects, such as `Array.prototype`.
@@ -51,7 +52,8 @@ export class Realm {
     for (const [name, hostClass] of hostClasses) this.#shareInstances(global[name] as ObjectConstructor, hostClass);
     // The base class of typed arrays has no global name. Serializers such as msgpackr recognize a Buffer by it.
     this.#shareInstances(Object.getPrototypeOf(global.Uint8Array), Object.getPrototypeOf(Uint8Array));
-    // `emit("error")` and `assert` ask whether a guest's error is an instance of the host's `Error`.
+    // `emit("error")` and `assert` are code of the host, and test errors with `instanceof` the host's `Error`. So the
+    // guest's errors are made to inherit from it.
     Object.setPrototypeOf(global.Error.prototype, Error.prototype);
 
     const builtIns = builtInNames.map((name) => global[name]).filter(isObject);
@@ -72,7 +74,10 @@ export class Realm {
     return this.#unchangedTests.every((isUnchanged) => isUnchanged());
   }
 
-  /** Gives fresh data from the host's realm the prototypes of this one, deeply. A strict comparison requires that. */
+  /**
+   * Changes the prototypes of a value that the host has just created, and of all that it holds, to those of this realm.
+   * Otherwise `assert.deepStrictEqual` would find it different from the guest's own values.
+   */
   adopt<Value>(value: Value): Value {
     const prototype = isObject(value) ? this.#prototypes.get(Object.getPrototypeOf(value)) : undefined;
     if (prototype === undefined) return value;

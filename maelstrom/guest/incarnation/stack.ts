@@ -1,6 +1,6 @@
-// Formats the stack traces of a guest so that they show only its own files. Programs put stack traces into their
-// messages, and the frames of Minos differ between a hunt and its replay. With those frames, the replay would not be
-// the same run.
+// Formats the stack traces of a simulated program (a "guest") so that they show only its own files. Programs put stack
+// traces into their messages, and the frames of Minos differ between a hunt and its replay. With those frames, the
+// replay would not be the same run.
 import type { SourceMap } from "node:module";
 
 /** Each file that a guest has loaded, with its source map if it was translated. */
@@ -25,6 +25,6 @@ function lineOf(site: NodeJS.CallSite): string {
   return `\n    at ${frame}`;
 }
 
-/** Serves as `Error.prepareStackTrace` during a guest's turn. */
+/** Serves as `Error.prepareStackTrace` while code of a guest runs (turn.ts). */
 export const guestStack = (error: Error, sites: NodeJS.CallSite[]): string =>
   Error.prototype.toString.call(error) + sites.map(lineOf).join("");

@@ -1,5 +1,5 @@
-// Switches between Minos, the host, and its guests, which all share one thread. A "turn" is one callback of a guest,
-// together with all ticks and promises that follow from it. Turns never overlap.
+// Switches between Minos (the "host") and the simulated programs (its "guests"), which all share one thread. A "turn"
+// is one callback of a guest, together with all ticks and promises that follow from it. Turns never overlap.
 //
 // Guests use the real queues of Node.js for ticks and promises, so the order is exactly that of Node.js. They also use
 // its real streams, which call members of the real `process`, such as `nextTick`. So those members are swapped for the
@@ -49,13 +49,16 @@ export function running(): Incarnation {
   return current;
 }
 
-/** Throws what Node.js throws for a callback that is no function. */
+/** Throws what Node.js throws for a callback that is no function, by handing that value to the real `nextTick`. */
 export function checkCallback(callback: unknown): asserts callback is Callback {
   if (typeof callback !== "function") hostNextTick(callback as Callback);
 }
 
-/** Calls a guest's function, unless its incarnation is over. What it throws is an uncaught exception. */
-export function guarded(callback: Callback, values: readonly unknown[] = []): void {
+/**
+ * Calls a guest's function, unless its incarnation is over. An error from that function does not reach the caller, and
+ * is handled as an uncaught exception of the guest's process.
+ */
+export function callGuestCode(callback: Callback, values: readonly unknown[] = []): void {
   const incarnation = running();
   if (incarnation.loop.isOver) return;
   try {
@@ -67,11 +70,11 @@ export function guarded(callback: Callback, values: readonly unknown[] = []): vo
 
 export function nextTick(callback: unknown, ...values: unknown[]): void {
   checkCallback(callback);
-  hostNextTick(guarded, callback, values);
+  hostNextTick(callGuestCode, callback, values);
 }
 
 function emit(event: string, ...values: unknown[]): boolean {
-  guarded(() => running().process.receiveHostEvent(event, values));
+  callGuestCode(() => running().process.receiveHostEvent(event, values));
   return true;
 }
 
@@ -90,6 +93,7 @@ function switchTo(incarnation: Incarnation | null): void {
   Error.prepareStackTrace = next.stack;
 
   current = incarnation;
+  // `turns` tells the watchdog of this thread when a guest runs, so that it can notice one that never returns.
   if (incarnation === null) turns.end();
   else turns.begin();
 }
@@ -99,7 +103,7 @@ export function takeTurn(incarnation: Incarnation, callback: Callback): void {
   if (current !== null) throw new Error("the turn of a simulated program begins inside of another");
   switchTo(incarnation);
   try {
-    guarded(callback);
+    callGuestCode(callback);
     drain();
   } finally {
     switchTo(null);

@@ -1,6 +1,7 @@
-// Decides what a guest gets when it loads a module of Node.js. A module that depends on neither time nor the outside
-// world, such as `path`, is the real one. Others, such as `fs`, are simulated in whole or in part. In all remaining
-// modules, each function ends the incarnation as "not simulated" (incarnation/not-simulated.ts).
+// Decides what a simulated program (a "guest") gets when it loads a module of Node.js. A module that depends on neither
+// time nor the outside world, such as `path`, is the real one. Others, such as `fs`, are simulated in whole or in part.
+// In all remaining modules, each function ends the guest's process (its "incarnation") as "not simulated"
+// (incarnation/not-simulated.ts).
 import { fileURLToPath } from "node:url";
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { deserialize } from "node:v8";

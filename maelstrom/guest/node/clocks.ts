@@ -1,11 +1,12 @@
 // The virtual versions of every clock that a program can read: `Date`, `performance.now`, `process.hrtime`, and the
-// date formats of `Intl`. All of them ask the event loop of the running incarnation for the time.
+// date formats of `Intl`. All of them ask the event loop of the simulated process that is running for the time.
 import { refusing, refusingObject } from "../incarnation/not-simulated.js";
 import type { Global } from "../incarnation/realm.js";
 import { running } from "../incarnation/turn.js";
 
 /**
- * The date at which each run begins. It lies in the future, because programs subtract recent dates from the present.
+ * The date at which each run begins. Some programs subtract a recent date from the present time, for instance to build
+ * ids. This date lies in the future, so that such a difference is positive.
  */
 const epochMs = Date.UTC(2030, 0, 1);
 /** The uptime of the simulated machine at the start of a run. */
@@ -18,7 +19,8 @@ const unixMs = (): number => Math.floor(unixMsOf(running().loop.readMachineClock
 export const machineNs = (): number => bootNs + running().loop.readMachineClockNs();
 
 /**
- * The start of the process. The offset keeps processes that are started together from beginning in the same nanosecond.
+ * When the process started. Adding `lateNs`, which each process draws for itself, keeps processes that are started
+ * together from beginning in the same nanosecond.
  */
 const originNs = (): number => running().loop.bornNs + running().loop.lateNs;
 
@@ -43,7 +45,8 @@ export const createPerformance = (): object => ({
   ...missingOfPerformance,
   now: uptimeMs,
   get timeOrigin() {
-    // With the origin, a program can turn `now` into a clock of the machine, so the time of the start must have passed.
+    // `timeOrigin + now()` is a reading of the machine's clock. Reading that clock here makes later calls of `now`
+    // include the time that Node.js needs to start, so that the sum agrees with `Date.now()`.
     running().loop.readMachineClockNs();
     return unixMsOf(originNs());
   },

@@ -1,5 +1,5 @@
 // The seeded versions of every source of random numbers that a program can use: `Math.random`, the module `crypto`, and
-// the global `crypto`. All of them draw from the random numbers of the running incarnation.
+// the global `crypto`. All of them draw from the random numbers of the simulated process that is running.
 import real from "node:crypto";
 import { partlySimulated, refusingObject } from "../incarnation/not-simulated.js";
 import { nextTick, running, type Callback } from "../incarnation/turn.js";
@@ -31,6 +31,7 @@ const randomBytes = (size: number): Buffer => randomFillSync(Buffer.alloc(size))
 /** A UUID of version 4, as in RFC 9562. */
 function randomUUID(): string {
   const bytes = randomBytes(16);
+  // These bits hold the version and the variant.
   bytes[6] = 0x40 | (bytes.readUInt8(6) & 0x0f);
   bytes[8] = 0x80 | (bytes.readUInt8(8) & 0x3f);
   return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");

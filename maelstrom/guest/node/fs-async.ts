@@ -25,6 +25,7 @@ function callLater(name: Name, first: unknown, ...rest: unknown[]): Promise<unkn
   const { loop, realm } = running();
   const file = fdOf(first);
   return new realm.global.Promise((resolve, reject) =>
+    // Of the short names, only `fsync` and `fdatasync` end with "sync".
     loop.request(name.endsWith("sync") ? syncNs : callNs, () => {
       try {
         resolve((syncCalls[`${name}Sync`] as Callback)(file, ...rest));
@@ -100,7 +101,8 @@ function withCallback(name: string, call: AsyncCall): Callback {
   const start = (...values: unknown[]): void => {
     const callback = name === "close" && values.length === 1 ? () => undefined : values.pop();
     checkCallback(callback);
-    // The callback runs in a tick, so that its own ticks come before its promises, and what it throws is no rejection.
+    // The callback runs in a tick, and not in the promise's handler. As in Node.js, the ticks that it plans then run
+    // before its promises, and an error that it throws is an uncaught exception and not a rejection.
     call(...(values as never[])).then(
       (result) => nextTick(callback, ...argumentsOf(result)),
       (error: unknown) => nextTick(callback, error),

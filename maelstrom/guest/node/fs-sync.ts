@@ -1,5 +1,5 @@
 // The synchronous functions of the simulated `fs`. Each accepts the many forms of arguments that Node.js allows, and
-// turns them into system calls on the incarnation's open files (files/open-files.ts).
+// turns them into system calls on the open files of the simulated process that is running (files/open-files.ts).
 import { constants, Dirent, Stats, type PathLike } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -36,7 +36,8 @@ export const optionsOf = (optionsArgument: OptionsArgument): Options =>
 
 function files(): OpenFiles {
   const incarnation = running();
-  // A simulated `process.exit` throws, so unlike a real one it lets `finally` blocks run. They must change no file.
+  // A simulated `process.exit` throws, so unlike a real one it lets `finally` blocks run. Those must not change a file,
+  // so each use of the files throws again once the process has ended.
   if (incarnation.loop.isOver) throw new Error("the process has ended");
   return incarnation.files;
 }

@@ -1,9 +1,10 @@
-// Fills a new realm with the globals that Node.js adds to the language, such as `setTimeout`, `process` and `URL`. As
-// with modules (builtins.ts), each is the real one, a simulated one, or a stand-in that ends the incarnation as "not
-// simulated".
+// Fills the global object (the realm) of a simulated program with what Node.js adds to the language, such as
+// `setTimeout`, `process` and `URL`. As with modules (builtins.ts), each global is the real one, a simulated one, or a
+// stand-in that ends the program's process as "not simulated". index.ts in the folder above defines "guest", "host" and
+// "incarnation".
 import { refusing } from "../incarnation/not-simulated.js";
 import { Realm, type Global } from "../incarnation/realm.js";
-import { asHost, checkCallback, guarded, running } from "../incarnation/turn.js";
+import { asHost, checkCallback, callGuestCode, running } from "../incarnation/turn.js";
 import { replaceClocks, uptimeMs } from "./clocks.js";
 import { mathRandom, webCrypto } from "./crypto.js";
 import { timers } from "./timers.js";
@@ -51,11 +52,11 @@ const withoutCollector = () => ({
 
 function installGlobals(global: Global): void {
   replaceClocks(global);
-  // Each emitter calls its listeners with `apply`. With a different one in each realm, V8 would recompile `emit`
-  // without end.
+  // All realms share the real `EventEmitter`, which calls its listeners with `apply`. If each realm had its own
+  // `apply`, V8 would optimize `emit` again and again. So all realms get that of the host.
   global.Function.prototype.apply = Function.prototype.apply;
   global.Math.random = mathRandom;
-  // Node.js 20 adds these only to its own realm.
+  // Node.js 20 defines these two symbols only in its main realm, so they are copied.
   for (const name of ["dispose", "asyncDispose"] as const) Reflect.set(global.Symbol, name, Symbol[name]);
 
   for (const name of ["wait", "waitAsync"]) Reflect.set(global.Atomics, name, refusing(`Atomics.${name}`));
@@ -75,7 +76,7 @@ function installGlobals(global: Global): void {
     structuredClone: (...values: [unknown]) => running().realm.adopt(structuredClone(...values)),
     queueMicrotask(callback: unknown) {
       checkCallback(callback);
-      void Promise.resolve(callback).then(guarded);
+      void Promise.resolve(callback).then(callGuestCode);
     },
   });
 }

@@ -1,6 +1,6 @@
-// The `process` object of a guest, and the ways in which an incarnation ends by itself: by `process.exit`, by an
-// uncaught error, by a signal, or because it has nothing left to wait for. Each follows the events and the exit codes
-// of Node.js.
+// The `process` object of a simulated program (a "guest"), and the ways in which one life of that program (an
+// "incarnation") ends by itself: by `process.exit`, by an uncaught error, by a signal, or because it has nothing left
+// to wait for. Each follows the events and the exit codes of Node.js.
 import { EventEmitter } from "node:events";
 import { isBuiltin } from "node:module";
 import { inspect, types } from "node:util";
@@ -24,8 +24,9 @@ class Process extends EventEmitter {
   exitCode: number | string | undefined;
 }
 
-// All other functions refuse, unless they are simulated below. `send` and `disconnect` are left out, because programs
-// test for them to learn whether they have a parent.
+// Each other function of the real `process` gets a stand-in that ends the guest as "not simulated", unless it is
+// simulated below. `send` and `disconnect` get none, because programs test for them to learn whether they have a
+// parent.
 for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(process))) {
   const isIpcMember = name === "send" || name === "disconnect";
   if (realMembers.test(name)) Reflect.set(Process.prototype, name, Reflect.get(process, name));
@@ -117,7 +118,7 @@ export class GuestProcess {
   /** Takes an event that Node.js sends to the real process during this guest's turn. */
   receiveHostEvent(event: string, values: readonly unknown[]): void {
     const [first] = values;
-    // Node.js sends these events only once in a thread, so a run that saw them could not be repeated.
+    // Node.js sends these events only once in a thread, so a run that saw them could not be repeated. They are dropped.
     if (event === "worker" || (event === "warning" && /^(Deprecation|Experimental)/.test(String(first)))) return;
 
     if (event === "warning") this.#report(`(node) ${String(first)}`);

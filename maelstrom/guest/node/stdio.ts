@@ -1,6 +1,6 @@
-// A guest's `process.stdin`, `process.stdout` and `process.stderr`, which behave as pipes, and its `console`. They are
-// real streams of Node.js. Every message of a run passes through them, so both directions have a fast path for the
-// common case.
+// The `process.stdin`, `process.stdout` and `process.stderr` of a simulated program, which behave as pipes, and its
+// `console`. They are real streams of Node.js. Every message of a run passes through them, so both directions have a
+// fast path for the common case.
 import { Console } from "node:console";
 import { Readable, Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
@@ -32,8 +32,8 @@ export class Input extends Readable {
   #feedsOnlyReadline(): boolean {
     const listeners = this.listeners("data");
     const listener = listeners.length === 1 ? listeners[0] : undefined;
-    // The listener of `readline` is known by a symbol in its source code. If Node.js renames that, programs only get
-    // slower.
+    // The listener of `readline` is recognized by a symbol in its source code. If Node.js renames that symbol, the
+    // input takes the ordinary path, which is only slower.
     if (listener !== this.#reader.listener)
       this.#reader = { listener, isReadline: String(listener).includes("[kNormalWrite]") };
     return this.#reader.isReadline && (this.readableEncoding ?? "utf8") === "utf8";
@@ -94,7 +94,8 @@ export class Output extends Writable {
   }
 
   /**
-   * `pipe` and `pipeline` never close the real standard output. They do close this stream, so it opens itself again.
+   * In Node.js, `pipe` and `pipeline` never close standard output. They do not recognize this stream as such, and close
+   * it. So it opens itself again after each close.
    */
   override end(...values: unknown[]): this {
     this.once("close", () => (this as unknown as { _undestroy(): void })._undestroy());

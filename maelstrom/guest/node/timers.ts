@@ -1,6 +1,6 @@
 // The simulated modules `timers` and `timers/promises`, which also supply the globals such as `setTimeout`. A timer is
-// a task on the event loop of the running incarnation. The objects behave as those of Node.js do, with `ref`, `unref`
-// and `refresh`.
+// a task on the event loop of the simulated process that is running. The objects behave as those of Node.js do, with
+// `ref`, `unref` and `refresh`.
 import { promisify } from "node:util";
 import type { Task } from "../incarnation/event-loop.js";
 import { checkCallback, running, type Callback } from "../incarnation/turn.js";
@@ -88,6 +88,7 @@ export class Timeout extends Handle {
     return super.close();
   }
 
+  /** Converts the timer to its id, and remembers it under that id, because `clearTimeout` may then get the number. */
   [Symbol.toPrimitive](): number {
     if (!this._destroyed) running().numberedTimers.set(this.#id, this);
     return this.#id;
