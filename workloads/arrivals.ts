@@ -18,7 +18,10 @@ export interface Arrival {
 }
 
 export interface ArrivalSource {
-  /** Queues all arrivals that are due by now. Arrivals continue past the end of the load only with `keepGoing`. */
+  /**
+   * Queues all arrivals that are due by now. They continue past the end of the load only with `keepGoing`, which the
+   * run loop sets while a late fault still needs a load.
+   */
   advance(nowMs: number, keepGoing: boolean): void;
 
   /** Takes the earliest due arrival that one of these threads can serve, or null. */
@@ -66,7 +69,10 @@ export class OpenLoop implements ArrivalSource {
   nextMs: number;
   dropped = 0;
 
-  /** `burst` operations arrive at once. Arrivals that find `limit` others in the backlog are dropped and counted. */
+  /**
+   * `meanGapMs` is the mean time between two operations, and `endMs` the end of the load. `burst` operations arrive at
+   * once. An arrival that finds `limit` others in the backlog is dropped and counted.
+   */
   constructor(
     readonly random: Random,
     readonly meanGapMs: number,
@@ -186,7 +192,7 @@ export class Saturation implements ArrivalSource {
   }
 
   completed(): void {
-    // Threads become free one at a time, so a burst goes on with the next one.
+    // A completion changes nothing here. The thread is free again, and `take` gives it the next operation.
   }
 
   get nextMs(): number | null {

@@ -17,8 +17,8 @@ const wholeNumberPattern = /^-?\d+$/;
 const parseTotal = (text: string): number | null => (wholeNumberPattern.test(text) ? Number(text) : null);
 
 /**
- * Derives a history of `add` and `get` from the operations on the store. Omits each cas that certainly failed.
- * `parseCount` finds the count in the content of an object, and returns null if the object is no counter.
+ * Derives a history of `add` and `get` from the operations on the store. A cas that certainly changed nothing gives no
+ * `add`. `parseCount` finds the count in the content of an object, and returns null if the object is no counter.
  */
 export function counterHistory(operations: Iterable<Operation>, parseCount = parseTotal): readonly Operation[] {
   return transitionsOf(operations, parseCount)
@@ -67,7 +67,7 @@ export const counter: Workload = objectWorkload({
         return total === null ? null : objectText(objectId, `${total + amount}`);
       };
 
-      // Half of the tasks skip the read, and expect the value that was last seen.
+      // Half of the tasks skip the read: their first cas expects the value in `known`, the last answer for this key.
       return swap(key, add, random.chance(0.5) ? known : null);
     };
   },

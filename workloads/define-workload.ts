@@ -229,9 +229,11 @@ function createLoad(definition: WorkloadDefinition, { keys, options, seed, numbe
 
   const countsByKey = new Map(keys.map((key) => [key, 0]));
   let count = 0;
-  /** The operations of a burst get one key. Otherwise they would hardly overlap on a fast system. */
+  /** The time and the key of the last arrival. */
   let burst: { readonly intendedMs: number; readonly key: string } | null = null;
 
+  // The operations of a burst, which are due at the same time, all get one key. With different keys, they would hardly
+  // ever overlap on a key of a fast system.
   const drawKey = (intendedMs: number): string => {
     if (burst?.intendedMs !== intendedMs || numberOption("burst") === 1)
       burst = { intendedMs, key: pick(choices, keys) };

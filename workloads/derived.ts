@@ -10,7 +10,10 @@ import { all, linearizable, resultOf, unknownReason, type Checker, type CheckerR
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
 import type { Transition } from "./objects.js";
 
-/** Adds the check that the keys which hold the objects are linearizable registers. `minos check` repeats only that. */
+/**
+ * Combines a checker with the check that the keys which hold the objects are linearizable registers. The combination
+ * names the model of registers, so `minos check` repeats only that second check on a stored history.
+ */
 export const overRegisters = (checker: Checker): Checker => ({
   ...all(linearizable("cas-register"), checker),
   model: "cas-register",
@@ -26,8 +29,9 @@ function outcomeOf(attempts: readonly Attempt[]): Outcome {
 }
 
 /**
- * Merges attempts into one operation. The operation lasts from the first call that may have worked to the return
- * of the attempt that did. Throws if there is no attempt.
+ * Merges the attempts at one derived operation into that operation, which gets the function, the input and the output
+ * in `call`. It lasts from the call of the first attempt that may have taken effect, to the return of the attempt that
+ * did. Throws if there is no attempt.
  */
 export function derivedOf(
   attempts: readonly Attempt[],

@@ -5,7 +5,7 @@
 import { isRefusedCas, isTransaction, keysWritten, type Effect } from "../checker/index.js";
 import { canonical, fieldOf, type JsonValue, type Operation, type Sequence } from "../history/index.js";
 
-/** The search around an operation looks at this many others at most. What lies further away counts as absent. */
+/** `nearest` looks at this many operations at most. A match that lies further away is not found. */
 const maxDistance = 2_000;
 
 /** Finds the nearest operation on the same key that matches. The direction -1 searches backwards, and 1 forwards. */
@@ -30,20 +30,24 @@ export const precedes = (first: Operation | undefined, second: Operation): first
 const holdsSomething = (value: JsonValue): boolean =>
   value !== null && (typeof value !== "object" || Object.values(value).some(holdsSomething));
 
-/** The effect of a function that finds nothing if it answers null, an empty list, or a map of empty lists. */
+/**
+ * The effect of a function that reads: it returned something other than null, an empty list, or a map of empty lists.
+ * `noun` says in messages what it should return, such as "a value".
+ */
 export const returns = (noun: string): Effect => ({
   did: `returned ${noun}`,
   isIn: ({ output }) => holdsSomething(output),
 });
 
-/** The effect of a function that answers `false` or `null` if it refuses. `did` names the effect in messages. */
+/** The effect of a function that answers `refusal` when it does nothing. `did` names the effect in messages. */
 export const unlessAnswer = (refusal: false | null, did: string): Effect => ({
   did,
   isIn: ({ output }) => output !== refusal,
 });
 
 /**
- * The effect of cas. A cas may rightly miss for a long time, so it is due only if it expects the latest put's value.
+ * The effect of cas: it swapped the value. Under contention, a correct system may refuse many cas in a row. So a cas
+ * only should have had an effect if it expects the value of the last put before it, and that put was acknowledged.
  */
 export const swaps: Effect = {
   did: "swapped a value",

@@ -6,6 +6,7 @@ import { getOf, type Generator, type GeneratorStep } from "./generator.js";
 /** The delay before a request that was not answered `ok` is sent again. */
 export const retryAfterMs = 100;
 
+/** A `get` for each of the keys. */
 export const getsOf = (keys: readonly JsonValue[]): readonly ClientRequest[] => keys.map(getOf);
 
 /** The step that sends a request of the final reads. */

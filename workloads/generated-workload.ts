@@ -88,15 +88,19 @@ export function generatedWorkload(
   };
 }
 
-/** Waives the test-strength requirements that count the reads which could detect a stale value. */
+/**
+ * Waives the two test-strength requirements on "exposing" reads, which are reads that could have shown a stale value.
+ * The result goes into `Workload.requirementsBeyond`, and `reason` says why the workload cannot meet them.
+ */
 export const withoutStaleReads = (reason = "Minos can test the detection of stale values only on a register") => ({
   exposing_read_share: reason,
   exposing_reads_near_faults: reason,
 });
 
 /**
- * Returns the next step of a load that ends at `endMs`. An operation from `continueTask` comes first, because it needs
- * no arrival. Otherwise `choose` turns a due arrival into an operation. If nothing is due, the load waits.
+ * Returns the next step of a load that ends at `endMs`. `continueTask` may return the next request of a task that has
+ * already begun (task-load.ts). Such a request comes first, because it needs no arrival. Otherwise `choose` turns a due
+ * arrival (arrivals.ts) into an operation. If nothing is due, the load waits.
  */
 export function nextStep(
   arrivals: ArrivalSource,
@@ -120,8 +124,8 @@ export function nextStep(
 }
 
 /**
- * Whether a thread is kept for reads, as the first thread of each node is if every node has several. Writes hang on an
- * isolated leader, so without this rule no thread would be left to get a stale value from it.
+ * Whether a thread only reads. The first thread of each node does, provided that every node has at least two threads.
+ * Writes hang on an isolated leader, so without this rule no thread would be left to read a stale value from it.
  */
 export function isReadOnlyThread(
   thread: number,
@@ -134,7 +138,8 @@ export function isReadOnlyThread(
 
 /**
  * Picks one of the free `threads` for a read. First draws a node among those with a free thread, if possible not
- * `avoidedNode`. Then takes that node's read-only thread if it is free, or else any other. Nodes are indices.
+ * `avoidedNode`. Then takes that node's read-only thread if it is free, or else a random one of its free threads. A
+ * node is given by its index in `options.nodes`.
  */
 export function pickReader(
   threads: readonly number[],

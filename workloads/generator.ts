@@ -10,8 +10,8 @@ export interface GeneratorContext {
   /** The threads without an open operation, in ascending order. With n nodes, thread t is pinned to node t mod n. */
   readonly freeThreads: readonly number[];
   /**
-   * True while late faults are active or pending after the time limit. A timed load continues until
-   * this is false, so that no fault hits an idle system.
+   * True while a fault is still in force or yet to come, although the time limit has passed. A load with a time limit
+   * continues until this is false, so that no fault hits an idle system.
    */
   readonly keepGoing?: boolean;
   /** True while a fault asks for a moment without writes. A load may ignore this. */
@@ -56,4 +56,5 @@ export interface Generator {
   droppedArrivals?(): number;
 }
 
+/** The request that reads a key. */
 export const getOf = (key: JsonValue): ClientRequest => ({ function: "get", key, input: null });

@@ -2,7 +2,7 @@
 // a hash. The first few names might leave a group idle, so names are skipped until all groups have an equal share.
 import type { GroupLayout, JsonValue } from "../cluster/index.js";
 
-/** How many names to try. A system that maps none of them to some group has a bug. */
+/** A search for keys gives up after this many names. A system that assigns none of them to some group has a bug. */
 const maxCandidates = 100_000;
 
 /**

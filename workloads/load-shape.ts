@@ -84,8 +84,9 @@ export function arrivalsOf(random: Random, options: WorkloadOptions, burst = 1):
     return new ClosedLoop(random, meanPauseMs, concurrency, rate);
   }
 
-  // With a backlog of one per thread, an arrival starts at most about one operation late.
-  return new OpenLoop(random, 1000 / ratePerS, timeLimitMs, concurrency, rate, burst);
+  // The backlog holds one arrival for each thread, so an arrival waits at most about as long as one operation takes.
+  const maxBacklog = concurrency;
+  return new OpenLoop(random, 1000 / ratePerS, timeLimitMs, maxBacklog, rate, burst);
 }
 
 /** In the distribution `hot`, this share of the keys is hot. The hot keys are the first in the list. */

@@ -13,16 +13,20 @@ import { chainsOf } from "./keys.js";
 import { objectWorkload } from "./object-workload.js";
 import { parseNumber, objectText, swap, swapsWithEffect, transitionsOf, type Change, type Steps } from "./objects.js";
 import { wholeNumber } from "./options.js";
-import { checkRising } from "./rising.js";
+import { checkRising, type Observation } from "./rising.js";
 import type { Workload } from "./workload.js";
 
-/** Raises each key to a new version. Stops at a key that has it or a higher one, and at an answer other than `ok`. */
+/**
+ * Raises the keys of a chain to a new version, one after another. Stops at a key that already has this version or a
+ * higher one, and at an outcome other than `ok`.
+ */
 function* raise(keys: readonly string[], version: number): Steps {
   let chainObjectId: number | null = null;
   const change: Change = ({ objectId, content }) => {
     if ((parseNumber(content) ?? Infinity) >= version) return null;
 
-    // All keys of a chain are created with one object id. After a late put, a key has another id, and is left alone.
+    // All keys of a chain are created with one object id (objects.ts). A put that takes effect late may give one key
+    // another id. That key no longer belongs to the chain, so the writer stops there.
     chainObjectId ??= objectId;
     return objectId === chainObjectId ? objectText(objectId, `${version}`) : null;
   };
@@ -40,12 +44,13 @@ function judgeChains(chains: readonly (readonly string[])[], run: Recorded): Che
     for (const [position, key] of keys.entries()) locations.set(key, { chain, position });
   }
 
-  const observations = transitionsOf(sequencesOf(run).operations, parseNumber).flatMap((transition) => {
+  const observations: Required<Observation>[] = [];
+  for (const transition of transitionsOf(sequencesOf(run).operations, parseNumber)) {
     const [key, objectId] = transition.object;
     const location = locations.get(key);
-    if (location === undefined || transition.effect !== "done") return [];
-    return { ...transition, object: [location.chain, objectId] as const, position: location.position };
-  });
+    if (location === undefined || transition.effect !== "done") continue;
+    observations.push({ ...transition, object: [location.chain, objectId], position: location.position });
+  }
   const rising = checkRising("monotonic", "stale read", "at version", observations);
 
   const raised = swapsWithEffect(observations, "done").length;
@@ -71,7 +76,7 @@ export const monotonic: Workload = objectWorkload({
     name: "monotonic",
     question: "whether each answer is at least as new as what the key, or a later key of its chain, had already shown",
     check(run) {
-      // A stored history does not name its chains, so each key stands alone there.
+      // A stored history does not say which keys form a chain, so there each key counts as a chain of its own.
       const usedKeys = keysIn(sequencesOf(run).operations).map(({ key }) => key);
       const keys = run.setup?.keys ?? usedKeys.filter((key) => typeof key === "string");
       const chainLength = Number(run.setup?.options["chain_keys"] ?? 1);

@@ -58,6 +58,7 @@ function parseGuarded(text: string): Guarded | null {
 const lockText = ({ token, owner }: Lock): string => `${token}:${owner}`;
 const guardedText = ({ token, count }: Guarded): string => `${token},${count}`;
 
+/** A read of a lock, or a cas that tried to change it. */
 type LockStep = Transition<Lock>;
 
 const isAcquire = ({ from, to }: LockStep): boolean => from.owner === "" && to.owner !== "";
@@ -65,7 +66,8 @@ const isAcquire = ({ from, to }: LockStep): boolean => from.owner === "" && to.o
 const isRelease = ({ from, to }: LockStep): boolean => from.owner !== "" && to.owner === "";
 
 /**
- * The time in which an owner surely held a lock: from its acquire's return to the first call that may have released it.
+ * The time in which an owner surely held a lock: from the return of the cas that acquired it, to the call of the first
+ * cas that may have released it.
  */
 interface Holding {
   readonly acquire: LockStep;
@@ -98,6 +100,7 @@ function heldDuring(holdings: readonly Holding[], { callNs, returnNs }: Operatio
   return holding !== undefined && (returnNs ?? Infinity) < holding.untilNs ? holding : null;
 }
 
+/** The most violations to report for one lock. */
 const maxShown = 5;
 
 /** The last part of a violation's fingerprint, by the class of the violation. */
@@ -107,7 +110,7 @@ const fingerprintEnds = {
   "stale read": "owner not seen",
 } as const;
 
-/** Finds up to five cases of two owners at once, or of a read that missed the owner. */
+/** Finds the cases in which one lock had two owners at once, or in which a read missed its owner. */
 function checkLock(steps: readonly LockStep[]): readonly Violation[] {
   const violations: Violation[] = [];
   const report = (kind: keyof typeof fingerprintEnds, operation: Operation, remark: string, acquire: Operation) => {
@@ -180,7 +183,10 @@ interface Sighting {
  */
 type IsOverdue = (text: string, seenMs: number) => boolean;
 
-/** Acquires a lock, reads it back, writes the guarded key, and releases the lock. */
+/**
+ * The steps of one client: it acquires a lock as `owner`, reads it back, writes the guarded key, and releases the lock.
+ * `guardedKey` is null if the lock has no such key, or if that key has not been created yet.
+ */
 function* underLock(lockKey: string, guardedKey: string | null, owner: string, isOverdue: IsOverdue): Steps {
   /** The lock as this client's last cas leaves it. */
   let written = { objectId: 0, token: 0, owner: "" };
@@ -245,6 +251,7 @@ export const mutex: Workload = objectWorkload({
       const lockIndex = Math.floor(keys.indexOf(key) / 2) * 2;
       const [lockKey = key, guardedKey] = keys.slice(lockIndex, lockIndex + 2);
       clientCount += 1;
+      // A lock that has not been created yet cannot be taken, so the task is a single read.
       if (!objects.has(lockKey)) return [getOf(key)].values();
 
       const isOverdue: IsOverdue = (text, seenMs) => {

@@ -18,14 +18,16 @@ import { share, type OptionDeclaration } from "./options.js";
 import { TaskLoad, type Task, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
 
-/** The requests of one task: either `Steps`, which depend on the answers, or a fixed list. */
-type Program = Iterator<ClientRequest, unknown, Answer>;
+/** Yields the requests of one task. It is either `Steps`, whose requests depend on the answers, or a fixed list. */
+type TaskRequests = Iterator<ClientRequest, unknown, Answer>;
 
 /**
- * Changes the object that is stored in `keys`. `key` is the first of them, and `known` the last answer for that key.
+ * Returns the requests that change the object which is stored in `keys`. `key` is the first of those keys. `known` is
+ * the last answer that any client got for `key`, with which a writer may skip its read.
  */
-type Writer = (key: string, known: Answer | null, keys: readonly string[]) => Program;
+type Writer = (key: string, known: Answer | null, keys: readonly string[]) => TaskRequests;
 
+/** What sets one of these workloads apart. `native` is its native form, if it has one (native/form.ts). */
 interface Specification extends Pick<Workload, "name" | "description" | "prefers" | "native"> {
   /** The default share of tasks that only read. */
   readonly readShare: number;
@@ -41,7 +43,7 @@ interface Specification extends Pick<Workload, "name" | "description" | "prefers
    * the workload waives the requirement of concurrent operations.
    */
   readonly isContended?: true;
-  /** Called once for each run. */
+  /** Creates the writer of one run. */
   writer(context: LoadContext & { readonly random: Random; readonly objects: Objects }): Writer;
 }
 
@@ -75,9 +77,9 @@ export function objectWorkload(specification: Specification): Workload {
   });
 }
 
-/** Runs a program until it ends, or until a step is not `ok`. `onAnswer` gets null for such a step. */
-function taskOf(program: Program, onAnswer: (answer: Answer | null, key: JsonValue) => void): Task {
-  const first = program.next();
+/** Creates a task that sends the requests until they end, or until one is not `ok`. `onAnswer` then gets null. */
+function taskOf(requests: TaskRequests, onAnswer: (answer: Answer | null, key: JsonValue) => void): Task {
+  const first = requests.next();
   if (first.done === true) throw new Error("a task needs at least one step");
 
   return {
@@ -85,7 +87,7 @@ function taskOf(program: Program, onAnswer: (answer: Answer | null, key: JsonVal
     after(reply, step, nowMs) {
       const answer = answerOf(reply, step, nowMs);
       onAnswer(answer, step.key);
-      const next = answer === null ? null : program.next(answer);
+      const next = answer === null ? null : requests.next(answer);
       return next === null || next.done === true ? null : next.value;
     },
   };
@@ -100,7 +102,7 @@ interface StoredObject {
 /** Creates the objects of a run, tracks which exist, and draws the tasks that read and change them. */
 class Objects implements TaskSource {
   readonly #objects: readonly StoredObject[];
-  /** The last answer with a text, for each key. */
+  /** For each key: the last answer that showed a string, as a stored object is. */
   readonly #lastAnswers = new Map<JsonValue, Answer>();
   readonly #pick: (objects: readonly StoredObject[]) => StoredObject;
   readonly #writer: Writer;
@@ -130,7 +132,10 @@ class Objects implements TaskSource {
     return this.#objects.some(({ keys, state }) => state === "created" && keys.includes(key));
   }
 
-  /** Reads the keys of an object in reverse order. Begins at the key that was just written, or else at the last one. */
+  /**
+   * Creates a task that reads the keys of an object in reverse order. It begins at `written`, a key that was just
+   * written. If that is null, it reads all keys of a random object.
+   */
   read(written: JsonValue | null): Task {
     const isWritten = (key: string): boolean => key === written;
     const { keys } = this.#objects.find((object) => object.keys.some(isWritten)) ?? this.#pick(this.#objects);
@@ -164,9 +169,9 @@ class Objects implements TaskSource {
     });
   }
 
-  /** Runs a program, and remembers what its answers show, so that later writers can skip their read. */
-  #recordingTask(program: Program): Task {
-    return taskOf(program, (answer, key) => {
+  /** Creates a task that also remembers what its answers show, so that later writers can skip their read. */
+  #recordingTask(requests: TaskRequests): Task {
+    return taskOf(requests, (answer, key) => {
       if (typeof answer?.seen === "string") this.#lastAnswers.set(key, answer);
     });
   }

@@ -40,7 +40,10 @@ export interface Answer {
   readonly atMs: number;
 }
 
-/** A client's program. Each `yield` sends a request and gives its answer. Any other outcome than `ok` ends it. */
+/**
+ * The requests of one client, written as a JavaScript generator. Each `yield` sends a request and evaluates to its
+ * answer. After any other outcome than `ok`, the generator is not resumed.
+ */
 export type Steps<Result = void> = Generator<ClientRequest, Result, Answer>;
 
 export const casOf = (key: string, expected: JsonValue, next: JsonValue): ClientRequest => ({
@@ -49,13 +52,13 @@ export const casOf = (key: string, expected: JsonValue, next: JsonValue): Client
   input: { expected, new: next },
 });
 
-/** Returns the string that replaces the object, or null for no change. `seenMs` is the time of its answer. */
+/** Returns the string that replaces the object, or null for no change. `seenMs` is when the client saw the object. */
 export type Change = (object: ObjectText, seenMs: number) => string | null;
 
 /**
- * Reads a key and applies `change` by cas; returns whether it did. With `known`, an earlier answer for the key, the
- * read is skipped. Retries only after a mismatch: after an indeterminate operation, a second cas could apply the change
- * twice.
+ * Reads a key and applies `change` by cas. Returns whether it did. With `known`, an earlier answer for the key, the
+ * read is skipped. The cas is retried only after a mismatch, with the value that the mismatch showed. After an
+ * indeterminate outcome, a second cas could apply the change twice.
  */
 export function* swap(key: string, change: Change, known: Answer | null = null): Steps<boolean> {
   const casAfter = ({ seen, atMs }: Answer): ClientRequest | null => {
@@ -115,10 +118,16 @@ export function transitionsOf<State>(
   const transitions: Transition<State>[] = [];
   for (const operation of operations) {
     const { function: name, key, input, output, outcome } = operation;
-    const add = (isRead: boolean, effect: Transition<State>["effect"], ...values: (JsonValue | undefined)[]): void => {
-      const [before, after] = values.map(parseObject);
-      // A cas that replaces an object with a new one is a transition of neither.
-      if (before == null || after?.objectId !== before.objectId) return;
+    const add = (
+      isRead: boolean,
+      effect: Transition<State>["effect"],
+      valueBefore: JsonValue | undefined,
+      valueAfter: JsonValue | undefined,
+    ): void => {
+      const before = parseObject(valueBefore);
+      const after = parseObject(valueAfter);
+      // Values that are no objects give no transition. Nor does a cas that replaces an object by one with another id.
+      if (before === null || after?.objectId !== before.objectId) return;
 
       const from = stateOf(before.content);
       const to = stateOf(after.content);

@@ -12,7 +12,8 @@ import { once, TaskLoad, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "./generator.js";
 
-// `reads` is left out here, because only the drain calls `is-empty`. During the load, dequeues take the place of reads.
+// The workload does not declare `is-empty` among its `reads`, because only the drain calls it. During the load,
+// dequeues take the place of reads.
 const { functions, signatures } = declareFunctions({
   enqueue: plainWrite("enqueue"),
   dequeue: { effect: returns("a message"), buffered: true, stores: () => [], answer: answersValue },
@@ -61,7 +62,10 @@ export const queue: Workload = generatedWorkload(
   },
 );
 
-/** The pause after a queue was not empty. The system gets time to take messages back from dead consumers. */
+/**
+ * The pause after a round in which the queue was not empty. It gives the system time to take messages back from dead
+ * consumers.
+ */
 const retryAfterMs = 250;
 
 /**

@@ -1,4 +1,4 @@
-// Tells the operations that write from those that only read.
+// Helpers that distinguish the operations which write from those which only read.
 import { isRefusedCas, keysWritten } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
 import { transactionFunction, type Operation } from "../history/index.js";

@@ -1,5 +1,6 @@
 // The generator of the register workloads. For each arrival it chooses a get, a put or a cas, and a key and a thread
-// for it. register.ts explains why the load looks as it does. Three terms recur here:
+// for it. (An arrival is the moment at which an operation is due. A "burst" is several arrivals at once, which all go
+// to one key.) register.ts explains why the load looks as it does. Three more terms recur here:
 //
 // - A key with a "small domain" takes only a few values, such as A, B and C. All other keys get unique numbers.
 // - A "follow-up" is a read of a key that was just written, through another node than the write.
@@ -23,11 +24,11 @@ export interface RegisterShape {
   readonly name: string;
   /** The values of a small-domain key, in the order in which cas cycles through them. */
   readonly domain: readonly string[];
-  /** The chance that a cas expects the newest value. The others cause mismatches on purpose. */
+  /** The chance that a cas expects the newest known value. Otherwise it expects a random one, to provoke a mismatch. */
   readonly expectNewest: number;
   /**
-   * The option with the chance that a client changes nodes before an operation. After an error it always does. Without
-   * this option, each client stays on its node.
+   * The option that gives the chance that a client "roams", that is, changes nodes before an operation. After an error
+   * it always does. Without this option, each client stays on its node.
    */
   readonly roam?: OptionDeclaration;
   /** The option with the number of operations after which a key retires. Without this option, no key does. */
@@ -74,6 +75,7 @@ export class RegisterLoad implements Generator {
   /** All keys, including the retired ones. */
   readonly #byKey: Map<JsonValue, KeyState>;
   readonly #retired: KeyState[] = [];
+  /** The acknowledged writes that wait for a follow-up, each with the index of the node that took it. */
   readonly #followUps: { readonly state: KeyState; readonly node: number }[] = [];
   readonly #numberOption: NumberOption;
   readonly #options: WorkloadOptions;
@@ -100,7 +102,7 @@ export class RegisterLoad implements Generator {
 
     const small = smallDomainKeys(keys, options, numberOption("small_domain_share"));
     this.#activeKeys = keys.map((key, index) => {
-      // Stagger the counts, so that the keys do not all retire at once.
+      // Each key starts with another count of operations, so that the keys do not all retire at once.
       const used = shape.retire === undefined ? 0 : Math.floor((index * numberOption(shape.retire.name)) / keys.length);
       return { ...newKeyState(key, small.has(key)), operations: used };
     });
@@ -131,15 +133,16 @@ export class RegisterLoad implements Generator {
       return this.shape.roam === undefined ? operation : { ...operation, ...this.#roam(thread, this.shape.roam) };
     };
 
-    // One number decides the function: the range from 0 to 1 has the share of get, then that of cas, then that of put.
+    // One random number from 0 to 1 decides the function. Below `read_share` it gives a get, within the next
+    // `cas_share` a cas, and above that a put.
     const draw = random.unit();
     const readShare = this.#numberOption("read_share");
     const writers = freeThreads.filter((thread) => !isReadOnlyThread(thread, this.#options));
     const unwritten = this.#isAllWritten ? undefined : this.#activeKeys.find((state) => !state.written);
     this.#isAllWritten = unwritten === undefined;
 
-    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most
-    // likely.
+    // If only read-only threads are free, the operation becomes a read even if a write was drawn. The other threads
+    // probably hang in writes then, which is just when a stale read is most likely.
     const wantsRead = unwritten === undefined && draw < readShare;
     if (writers.length === 0 || wantsRead) {
       const wantsFollowUp = burstKey === null && random.chance(this.#numberOption("follow_up_share"));
@@ -154,7 +157,7 @@ export class RegisterLoad implements Generator {
       return plan(thread, unwritten, "put", this.#valueToPut(unwritten));
     }
 
-    // The key of a burst may be retired, and is then not written.
+    // A write stays on the key of its burst, unless that key has retired.
     const staysOnBurstKey = burstKey !== null && this.#activeKeys.includes(burstKey);
     const state = staysOnBurstKey ? burstKey : this.#pick(random, this.#activeKeys);
     const wantsCas = draw < readShare + this.#numberOption("cas_share");

@@ -1,4 +1,5 @@
-// Registers: get, put and cas over several keys. Each kind of wrong answer leaves a trace.
+// The workloads on registers: get, put and cas over several keys. The load is designed so that each kind of bug shows
+// in the history:
 //
 // - Some keys get unique values, so a read identifies its write. A lost, stale or resurrected
 //   write cannot hide behind an equal value.
@@ -61,7 +62,8 @@ function registerWorkload(specification: RegisterSpecification): Workload {
     },
     table,
     (loadContext) => {
-      // A model that ignores real time compares the reads of a process with its own writes, so each must make both.
+      // Under a consistency model that ignores real time, the checker compares the reads of a process with its own
+      // writes. So each thread must do both, and none is kept for reads only.
       const allThreadsWrite = allowsStaleReads(loadContext.options.consistency);
       const options = allThreadsWrite ? { ...loadContext.options, allThreadsWrite } : loadContext.options;
       const numberOption = withCasShare(loadContext.numberOption);

@@ -51,7 +51,10 @@ export const builtInSignatures: Signatures = new Map([
   ...[...workloads.values()].flatMap((workload) => [...((workload.native ?? workload).signatures ?? [])]),
 ]);
 
-/** The signatures of a run. What a workload declares of a function adds to what Minos knows of that name. */
+/**
+ * The signatures (signatures.ts) of all functions in a run. If a workload declares a function that Minos already knows,
+ * the fields that it gives replace the built-in ones, and the other fields stay.
+ */
 export function signaturesOf({ signatures = new Map() }: Pick<Workload, "signatures">): Signatures {
   const merged = new Map(builtInSignatures);
   for (const [name, signature] of signatures) merged.set(name, { ...builtInSignatures.get(name), ...signature });

@@ -5,7 +5,7 @@ import { describeAnswers, groupBy, violationAt, type Violation, type ViolationCl
 import type { Transition } from "./objects.js";
 
 /** An operation that saw or raised the number of an object. Observations of different objects are not compared. */
-interface Observation extends Transition<number> {
+export interface Observation extends Transition<number> {
   /**
    * For an object with several keys, the position of this key. Default: 0. Keys are raised in the order of their
    * positions, so a number that is seen here is also a lower bound for all lower positions.
@@ -13,7 +13,7 @@ interface Observation extends Transition<number> {
   readonly position?: number;
 }
 
-/** An observation, and the one with the highest number among those that had returned before its call. */
+/** An observation, and its lower `bound`: the observation with the highest number that had returned before its call. */
 interface Comparison {
   readonly observation: Observation;
   readonly bound: Observation;
@@ -28,8 +28,9 @@ interface RisingResult {
 const maxViolationsPerObject = 5;
 
 /**
- * Reports the observations that saw too low a number, as violations of the class `kind`. Only operations that took
- * effect count. `numberLabel` stands before the number in a message, such as "with token".
+ * Reports the observations that saw too low a number, as violations of the class `kind` by the checker named `checker`.
+ * Only operations that certainly took effect count. `numberLabel` stands before the number in a message, such as "with
+ * token".
  */
 export function checkRising(
   checker: string,
@@ -70,7 +71,7 @@ function comparisonsOf(observations: readonly Observation[]): readonly Compariso
   for (const observation of byCall) {
     for (; returnIndex < byReturn.length; returnIndex += 1) {
       const answered = byReturn[returnIndex];
-      // Operations that touch in time count as concurrent.
+      // An operation that returns at the very time of the call counts as concurrent, and gives no bound.
       if (answered === undefined || returnNsOf(answered) >= observation.operation.callNs) break;
 
       const position = answered.position ?? 0;

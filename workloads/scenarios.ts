@@ -18,7 +18,7 @@ import {
   type Recorded,
 } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
-import { toArray, type Operation } from "../history/index.js";
+import { toArray, type JsonValue, type Operation } from "../history/index.js";
 import { finalReads, getsOf, retryAfterMs } from "./final-reads.js";
 import { getOf, type Generator, type GeneratorStep } from "./generator.js";
 import { casOf } from "./objects.js";
@@ -31,21 +31,40 @@ const range = (first: number, last: number): readonly number[] =>
 const put = (key: number, value: number): ClientRequest => ({ function: "put", key: `${key}`, input: value });
 const get = (key: number): ClientRequest => getOf(`${key}`);
 
-/** Finds the steps that have no `ok` answer which `counts` accepts. Returns each with all operations that tried it. */
-function unanswered(chains: Script["chains"], run: Recorded, counts = (_answered: Operation) => true) {
-  return chains.flat().flatMap(({ function: name, key, input }) => {
-    const tries = toArray(sequencesOf(run).operations).filter(
+/** A step that never got an acceptable answer. */
+interface UnansweredStep {
+  /** The function of the step. */
+  readonly name: string;
+  readonly key: JsonValue;
+  /** How a message names the step. */
+  readonly description: string;
+  /** All operations that tried the step. */
+  readonly tries: readonly Operation[];
+}
+
+/** Finds the steps that have no `ok` operation. With `isAccepted`, only an operation that passes this test counts. */
+function unansweredSteps(
+  chains: Script["chains"],
+  run: Recorded,
+  isAccepted = (_answered: Operation) => true,
+): readonly UnansweredStep[] {
+  const operations = toArray(sequencesOf(run).operations);
+
+  const steps: UnansweredStep[] = [];
+  for (const { function: name, key, input } of chains.flat()) {
+    const tries = operations.filter(
       (operation) =>
         operation.function === name && operation.key === key && canonical(operation.input) === canonical(input),
     );
-    const isAnswered = tries.some((attempt) => attempt.outcome === "ok" && counts(attempt));
-    return isAnswered ? [] : { name, key, description: `${name} of key ${JSON.stringify(key)}`, tries };
-  });
+    const isAnswered = tries.some((attempt) => attempt.outcome === "ok" && isAccepted(attempt));
+    if (!isAnswered) steps.push({ name, key, description: `${name} of key ${JSON.stringify(key)}`, tries });
+  }
+  return steps;
 }
 
 /** The result is unknown if a step was never answered. */
 function judgeChains(checker: string, chains: Script["chains"], run: Recorded): CheckerResult {
-  const unknown = unanswered(chains, run).map(({ description, tries }) =>
+  const unknown = unansweredSteps(chains, run).map(({ description, tries }) =>
     unknownReason(
       "function-fails",
       `${checker}: ${description} was never answered (${tries.length} tries).`,
@@ -80,7 +99,7 @@ function scenarioWorkload(scenario: Scenario): Workload {
     functions: ["get", "put", "cas"],
     ownOptions: [],
     prefers: { keys: keys.length, nodes: 6 },
-    // Without a schedule of its own a scenario runs undisturbed.
+    // A scenario never gets random faults. Unless it brings its own, it runs without any.
     ownFaults: scenario.ownFaults ?? (() => []),
     // A run must complete every step, and the final read of each key through each node.
     requirements: () => ({ completedOperations: chains.flat().length, operationsPerNode: keys.length }),
@@ -111,9 +130,11 @@ export const scenario2 = scenarioWorkload({
   }),
 });
 
+/** In scenario 3, the leader is killed at this time. */
 const killAtMs = 500;
+/** The killed leader stays down for this long. */
 const deadForMs = 7_000;
-/** Operations start well over four election timeouts after the kill, when a new leader exists. */
+/** The chains of scenario 3 start at this time, which leaves enough time after the kill to elect a new leader. */
 const operationsFromMs = 3_500;
 
 const scenario3Chains = range(30, 40).map((key) => [put(key, key), get(key)]);
@@ -132,14 +153,15 @@ function judgeScenario3(run: Recorded): CheckerResult {
   const kill = faultSpans(others).find(({ kind, confirmedOn }) => kind === "kill" && confirmedOn !== null);
   if (kill === undefined) return unknown("scenario-3: no node was seen to die, so nothing was shown.");
 
-  const exited = others.flatMap((event) => (event.type === "node" && event.what === "exited" ? event.node : []));
-  const missing = kill.targets.filter((node) => !exited.includes(node));
+  const hasExited = (node: string): boolean =>
+    others.some((event) => event.type === "node" && event.what === "exited" && event.node === node);
+  const missing = kill.targets.filter((node) => !hasExited(node));
   if (missing.length > 0)
     return unknown(`scenario-3: ${missing.join(", ")} was killed, but no exit of it was reported.`);
 
   const whileDead = ({ callNs, returnNs }: Operation): boolean =>
     callNs >= (kill.confirmedOn ?? 0) && (returnNs ?? 0) <= (kill.healRequested ?? Infinity);
-  const violations = unanswered(scenario3Chains, run, whileDead).map(({ name, key, description, tries }) => {
+  const violations = unansweredSteps(scenario3Chains, run, whileDead).map(({ name, key, description, tries }) => {
     const message = `${description} was not answered while the node was dead, although a quorum lived${withCommonestError(tries)}.`;
     return { ...violationAt("unavailable", ["scenario-3", name], [], message), key };
   });

@@ -76,7 +76,7 @@ export const set: Workload = objectWorkload({
         return objectText(object.objectId, [...elements, element].join(","));
       };
 
-      // Half of the tasks skip the read, and expect the value that was last seen.
+      // Half of the tasks skip the read: their first cas expects the value in `known`, the last answer for this key.
       return swap(key, grow, random.chance(0.5) ? known : null);
     };
   },

@@ -7,7 +7,8 @@ import { fieldOf, transactionFunction, type JsonValue } from "../history/index.j
 import { commitsWrite, returns, swaps } from "./effects.js";
 
 /**
- * Signatures by the name of their function. Unlike a user's, a built-in function must say what counts as its effect.
+ * The signatures of a built-in workload, by the name of their function. Each must have an `effect`, which a user's
+ * workload may leave out.
  */
 export type DeclaredFunctions = Readonly<Record<string, Signature & Required<Pick<Signature, "effect">>>>;
 
@@ -21,19 +22,20 @@ export function declareFunctions(signatures: DeclaredFunctions) {
 /** Checks the form of an answer that should be one of the written values. */
 export const answersValue: NonNullable<Signature["answer"]> = (output, written) => written.problemOfValue(output);
 
-/** The signature of a function that stores its input, and answers nothing. */
+/** The signature of a function that stores its input, and answers nothing. `name` is its name in error messages. */
 export const plainWrite = (name: string): DeclaredFunctions[string] => ({
   effect: anyAnswer,
   stores: (input) => [input],
   answer: (output) => (typeof output === "object" && !Array.isArray(output) ? null : `but ${name} answers "ok":null`),
 });
 
-/** The rows of an answer that is a list of lists. The checker judges any other form. */
+/** The inner lists of an answer that should be a list of lists. Anything else is skipped, and left to the checker. */
 export const rowsIn = (value: JsonValue | undefined): readonly (readonly JsonValue[])[] =>
   Array.isArray(value) ? value.filter((row) => Array.isArray(row)) : [];
 
 const casStatuses: readonly JsonValue[] = ["ok", "mismatch", "not-found"];
 
+/** The signatures of the functions that several workloads call. */
 export const sharedSignatures = declareFunctions({
   [transactionFunction]: { effect: commitsWrite },
   get: { reads: true, effect: returns("a value"), answer: answersValue },

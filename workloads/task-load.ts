@@ -12,12 +12,12 @@ import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, Plann
 import { arrivalsOf } from "./load-shape.js";
 import type { WorkloadOptions } from "./workload.js";
 
-/** What one arrival makes a thread do. */
+/** The requests that a thread sends when one arrival (arrivals.ts) is due. */
 export interface Task {
   readonly first: ClientRequest;
   /**
-   * Returns the next step, or null when the task is done. It also gets indeterminate outcomes, after
-   * which the task may continue as a new process.
+   * Takes the reply to the request `step`, and returns the next request, or null when the task is done. This is also
+   * called after an indeterminate outcome. If the task continues then, the history shows it as a new process.
    */
   after(reply: ClientReply, step: ClientRequest, nowMs: number): ClientRequest | null;
 }
@@ -57,6 +57,7 @@ export class TaskLoad implements Generator {
   readonly #arrivals: ArrivalSource;
   readonly #source: TaskSource;
   readonly #taskByThread = new Map<number, RunningTask>();
+  /** The acknowledged operations that wait for a follow-up, each with the index of the node that took it. */
   readonly #followUps: { readonly key: JsonValue; readonly node: number }[] = [];
   readonly #options: WorkloadOptions;
 
@@ -105,8 +106,8 @@ export class TaskLoad implements Generator {
     const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
     const wantsRead = random.chance(this.readShare);
 
-    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most
-    // likely.
+    // If only read-only threads are free, the task becomes a read even if a write was drawn. The other threads probably
+    // hang in writes then, which is just when a stale read is most likely.
     if (writers.length > 0 && !wantsRead) {
       const thread = random.pick(writers);
       return this.#start(thread, this.#source.write(), intendedMs);

@@ -36,7 +36,8 @@ export const stepOptions = [
 const table = [
   ...stepOptions,
   ...shapeOptions,
-  // A fast system ends one transaction before the next arrives, and needs no isolation then.
+  // A fast system ends one transaction before the next arrives, so its isolation would never be tested. By default,
+  // transactions therefore start in pairs.
   { ...burstOption, default: 2 },
 ];
 
@@ -94,8 +95,9 @@ export class Transactions {
   }
 
   /**
-   * The keys of which a run must show a write and a read. A new key may still be unwritten, so only written keys count.
-   * But if a whole group has none, all its keys do, and the run falls short.
+   * The keys for which a valid run must show a write and a read. A new key may rightly be unwritten at the end, so only
+   * keys with an acknowledged write count. But if a group has no such key, all its keys in use count. The run then
+   * misses the requirement, as it should if a whole group never took a write.
    */
   get requiredKeys(): readonly string[] {
     return this.#groups.flatMap(({ retired, inUse }) => {
@@ -114,12 +116,14 @@ export class Transactions {
   scripted(steps: readonly (readonly [action: "read" | "write", keyIndex: number])[]): Task {
     const [group = { inUse: [], retired: [] }] = this.#groups;
     const written: KeyState[] = [];
-    const input = steps.flatMap(([action, keyIndex]): readonly MicroOperation[] => {
+    const input: MicroOperation[] = [];
+    for (const [action, keyIndex] of steps) {
       const state = group.inUse[keyIndex % group.inUse.length];
-      if (state === undefined) return [];
+      if (state === undefined) continue;
+
       if (action === "write") written.push(state);
-      return [this.#step(state, action === "read")];
-    });
+      input.push(this.#step(state, action === "read"));
+    }
     return this.#task(group, input, written);
   }
 
@@ -171,6 +175,7 @@ export class Transactions {
   }
 }
 
+/** Why these workloads waive the test-strength requirements that were made for registers. */
 const whyWaived = "transactions must meet contended_transactions instead";
 
 const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];

@@ -20,6 +20,7 @@ import type { Workload } from "./workload.js";
 
 const maxViolations = 5;
 
+/** A read of a sequence, or a cas that tried to take its next id. `to` is that id. */
 type Id = Transition<number>;
 
 function check(run: Recorded) {
@@ -74,7 +75,7 @@ export const uniqueIds: Workload = objectWorkload({
       return last === null ? null : objectText(objectId, `${last + 1}`);
     };
 
-    // Most tasks skip the read, and expect the value that was last seen.
+    // Most tasks skip the read: their first cas expects the value in `known`, the last answer for this key.
     return (key, known) => swap(key, raise, random.chance(0.8) ? known : null);
   },
 });

@@ -50,8 +50,8 @@ export interface WorkloadRequirements {
 
 /**
  * The bugs that a workload cannot find: for each id, such as `stale-reads`, a sentence that says why. Every run lists
- * them as not tested. With `lost-writes`, no fault tests recovery, fsyncs or disks either.
- * docs/verdict.md#what-a-run-has-tested has the other ids of Minos, and you may add your own.
+ * them as not tested. A workload that misses `lost-writes` cannot test recovery, fsyncs or disks either, whatever its
+ * faults. docs/verdict.md#what-a-run-has-tested lists the other ids that Minos knows, and you may add your own.
  */
 export type MissedBugs = Readonly<Record<string, string>>;
 
@@ -68,13 +68,15 @@ export interface Workload {
    * The functions that replace a value without showing it, and so hide the loss of an earlier write. Default: `put`.
    */
   readonly overwrites?: readonly string[];
-  /** The bugs that the checker misses. A function gets the consistency model of the run. Default: none. */
+  /**
+   * The bugs that the checker misses, or a function that returns them for the run's consistency model. Default: none.
+   */
   readonly notTested?: MissedBugs | ((consistency: string | undefined) => MissedBugs);
   /** What the functions store and answer, and what counts as their effect. `declareFunctions` creates this field. */
   readonly signatures?: Signatures;
   /**
-   * What is wrong with the form of an operation in a file, or null. With this and a checker that has a `model`,
-   * `minos check` judges the stored histories of a built-in workload.
+   * Says what is wrong with the form of an operation in a file, or returns null. `minos check` can judge the stored
+   * histories of a built-in workload that has this function, and a checker with a `model`.
    */
   readonly problemOfOperation?: (operation: Operation) => string | null;
   /**
@@ -96,7 +98,8 @@ export interface Workload {
    */
   readonly dependsOnAnswers?: true;
   /**
-   * Set if the load writes the same few values, so that a few indeterminate writes explain every read. Hunts skip it.
+   * Set if the load writes the same few values again and again. Under many faults, a few indeterminate writes could
+   * then explain every read, so hunts do not draw this workload.
    */
   readonly repeatsValues?: boolean;
   /** The weakest isolation level that passes the checker. A hunt draws the workload only if the system claims it. */

@@ -10,7 +10,10 @@ import { batchIn, drawAsReceived, drawByOffset } from "./pictures.js";
 /** The name of the checker and of its model. */
 export const offsetLogName = "offset-log";
 
-/** The class of the violation for each kind of anomaly. The kinds are a part of stored fingerprints. */
+/**
+ * The class of the violation for each kind of anomaly. The `report…` method that adds a kind says what it means. The
+ * kinds are a part of stored fingerprints, so they must keep their names.
+ */
 const classByKind = {
   stranger: "value from nowhere",
   refused: "read of a failed write",
@@ -31,7 +34,7 @@ const classByKind = {
 
 type Kind = keyof typeof classByKind;
 
-/** The offsets that the usual picture marks, or a function that draws another picture. */
+/** Either the offsets to mark in the picture of `drawByOffset`, or a function that draws a different picture. */
 type Marks = readonly number[] | (() => SideBySide);
 
 /** A message describes at most this many dependencies of a cycle. */
@@ -41,14 +44,14 @@ const offsetsAround = 3;
 
 export class Anomalies {
   readonly #found = new Map<Kind, Violation>();
-  /** Whether the example of "skip" is a poll that skipped a message which an earlier operation had shown. */
+  /** Whether the kept "skip" is the clearest sort: a poll left out a message that an earlier operation had shown. */
   #hasPlainSkip = false;
 
   constructor(private readonly operations: Sequence<Operation>) {}
 
   get violations(): readonly Violation[] {
     // "replaced" and "skip" both say that a message is lost. A verdict ranks classes by their number of violations, so
-    // the loss must not count twice.
+    // the loss must not count twice. If there is a "skip", "replaced" is left out.
     const hasSkip = this.#found.has("skip");
     return [...this.#found].filter(([kind]) => kind !== "replaced" || !hasSkip).map(([, violation]) => violation);
   }
@@ -120,7 +123,8 @@ export class Anomalies {
 
   /** A poll leaves out a message that another answer shows. */
   reportSkip(log: Log, skipped: Observation, pollIndex: number): void {
-    // A skip of a message that was known before the poll is the plainer example, so it replaces any other.
+    // The clearest example is the skip of a message that was known before the poll. So the first such skip replaces any
+    // other that was kept.
     if (skipped.operationIndex < pollIndex && !this.#hasPlainSkip) {
       this.#hasPlainSkip = true;
       this.#found.delete("skip");
@@ -156,7 +160,10 @@ export class Anomalies {
     this.#add("unplaced", log, [send.index, poll.index], [], () => message);
   }
 
-  /** Each transaction of the chain polled a message of the one before it, which no order of their commits allows. */
+  /**
+   * Each transaction of the chain polled a message of the one before it, and so must have committed after it. But the
+   * chain is a cycle, or contradicts real time (cycles.ts). So some poll saw a message before its commit.
+   */
   reportUncommittedRead(chain: readonly Dependency[]): void {
     const first = chain[0];
     const last = chain.at(-1);
@@ -193,7 +200,10 @@ export class Anomalies {
     );
   }
 
-  /** Keeps the first anomaly of each kind. The message is a function, so that the many repeats cost no text. */
+  /**
+   * Keeps the first anomaly of each kind. `indices` names the operations involved. `message` is a function, so that no
+   * text is built for the many repeats.
+   */
   #add(kind: Kind, log: Log, indices: readonly number[], marks: Marks, message: () => string): void {
     if (this.#found.has(kind)) return;
 
@@ -207,6 +217,7 @@ export class Anomalies {
     });
   }
 
+  /** The operation with this index in the history. */
   at(index: number): Operation {
     return itemAt(this.operations, index);
   }

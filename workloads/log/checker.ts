@@ -34,6 +34,8 @@ export function checkOffsetLog(run: Recorded): CheckerResult {
   judgeCommits(logs);
   const ofTransactions = judgeTransactions(logs);
   judgeUnplaced(logs);
+  // The remaining stages only look for missing messages. All violations until here come from answers that contradict
+  // each other.
   const isConsistent = logs.violations.length === 0;
 
   const ofFinalPolls = logs.hasTransactions ? judgeFinalPolls(logs, run) : null;
@@ -52,7 +54,8 @@ export function checkOffsetLog(run: Recorded): CheckerResult {
     ...resultOf(name, logs.violations, undefined, isConsistent ? unknownReasons : []),
     message: `Polls showed ${plural(polledMessages, "acknowledged message")} in ${plural(polledLogs, "log")}.`,
     ...(warnings.length === 0 ? {} : { warnings }),
-    // If no answers contradict each other, a violation only says that a message did not appear within a time limit.
+    // If no answers contradict each other, a violation only says that a message did not appear in time. `isBoundByTime`
+    // makes such a violation an unknown result if the machine was too busy.
     ...(isConsistent && logs.violations.length > 0 ? { isBoundByTime: true } : {}),
   };
 }
@@ -112,7 +115,8 @@ function judgeCommits(logs: Logs): void {
       const begun = countWhile(commits.length, (index) => itemAt(commits, index).callNs <= returnNs);
       const highest = commits[begun - 1]?.highest ?? -1;
       const uncommitted = logs.logOf(key).recordFrom(highest + 1);
-      // Some programs list the first offset that is not committed, so the listed one is not skipped.
+      // Some programs list the first offset that is not committed, in place of the last that is. A consumer that starts
+      // there skips nothing, so only a higher offset is wrong.
       if (uncommitted === undefined || typeof listed !== "number" || listed <= uncommitted.offset) continue;
 
       const committed = highest < 0 ? "no client had committed any" : `clients had committed at most ${highest}`;

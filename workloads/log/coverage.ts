@@ -76,7 +76,8 @@ function judgeAnyPoll(phase: FinalPhase): readonly UnknownReason[] {
   const [oldest] = unseen.toSorted((one, other) => one.record.operationIndex - other.record.operationIndex);
   if (oldest === undefined) return [];
 
-  // Only the node that acknowledged the message is certain to know of it.
+  // Only the oldest such message is judged, and only by the polls of the node that acknowledged it. Other nodes may
+  // rightly not know of it yet.
   const { log, record } = oldest;
   const node = phase.operations.at(record.operationIndex)?.node;
   const rangesOfNode = phase.ranges.get(log)?.filter(({ poll }) => poll.node === node && poll.outcome === "ok");
@@ -87,14 +88,15 @@ function judgeAnyPoll(phase: FinalPhase): readonly UnknownReason[] {
 }
 
 /**
- * Applies the rule of Minos' runs: each node's final polls must show each message that was acknowledged or polled
- * before.
+ * Applies the rule of Minos' own runs: the final polls of each node must show each acknowledged message, and each
+ * message that a poll had shown before the final reads began.
  */
 function judgeEachNode(phase: FinalPhase, run: Recorded): readonly UnknownReason[] {
   const { nodes = [], clientsRoute, onlyLeaderServes } = run;
   // If the client cannot choose the node that answers, all polls count together. Null stands for any node.
   const cannotAskEachNode = clientsRoute === true || onlyLeaderServes === true || nodes.length === 0;
   const requiredNodes = cannotAskEachNode ? [null] : nodes;
+  // If the run was interrupted, or the system had not recovered before the final reads, an empty poll proves no loss.
   const hadTime = run.isUnsettled !== true && (run.interrupted ?? null) === null;
 
   const reasons: UnknownReason[] = [];
@@ -142,7 +144,8 @@ function firstUncovered(ranges: readonly PolledRange[], records: readonly LogRec
 }
 
 /**
- * Reports a record as lost if the last poll that began at or before it was empty, `patienceNs` or more after `sinceNs`.
+ * Reports a record that no poll has shown as lost, if the polls have waited for it long enough. That is so if the last
+ * poll that asked for its offset or a lower one was empty, and was called `patienceNs` or more after `sinceNs`.
  */
 function judgeUnseen(logs: Logs, record: LogRecord, ranges: readonly PolledRange[], sinceNs: number): void {
   const latest = ranges.findLast(({ from }) => from <= record.offset);

@@ -8,19 +8,20 @@ import type { JsonValue } from "../../history/index.js";
 import type { Log } from "./log.js";
 import type { Logs } from "./logs.js";
 
-/**
- * Because of the message `value` in `log`, the operation with the index `from` commits before that with the index `to`.
- */
+/** Says that one transaction must have committed before another. */
 export interface Dependency {
+  /** The index of the operation that committed first. */
   readonly from: number;
+  /** The index of the operation that committed later. */
   readonly to: number;
+  /** The log and the value of the message that proves this order. */
   readonly log: Log;
   readonly value: JsonValue;
 }
 
 /**
- * Returns a chain of dependencies that ends where it began, or in an operation that had returned before the chain's
- * first was called. Returns null if there is no such chain.
+ * Returns a chain of dependencies that cannot all be true, or null if there is none. Either the chain ends where it
+ * began, or its last operation had returned before its first was called.
  */
 export function cycleOf(edges: readonly Dependency[], { callsNs, returnsNs }: Logs): readonly Dependency[] | null {
   // The edges that leave an operation form a linked list of indices into `edges`, which ends with -1.
@@ -37,7 +38,7 @@ export function cycleOf(edges: readonly Dependency[], { callsNs, returnsNs }: Lo
   }
 
   const earliestCommitNs = new Float64Array(callsNs);
-  /** By operation: the index of the edge that delays its commit the most. */
+  /** By operation: the index of its "cause", the incoming edge that delays its commit the most. -1 if it has none. */
   const causes = new Int32Array(callsNs.length).fill(-1);
   const causeOf = (index: number): Dependency | undefined => edges[causes[index] ?? -1];
 
@@ -61,7 +62,8 @@ export function cycleOf(edges: readonly Dependency[], { callsNs, returnsNs }: Lo
     }
   }
 
-  // An edge that the sort never followed lies on a cycle or behind one, so walking back along such edges finds it.
+  // An edge that the sort never followed lies on a cycle, or can be reached from one. So walking backwards along such
+  // edges must lead into a cycle.
   const isUnfollowed = ({ from }: Dependency): boolean => (inDegree[from] ?? 0) > 0;
   const unfollowed = edges.find(isUnfollowed);
   if (unfollowed === undefined) return null;

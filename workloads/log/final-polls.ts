@@ -1,14 +1,15 @@
 // The final reads of the workload `log`, which read each log from its start through each node.
 //
-// An empty poll may be stale, so it does not prove that the log ends there. Each log therefore gets a last message,
-// with an offset at least as high as any that is known. A node that has lost the tail of a log can show that message
-// only by skipping or replacing the lost ones, and the checker sees both.
+// An empty poll may be stale, so it does not prove that the log ends there. The final reads therefore send a "last
+// message" to each log, and repeat that until one gets an offset at least as high as any that is known. They then poll
+// up to that offset. A node that has lost the tail of a log can show the last message only by skipping or replacing the
+// lost ones, and the checker notices both.
 import type { ClientRequest, JsonValue } from "../../cluster/index.js";
 import { finalRead, retryAfterMs } from "../final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../generator.js";
 import { isOffset, offsetAfter, pollOf } from "./operations.js";
 
-/** A log that has lost its tail may need several messages to grow beyond it. */
+/** The most last messages for one log. A log that has lost its tail may need several to reach its old length again. */
 const maxLastMessages = 100;
 
 /** The end of one log, which all of its readers share. */
@@ -16,7 +17,7 @@ interface End {
   readonly key: JsonValue;
   /** The highest offset that the polls must reach. */
   offset: number;
-  /** How many more last messages may be stored. This drops to 0 as soon as one has reached `offset`. */
+  /** How many more last messages may be stored. This drops to 0 as soon as one gets `offset` or a higher offset. */
   sendsLeft: number;
   /** Whether the send of a last message is open. Only one reader sends at a time. */
   isSending: boolean;

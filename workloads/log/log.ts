@@ -1,5 +1,6 @@
 // What the answers of a history say about one log: which values were sent to it, and which value is at which offset.
-// To save memory, these structures refer to operations by their index in the history, except in the rare `Unplaced`.
+// To save memory, these structures refer to operations by their index in the history. Only `Unplaced` holds the
+// operation itself, because it is rare.
 import { ByValue } from "../../checker/index.js";
 import { countWhile } from "../../common/index.js";
 import { type JsonValue, type Operation } from "../../history/index.js";
@@ -26,10 +27,12 @@ export interface Send {
 /** The first observation of an offset, and what later answers add to it. */
 export interface LogRecord extends Observation {
   readonly send: Send;
+  /** Whether the send of this value ended with `ok`. */
   isAcknowledged: boolean;
   /**
-   * Offsets may have holes. A poll that shows this record also claims that the hole before it is empty: there is no
-   * record from the offset `gapFrom` up to this one. This is the widest such claim, and Infinity before any poll.
+   * Offsets may have holes. A poll that shows this record also claims that it left nothing out: there is no record from
+   * the offset `gapFrom` up to just before this one. This field has the lowest offset that any poll has claimed so. It
+   * is Infinity as long as no poll has shown the record.
    */
   gapFrom: number;
   /** The index of the poll that made the claim in `gapFrom`. */
@@ -44,6 +47,7 @@ export interface Unplaced {
   readonly doneNs: number;
 }
 
+/** Whether any poll has shown the record. */
 export const isPolled = ({ gapFrom }: LogRecord): boolean => gapFrom !== Infinity;
 
 export class Log {
@@ -51,9 +55,11 @@ export class Log {
   readonly sends = new ByValue<Send>();
   /** The known records, in the order of their offsets. */
   readonly records: LogRecord[] = [];
-  /** By offset: a send that was acknowledged with an offset whose record already had another value. */
+  /**
+   * By offset: a send that was acknowledged with this offset, although an earlier answer had put another value there.
+   */
   readonly rivals = new Map<number, Observation>();
-  /** By process: its last acknowledged send. */
+  /** By process: its last send to this log that is known to have taken effect. */
   readonly lastSent = new Map<number, Observation>();
   readonly unplaced: Unplaced[] = [];
 

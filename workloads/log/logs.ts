@@ -17,11 +17,11 @@ type Kind =
   | "commit"
   /** Sends at least one message. */
   | "sending"
-  /** Sends at least one message, and did not end with `ok`. */
+  /** Sends at least one message, but did not end with `ok`, so the transaction may still be open. */
   | "undecided"
   /** Got messages from a poll. */
   | "polling"
-  /** Has a poll with a recorded position of its consumer, which may have jumped. */
+  /** Has a poll for which the file records where its consumer stood. The poll may have begun elsewhere. */
   | "moving"
   /** Belongs to Jepsen's final polls. */
   | "final"
@@ -36,12 +36,13 @@ export class Logs {
   readonly returnsNs: number[] = [];
   /** The number of steps in the longest transaction, or -1 if there is no transaction. */
   maxSteps = -1;
-  /** When the last transaction that sends ended, or began if it is indeterminate. */
+  /** When the last transaction with a send returned. For an indeterminate one, the time of its call counts. */
   lastSendNs = -Infinity;
   /** Whether any transaction belongs to a consumer group. */
   hasConsumerGroup = false;
   /**
-   * The dependencies from each send to the transactions that polled its message, and began before the send returned.
+   * The write-read dependencies between overlapping transactions: from the sender of a message to each transaction that
+   * polled it, and was called before the sender returned.
    */
   readonly overlapping: Dependency[] = [];
   /** Why the history cannot be judged, or null if it can. */
@@ -74,10 +75,12 @@ export class Logs {
     return this.problem === null ? this.anomalies.violations : [];
   }
 
+  /** Returns the log of a key, and creates it on first use. */
   logOf(key: JsonValue): Log {
     return this.#logs.get(key) ?? this.#logs.set(key, new Log(key));
   }
 
+  /** The operation with this index in the history. */
   at(index: number): Operation {
     return this.anomalies.at(index);
   }
@@ -87,6 +90,7 @@ export class Logs {
     return (this.returnsNs[first] ?? Infinity) >= (this.callsNs[second] ?? 0);
   }
 
+  /** The operations of a kind that have been read so far, in the order of their calls. */
   ofKind(kind: Kind): Sequence<Operation> {
     const indices = this.#indicesByKind.get(kind) ?? [];
     return lazySequence(indices.length, (position) => this.at(itemAt(indices, position)));
@@ -94,7 +98,9 @@ export class Logs {
 
   /** Reads what has happened since the last call. Throws OutOfMemory. */
   catchUp(): this {
-    for (const index of this.#open.splice(0)) this.#readOperation(index);
+    // The operations that were still open last time may have an answer now. Those without one join the list again.
+    const previouslyOpen = this.#open.splice(0);
+    for (const index of previouslyOpen) this.#readOperation(index);
 
     while (this.#answersRead < this.operations.length) {
       this.#readOperation(this.#answersRead);
@@ -125,7 +131,7 @@ export class Logs {
       else if (outcome === "ok" && offset !== null)
         this.#readAcknowledgement(operation, this.logOf(key), { offset, value, operationIndex: index });
     }
-    // A consumer takes no part in a transaction, so its answers count whatever the outcome.
+    // In Kafka, a poll is not undone when its transaction aborts. So what it showed counts whatever the outcome.
     for (const batch of batchesOf(operation)) this.#readBatch(operation, batch);
   }
 
@@ -136,6 +142,7 @@ export class Logs {
     this.#callsRead += 1;
     this.callsNs[position] = callNs;
     this.returnsNs[position] = returnNs ?? Infinity;
+    // The steps of a malformed transaction cannot be taken apart.
     if (name === logTransaction && problem !== null) return;
 
     const sent = sendsOf(operation);
@@ -179,6 +186,7 @@ export class Logs {
     }
   }
 
+  /** Notes that the send of a value certainly failed, and reports it if an answer has already shown the value. */
   #readRefusal(log: Log, value: JsonValue): void {
     const send = log.sends.get(value);
     if (send === undefined) return;
@@ -230,10 +238,12 @@ export class Logs {
       position = log.positionOf(offset, position + 1);
       const record = this.#observe(log, position, { offset, value, operationIndex }, returnNs ?? Infinity);
 
+      // The record holds another value than this poll shows if two values have one offset. Then the send is looked up.
       const send = record === null || record.value === value ? record?.send : log.sends.get(value);
       if (name === logTransaction && send !== undefined && this.overlaps(send.index, operationIndex))
         this.overlapping.push({ from: send.index, to: operationIndex, log, value });
 
+      // If a known record lies in the gap before this message, the poll has skipped it.
       const previous = position > 0 ? log.records[position - 1] : undefined;
       if (previous !== undefined && previous.offset >= gapFrom)
         this.anomalies.reportSkip(log, log.recordFrom(gapFrom) ?? previous, operationIndex);
@@ -261,7 +271,8 @@ export class Logs {
     if (send.isRefused) this.anomalies.reportFailedSendSeen(log, send.index, observation);
 
     if (record?.offset !== offset) {
-      // The offset is new, and `record` is its successor. A poll of that one may have claimed that nothing is here.
+      // The offset is new, and `record` is the next known one after it. A poll that showed that record may have claimed
+      // that this offset is empty. If so, that poll has skipped this message.
       if (record !== undefined && record.gapFrom <= offset)
         this.anomalies.reportSkip(log, observation, record.gapPollIndex);
       record = {

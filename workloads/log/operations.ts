@@ -2,7 +2,8 @@
 //
 // - `send`: the input is a value, unique for its key. The output is its offset.
 // - `poll`: the input is the first offset wanted. The output lists [offset, value].
-// - A `poll` of Jepsen or Maelstrom reads several logs. Its input and output map keys to the above.
+// - A `poll` of Jepsen or Maelstrom reads several logs. Its input maps keys to first offsets, and its output maps keys
+//   to such lists.
 // - `commit`, `list-committed` (Maelstrom): the input, or the output, maps keys to offsets.
 // - `log-transaction`: sends and polls from a file of Jepsen. history/jepsen/log.ts gives their form.
 import type { ClientRequest } from "../../cluster/index.js";
@@ -37,7 +38,7 @@ export const readsOneLog = ({ input }: Operation): boolean => typeof input === "
 
 const stepsOf = ({ input }: Operation) => input as readonly LogStep[];
 
-/** The output of a transaction, or what is known of one that never ended. */
+/** The output of a transaction. One without an output gets an empty answer, which is marked as partial if it polled. */
 export const answerOf = (transaction: Operation): LogAnswer =>
   (transaction.output as LogAnswer | null) ?? {
     offsets: [],
@@ -99,7 +100,7 @@ export function validateLogOperation(operation: Operation): string | null {
   const hasNoAnswer = operation.outcome !== "ok";
   switch (name) {
     case "send":
-      // Kafka's clients say -1 if they do not know the offset.
+      // Kafka's clients answer -1 if they do not know the offset. That is refused, because it is no offset.
       return hasNoAnswer || (isOffset(output) && output >= 0) ? null : "send answers its offset, a whole number from 0";
     case "poll":
       if (isOffset(input)) return hasNoAnswer || isLogPairs(output) ? null : "poll answers a list of [offset, value]";

@@ -1,7 +1,8 @@
 // Looks for lost messages in a history of transactions from Jepsen's Kafka workload. A message that no poll shows is
 // lost only if the polls could have found it, and this file has two ways to prove that:
 //
-// - `judgeUnplaced`: polls show, without a gap, the messages that were sent before and after it.
+// - `judgeUnplaced`, for an "unplaced" message, whose offset no answer gives: polls show, without a gap, the messages
+//   that were sent before and after it.
 // - `judgeFinalPolls`: Jepsen ends a test with final polls, in which consumers go back to the beginning of all logs.
 //   These polls reached the end of the log, and waited there for long enough.
 import { endOf, groupBy, nodeOf, sequencesOf, show, unhealedFault } from "../../checker/index.js";
@@ -21,8 +22,9 @@ import { lacksSeeks, type Remarks } from "./transactions.js";
 const longPatienceNs = 120e9;
 
 /**
- * Judges the committed messages whose offset no answer gives. Such a message lies after those whose sends had returned
- * before its own began, and before those whose sends began after it. It is lost if polls show all records in between.
+ * Judges the committed messages whose offset no answer gives. In its log, such a message must lie after each message
+ * whose send had returned before its own send began. It must also lie before each message whose send began after its
+ * own had returned. If polls show all records between two such messages, and this one is not among them, it is lost.
  */
 export function judgeUnplaced(logs: Logs): void {
   for (const log of logs.all.filter(({ unplaced }) => unplaced.length > 0)) {
@@ -36,7 +38,7 @@ export function judgeUnplaced(logs: Logs): void {
   }
 }
 
-/** A period such that polls show every message which was sent within it. */
+/** A period of time such that polls have shown every stored message whose send began and returned within it. */
 interface PolledSpan {
   readonly sinceNs: number;
   readonly untilNs: number;
@@ -44,9 +46,11 @@ interface PolledSpan {
   readonly pollIndex: number;
 }
 
+/** Finds the longest such period for a log. */
 function longestPolledSpan(logs: Logs, log: Log): PolledSpan {
   let longest: PolledSpan = { sinceNs: 0, untilNs: 0, pollIndex: -1 };
-  // The earliest return of a send in the current series of records between which polls leave no room.
+  // The loop goes through stretches of records that polls have shown without a gap. This is the earliest return of a
+  // send in the current stretch.
   let sinceNs = -Infinity;
   let nextOffset = 0;
 
@@ -88,7 +92,7 @@ interface BatchEnd {
 interface EndOfTest {
   readonly logs: Logs;
   readonly consumers: readonly Consumer[];
-  /** When the last send and the last event of the runner, such as a fault, were over. */
+  /** When the last send had ended, and the last event of the test runner, such as the end of a fault, had happened. */
   readonly quietNs: number;
   readonly hasFaults: boolean;
   /** A message about a fault that was never healed, or null. */
@@ -100,9 +104,10 @@ interface EndOfTest {
 }
 
 /**
- * Final polls go on until they have found all messages, or until the test gives up. So an empty poll at their end is a
- * final read, and a message beyond it is lost. But if Kafka may have another reason for an empty poll, the consumer
- * must have waited for a while. Otherwise the result is unknown.
+ * Judges the messages that the final polls did not get. Jepsen's final polls go on until they have found all messages,
+ * or until the test gives up. So if they end with an empty poll, a message beyond their last offset is lost. But where
+ * Kafka may have another reason for an empty poll, the consumer must have waited for a while. If it has not, the result
+ * is unknown.
  */
 export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   const end = endOfTest(logs, run);
@@ -113,6 +118,8 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   for (const log of logs.all) {
     const reached = end.consumers.reduce((max, consumer) => Math.max(max, consumer.reached.get(log) ?? -1), -1);
     const tail = log.records.slice(log.positionOf(reached + 1));
+    // For the warning, count the messages that the final polls missed, and that are only known to be committed because
+    // another poll showed them or a message of the same transaction.
     unjudgedCount += tail.filter((record) => (isPolled(record) ? hasSeek : !record.isAcknowledged)).length;
     unjudgedCount += log.unplaced.filter(({ send }) => send.outcome !== "ok").length;
 
@@ -161,39 +168,21 @@ function judgeTail(end: EndOfTest, log: Log, tail: readonly LogRecord[], reached
   const missing = record ?? unplaced;
   if (missing === undefined) return null;
 
-  const wasPolled = record !== undefined && isPolled(record);
-  const undecided = end.undecidedSends.get(log) ?? [];
-  const mayBeHiddenByOpenTransaction = !wasPolled && undecided.some(({ offset }) => (offset ?? Infinity) > reached);
-  const mayLackLeader = end.hasFaults && reached < 0;
-  const neededNs = (consumer: Consumer): number => {
-    if ((mayBeHiddenByOpenTransaction && end.logs.maxSteps > 1) || mayLackLeader) return longPatienceNs;
-    // The first polls of a new consumer are often empty.
-    return mayBeHiddenByOpenTransaction || consumer.reached.size === 0 ? patienceNs : 0;
-  };
-  // At most half of the usual patience may have passed before a consumer's start or its last message.
-  const waitedNs = ({ emptyPoll, activeNs }: Consumer): number =>
-    (emptyPoll?.callNs ?? -1) - Math.max(end.quietNs, activeNs - patienceNs / 2);
-  const surplusNs = (consumer: Consumer): number => waitedNs(consumer) - neededNs(consumer);
+  const mayBeHidden = mayBeHiddenByOpenTransaction(end, log, record, reached);
+  const neededNs = (consumer: Consumer): number => neededWaitNs(end, consumer, reached, mayBeHidden);
+  const surplusNs = (consumer: Consumer): number => waitedNs(end, consumer) - neededNs(consumer);
 
-  // A consumer has not come to the end of the log if another is further, or if a later poll shows that there is more.
-  const furtherPoll = end.latePolls.get(log)?.findLast(({ lastOffset }) => lastOffset > reached);
+  // The best witness of the loss is the consumer that has waited the longest beyond what it had to.
   const storedNs = record === undefined ? (unplaced?.doneNs ?? 0) : 0;
-  const sinceNs = Math.max(furtherPoll?.callNs ?? 0, storedNs);
-  const keyText = typeof log.key === "string" ? log.key : JSON.stringify(log.key);
-  const isAtEnd = (consumer: Consumer): boolean => {
-    const hasLateEmptyPoll = (consumer.emptyPoll?.callNs ?? -1) >= sinceNs;
-    const isFurthest = (consumer.reached.get(log) ?? -1) === reached;
-    const hasBegun = consumer.isAfterSeek || consumer.reached.size > 0;
-    return hasLateEmptyPoll && consumer.keys.has(keyText) && isFurthest && hasBegun;
-  };
-  const [witness] = end.consumers.filter(isAtEnd).toSorted((one, other) => surplusNs(other) - surplusNs(one));
+  const candidates = consumersAtEnd(end, log, reached, storedNs);
+  const [witness] = candidates.toSorted((one, other) => surplusNs(other) - surplusNs(one));
   if (witness?.emptyPoll == null) return null;
 
   const { emptyPoll } = witness;
   const areEmpty = `the final polls of ${nodeOf(emptyPoll)} are empty before ${show(missing.value)} of key ${show(log.key)}`;
   if (!witness.isAfterSeek) return `${areEmpty}, but ${lacksSeeks}`;
   if (end.unhealed !== null) return `${areEmpty}, but ${end.unhealed}`;
-  if (waitedNs(witness) < neededNs(witness))
+  if (waitedNs(end, witness) < neededNs(witness))
     return `${areEmpty}, but the file does not show that they went on for ${neededNs(witness) / 1e9} s after the load and the faults`;
 
   if (record !== undefined) {
@@ -205,12 +194,65 @@ function judgeTail(end: EndOfTest, log: Log, tail: readonly LogRecord[], reached
   return null;
 }
 
+/**
+ * Whether a transaction that is still open may keep polls from going beyond the offset `reached`. That is impossible if
+ * an earlier poll has already shown `record`, the missing message.
+ */
+function mayBeHiddenByOpenTransaction(
+  end: EndOfTest,
+  log: Log,
+  record: LogRecord | undefined,
+  reached: number,
+): boolean {
+  if (record !== undefined && isPolled(record)) return false;
+
+  const undecided = end.undecidedSends.get(log) ?? [];
+  return undecided.some(({ offset }) => (offset ?? Infinity) > reached);
+}
+
+/**
+ * How long a consumer's polls must have stayed empty to prove that a log ends at the offset `reached`. `mayBeHidden`
+ * says that an open transaction may hide the later messages.
+ */
+function neededWaitNs(end: EndOfTest, consumer: Consumer, reached: number, mayBeHidden: boolean): number {
+  const mayLackLeader = end.hasFaults && reached < 0;
+  if ((mayBeHidden && end.logs.maxSteps > 1) || mayLackLeader) return longPatienceNs;
+
+  // The first polls of a new consumer are often empty, so one that has got nothing yet must wait too.
+  return mayBeHidden || consumer.reached.size === 0 ? patienceNs : 0;
+}
+
+/**
+ * How long a consumer had waited at its last empty poll. The wait begins when the load and the faults were over, but no
+ * earlier than half of `patienceNs` before the consumer started, or got its last message.
+ */
+const waitedNs = ({ quietNs }: EndOfTest, { emptyPoll, activeNs }: Consumer): number =>
+  (emptyPoll?.callNs ?? -1) - Math.max(quietNs, activeNs - patienceNs / 2);
+
+/**
+ * The consumers that seem to have read a log to its end: they got as far as the offset `reached`, and then had an empty
+ * poll. That poll must not be earlier than `storedNs`, by which the missing message was in the log, and not earlier
+ * than any poll that got further.
+ */
+function consumersAtEnd(end: EndOfTest, log: Log, reached: number, storedNs: number): readonly Consumer[] {
+  const furtherPoll = end.latePolls.get(log)?.findLast(({ lastOffset }) => lastOffset > reached);
+  const sinceNs = Math.max(furtherPoll?.callNs ?? 0, storedNs);
+  const keyText = typeof log.key === "string" ? log.key : JSON.stringify(log.key);
+
+  return end.consumers.filter((consumer) => {
+    const hasLateEmptyPoll = (consumer.emptyPoll?.callNs ?? -1) >= sinceNs;
+    const isFurthest = (consumer.reached.get(log) ?? -1) === reached;
+    const hasBegun = consumer.isAfterSeek || consumer.reached.size > 0;
+    return hasLateEmptyPoll && consumer.keys.has(keyText) && isFurthest && hasBegun;
+  });
+}
+
 const endsOfBatches = (poll: Operation): readonly BatchEnd[] =>
   answerOf(poll).batches.map(({ key, pairs }) => ({ key, lastOffset: pairs.at(-1)?.[0] ?? -1, callNs: poll.callNs }));
 
 /**
- * The sends of a transaction that did not end with `ok`, unless an answer has shown one of them. The transaction may
- * then still be open, because even an abort may not have reached the log.
+ * Takes a transaction that did not end with `ok`, and returns its sends if it may still be open. Even a failed one may
+ * be, because its abort may not have reached the log. If an answer has shown one of its messages, this returns none.
  */
 function undecidedSendsOf(logs: Logs, transaction: Operation) {
   const sends = sendsOf(transaction);

@@ -30,7 +30,7 @@ export function judgeTransactions(logs: Logs): Remarks {
   const jumps = jumpsOf(logs);
 
   const warnings: string[] = [];
-  // Maelstrom's history.edn has `[:poll]` in place of some answers.
+  // Maelstrom's history.edn has a bare `[:poll]` in place of some answers, so those polls cannot be judged.
   const unanswered = toArray(logs.ofKind("partial")).filter(({ outcome }) => outcome === "ok");
   if (unanswered.length > 0) {
     warnings.push(
@@ -112,12 +112,16 @@ interface Takeover {
 }
 
 /**
- * A consumer group goes on where one of its members stopped. So the group has lost a message if it had read an earlier
- * one, a member begins after the message, and no poll shows it. A consumer outside a group may begin anywhere.
+ * A consumer group must go on where one of its members stopped. So the group has lost a message if three things hold:
+ * it had read an earlier message of the log, a member begins to read after the message, and no poll shows the message.
+ * A consumer outside of a group may begin anywhere.
  */
 function judgeConsumerGroup(logs: Logs): void {
   const lowestReadByGroup = new Map<Log, number>();
-  /** By the first record of a poll. The value is null if some poll was free to begin there. */
+  /**
+   * The takeovers, by the first record that their poll showed. The value is null if a poll was allowed to begin at that
+   * record, such as one from outside of the group.
+   */
   const takeovers = new Map<LogRecord, Takeover | null>();
   // A poll whose answer the file lacks may have taken any messages, so nothing after its call is judged.
   const judgedUntilNs = logs.ofKind("partial").at(0)?.callNs ?? Infinity;
@@ -148,11 +152,13 @@ function judgeConsumerGroup(logs: Logs): void {
 }
 
 /**
- * No poll may show a message before its commit, so a cycle of write-read dependencies is a violation. But sends take no
- * locks, so a cycle that needs write-write dependencies is allowed. Returns a warning about such a cycle.
+ * No poll may show a message before its commit, so a cycle of write-read dependencies is reported as a violation. But
+ * Kafka lets the sends of two transactions interleave, so a cycle that needs write-write dependencies is allowed. For
+ * such a cycle, this only returns a warning.
  */
 function judgeCycles(logs: Logs): readonly string[] {
-  // Real time implies the dependencies between operations that do not overlap, so this quick test can leave them out.
+  // First a quick test for any cycle at all. `cycleOf` also respects real time, which already orders the operations
+  // that do not overlap. So the test needs only the dependencies between overlapping ones.
   const overlappingWrites = writeDependencies(logs, (from, to) => logs.overlaps(from, to));
   if (cycleOf(overlappingWrites.concat(logs.overlapping), logs) === null) return [];
 

@@ -18,7 +18,7 @@ import { firstProblem } from "../../cluster/index.js";
 
 /** The chance that a poll begins at a random old offset. */
 const atOldShare = 0.02;
-/** The chance that any other poll begins at the newest offset. */
+/** Of the remaining polls, this share begins at the newest offset. */
 const atNewestShare = 0.2;
 
 /** What the clients know of a log. */
@@ -54,7 +54,7 @@ function sourceOf(logs: readonly KnownLog[], { options }: LoadContext, random: R
     };
   };
 
-  /** Returns null if the poll is to go on where the consumer stands. */
+  /** Draws an old or the newest offset for a poll. Returns null if the poll is to go on where the consumer stands. */
   const drawOtherOffset = ({ first, highest }: KnownLog): number | null => {
     if (highest < 0) return null;
     if (random.chance(atOldShare)) return first + Math.floor(random.unit() * (highest - first));
@@ -86,7 +86,8 @@ const { functions, reads, signatures } = declareFunctions({
   poll: {
     effect: returns("a message"),
     buffered: true,
-    // A user's own poll that takes no offset may remove a message, so only a poll with an offset counts as a read.
+    // A user's workload may also have a function `poll`, which takes no offset and removes a message. So only a poll
+    // with an offset counts as a read.
     reads: (input) => typeof input === "number",
     answer: (output, written) => firstProblem(rowsIn(output), ([, value = null]) => written.problemOfValue(value)),
   },

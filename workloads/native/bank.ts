@@ -32,7 +32,7 @@ export const bank = nativeWorkload({
     return (key) => {
       const accounts = numberOption("accounts");
       const from = random.integer(0, accounts - 1);
-      // The distance is never 0, so the two accounts differ.
+      // `to` lies from 1 to `accounts - 1` places after `from`, counted in a circle, so the two accounts differ.
       const to = (from + random.integer(1, accounts - 1)) % accounts;
       const amount = random.integer(1, numberOption("max_amount"));
       return once("transfer", { from, to, amount, opening: numberOption("opening") }, key);

@@ -12,8 +12,8 @@ export const formOption = oneOf(
 );
 
 /**
- * Returns the form of a workload that runs on a system. A client with only some of the native functions gets the native
- * form too, so that the run names the functions which it lacks.
+ * Returns the form of a workload that is to run on a system with these `functions`. A client that has only some of the
+ * native functions gets the native form too, so that the user gets an error which names the missing ones.
  */
 export function formOf(
   workload: Workload,
@@ -28,8 +28,9 @@ export function formOf(
 }
 
 /**
- * Wraps a checker so that the verdict says which form has run. Only a valid verdict quotes the messages of results, so
- * the sentence is also appended to the first violation of each result.
+ * Wraps a checker so that the verdict has `message`, which says which form has run. The message is added as a result of
+ * its own. A verdict with a violation does not show such messages, so it is also appended to the first violation of
+ * each result.
  */
 export function withFormMessage(checker: Checker, message: string): Checker {
   return {

@@ -19,7 +19,7 @@ const isGrant = (operation: Operation): boolean => isAcquire(operation) && opera
 /** A server's clock may run a little faster than that of Minos, so only this share of a lease is certain. */
 const certainShareOfLease = 0.9;
 
-/** Whether an acquire was answered while the lease that the release gave up could not yet have expired. */
+/** Whether `acquire` returned while the lease that `release` gave up could not yet have expired by itself. */
 function isWithinLease(acquire: Operation | undefined, release: Operation, operations: Sequence<Operation>): boolean {
   const grant = nearest(release, operations, -1, isGrant);
   if (acquire === undefined || grant?.output !== release.input) return false;
@@ -28,7 +28,10 @@ function isWithinLease(acquire: Operation | undefined, release: Operation, opera
   return (acquire.returnNs ?? Infinity) < grant.callNs + certainNs;
 }
 
-/** A release answers nothing, so only the next grant shows its effect. */
+/**
+ * The effect (effects.ts) of a release. Its answer has no content, so the effect only shows when the lock is granted
+ * again before the old lease would have expired.
+ */
 const frees: Effect = {
   did: "freed a lock before its lease expired",
   isIn: (release, operations) => isWithinLease(nearest(release, operations, 1, isGrant), release, operations),
@@ -67,7 +70,8 @@ export const nativeMutex = nativeForm({
     /** By lock: the token of its last holder, if that one has stalled. */
     const stalledTokens = new Map<string, number>();
     /**
-     * The leases that are kept alive. Any thread renews them, as a holder turns to another node if its own is silent.
+     * By lock: the lease of a stalled holder that is kept alive by renewals until `untilMs`. Any thread may renew it,
+     * just as a real holder turns to another node if its own does not answer.
      */
     const renewedLeases = new Map<string, { readonly token: number; readonly untilMs: number }>();
     const canRenew = options.functions?.includes("lease-renew") === true;
@@ -109,7 +113,7 @@ export const nativeMutex = nativeForm({
       return {
         first: { function: "lease-acquire", key, input: { ttl_ms: numberOption("ttl_ms") } },
         after({ outcome, output }, _, nowMs) {
-          // The first answer is that to the acquire, and decides all further steps.
+          // The first answer is the one to the acquire. If it grants a token, the holder's remaining steps are planned.
           steps ??= outcome === "ok" && typeof output === "number" ? stepsOfHolder(key, output, nowMs) : [];
           return steps.shift() ?? null;
         },

@@ -25,6 +25,7 @@ interface Specification extends Pick<
   Workload,
   "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys" | "needsIsolation"
 > {
+  /** The signature of each function that the workload calls (signatures.ts). */
   readonly functions: DeclaredFunctions;
   /** The names in `functions` that a client may lack. */
   readonly optional?: readonly string[];
@@ -37,6 +38,7 @@ interface Specification extends Pick<
   readonly writer: (context: Context) => (key: string) => Task;
 }
 
+/** Builds a workload that calls a system's own functions. */
 export function nativeWorkload(specification: Specification): Workload {
   const { options: ownOptions, probe, readShare, writer: writerOf, optional = [], ...fixedTraits } = specification;
   const declared = declareFunctions(fixedTraits.functions);

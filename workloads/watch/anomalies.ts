@@ -22,7 +22,7 @@ export type Received = Observation | Progress;
 
 /** The common fields of the anomalies in the sequence that one watcher received. */
 interface OfWatcher {
-  /** The operation that opened the watcher. */
+  /** The index of the operation that opened the watcher. */
   readonly opened: number;
   /** The last thing that the watcher had received before the anomaly, if any. */
   readonly before: Received | null;
@@ -62,12 +62,14 @@ interface Conflict {
 }
 
 /**
- * A write got the revision of `second`, which is not above that of `first`, although that was known before its call.
+ * A write got a revision that is too low. `second` shows that revision. `first` shows one that is at least as high, and
+ * was known before the write was called.
  */
 interface FallingRevision {
   readonly kind: "revision falls";
   readonly first: Observation;
   readonly second: Observation;
+  /** The index of the write's operation. */
   readonly write: number;
 }
 

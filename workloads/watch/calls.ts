@@ -6,7 +6,9 @@
 import { watchFunctions, type EntryInput } from "../../cluster/index.js";
 import { fieldOf, refusedAnswer, type Exchange, type JsonValue, type Operation } from "../../history/index.js";
 
-/** The load sends no transactions, but a file may have them. */
+/**
+ * The functions that the checker knows. Minos' own load never calls `change-entries`, but a history from a file may.
+ */
 export const judgedFunctions = [...watchFunctions, "change-entries"];
 
 /** The input of `watch`. In a history from a file, a watcher may lack a start, and may cover only some entries. */
@@ -48,7 +50,8 @@ const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 /**
- * Whether a value is an object whose fields pass their tests. A further field might change the meaning, so it fails.
+ * Whether a value is an object whose fields pass their tests. An unknown field makes the value fail, because it might
+ * change the meaning of the operation.
  */
 function hasFields(value: unknown, fields: Fields): boolean {
   if (!isPlainObject(value)) return false;

@@ -18,7 +18,9 @@ import type { Anomaly, Observation } from "./anomalies.js";
 /** Thrown if the history breaks a rule of the workload, and so says nothing about the system. */
 export class Unjudgeable extends Error {}
 
-/** Most entries never get a claim, so they share this list. */
+/**
+ * A "claim" is what an event says about its entry before the change. Most entries get none, and share this empty list.
+ */
 const noClaims: Entry["claims"] = [];
 
 export class ChangeLog {
@@ -39,7 +41,7 @@ export class ChangeLog {
    * transactions whose deletes may have found nothing.
    */
   readonly uncertainWrites = new Map<number, Write>();
-  /** No watcher has covered this revision, or a higher one. */
+  /** No watcher has covered this revision, or a higher one. So no earlier answer can have missed a change there. */
   #frontier = 0;
 
   /** Takes the call of an operation. Throws Unjudgeable. */
@@ -65,9 +67,9 @@ export class ChangeLog {
   }
 
   /**
-   * Checks, at the end of the history, the deletes that only events have shown. A delete has no value that identifies
-   * its call. So each of them needs an indeterminate call of its own that asked to delete the entry, and began early
-   * enough.
+   * Checks, at the end of the history, the deletes that only events have shown. A put is identified by its value, but a
+   * delete has none. So each such delete must be matched with a call of its own: an indeterminate write that asked to
+   * delete the entry, and was called before the delete's revision was known.
    */
   finish(): void {
     // Reversed so that `pop` gives the earliest call.
@@ -150,52 +152,36 @@ export class ChangeLog {
   ): Anomaly | null {
     const opened = watcher.opened.index;
     const before = watcher.progress ?? watcher.last;
+    // If it is not known where the watcher stands, it goes on at the first revision that this answer shows.
     if (watcher.isBroken || watcher.unbrokenFrom === Infinity) {
       const firstRevision = events[0]?.[0] ?? Number(progress) + 1;
       this.#resume(watcher, firstRevision);
     }
 
     const from = watcher.nextRevision;
-    /** The entries that this answer has shown of its newest revision so far. */
-    let names: string[] = [];
+    /** The names of the entries for which this answer has shown an event in its newest revision so far. */
+    let shownNames: string[] = [];
 
-    /** Moves the watcher to a revision, and finds a change that it has passed over. */
+    /** Moves the watcher to the revision `to`. Returns an anomaly if it has passed over a known change on the way. */
     const advanceTo = (to: number): Anomaly | null => {
-      // The newest revision of this answer may have further entries than those in `names`.
-      const first = names.length > 0 ? watcher.nextRevision - 1 : watcher.nextRevision;
-      for (let position = this.#positionOf(first); (this.changes[position]?.revision ?? to) < to; position++) {
-        for (const { seen } of this.changes[position]?.entries ?? []) {
-          const wasShown = seen.revision === first && names.includes(seen.name);
-          if (!wasShown && covers(watcher, seen.name))
-            return { kind: "missed event", opened, before, operationIndex, missed: seen };
-        }
-      }
+      const missed = this.#firstMissedChange(watcher, to, shownNames);
+      if (missed !== null) return { kind: "missed event", opened, before, operationIndex, missed };
 
-      names = [];
+      shownNames = [];
       watcher.nextRevision = Math.max(watcher.nextRevision, to);
       return null;
     };
 
     for (const [revision, name, value, claim] of events) {
       const event = { revision, name, value, operationIndex };
-      const { last } = watcher;
-      const previous = watcher.progress ?? last;
-      const isSameRevision = names.length > 0 && revision === last?.revision && !names.includes(name);
-      if (!covers(watcher, name)) return { kind: "unwatched event", opened, before: previous, received: event };
-
-      // An event may continue a revision that an earlier answer has begun. That does not count as going back, because
-      // `#recordEvent` will report the earlier answer for leaving the event out.
-      const continuesRevision =
-        revision === last?.revision && revision >= watcher.unbrokenFrom && this.#entryOf(event) === undefined;
-      if (revision < watcher.nextRevision && !isSameRevision && !continuesRevision) {
-        // Before its start, a watcher may have got progress notifications.
-        const kind = (previous?.revision ?? 0) < revision ? "early event" : "watch goes back";
-        return { kind, opened, before: previous, received: event };
-      }
+      const isSameRevision = shownNames.length > 0 && revision === watcher.last?.revision && !shownNames.includes(name);
+      const unexpected = this.#checkExpected(watcher, event, isSameRevision);
+      if (unexpected !== null) return unexpected;
 
       const anomaly = this.#recordEvent(event, claim, timeNs) ?? (isSameRevision ? null : advanceTo(revision));
       if (anomaly !== null) return anomaly;
-      names.push(name);
+
+      shownNames.push(name);
       watcher.last = event;
       watcher.progress = null;
       watcher.nextRevision = revision + 1;
@@ -215,8 +201,48 @@ export class ChangeLog {
   }
 
   /**
-   * Lets a watcher whose position is not known go on at the revision that it shows. But a watcher that was opened
-   * without a start must get each write that began after it was open.
+   * Finds a known change that a watcher would pass over on its way to the revision `to`. `shownNames` has the entries
+   * that the current answer has shown in the revision of its last event.
+   */
+  #firstMissedChange(watcher: Watcher, to: number, shownNames: readonly string[]): Observation | null {
+    // The revision of the last event may have changed further entries than those shown, so it is searched too.
+    const first = shownNames.length > 0 ? watcher.nextRevision - 1 : watcher.nextRevision;
+    for (let position = this.#positionOf(first); (this.changes[position]?.revision ?? to) < to; position++) {
+      for (const { seen } of this.changes[position]?.entries ?? []) {
+        const wasShown = seen.revision === first && shownNames.includes(seen.name);
+        if (!wasShown && covers(watcher, seen.name)) return seen;
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Returns an anomaly if an event is for an entry that the watcher does not watch, or for a revision that it has
+   * passed. `isSameRevision` says that the event shows a further entry of the revision that this answer showed last.
+   */
+  #checkExpected(watcher: Watcher, event: Observation, isSameRevision: boolean): Anomaly | null {
+    const { revision, name } = event;
+    const { last } = watcher;
+    const opened = watcher.opened.index;
+    const before = watcher.progress ?? last;
+    if (!covers(watcher, name)) return { kind: "unwatched event", opened, before, received: event };
+
+    // An event may belong to a revision that an earlier answer has shown only in part. That does not count as going
+    // back. The mistake is in the earlier answer, and `#recordEvent` will report it for leaving the event out.
+    const continuesRevision =
+      revision === last?.revision && revision >= watcher.unbrokenFrom && this.#entryOf(event) === undefined;
+    if (revision >= watcher.nextRevision || isSameRevision || continuesRevision) return null;
+
+    // If the watcher has received nothing at or above this revision, the event lies before the start that it asked
+    // for. Otherwise the watcher has gone back.
+    const kind = (before?.revision ?? 0) < revision ? "early event" : "watch goes back";
+    return { kind, opened, before, received: event };
+  }
+
+  /**
+   * Sets the position of a watcher that was opened without a start, or that has lost an answer. The watcher may go on
+   * at `revision`, the first that it shows. But one without a start must get each write that was called after it was
+   * open, so it goes on no later than at the first such write.
    */
   #resume(watcher: Watcher, revision: number): void {
     const openNs = watcher.opened.returnNs ?? Infinity;
@@ -234,7 +260,7 @@ export class ChangeLog {
       throw new Unjudgeable("the client has turned a number into a text; decode each value as JSON");
 
     let entry = this.#entryOf(event);
-    // Most events only repeat what other watchers have received.
+    // Most events only repeat what other watchers have received, and need no further check.
     if (entry?.isDelivered !== true || entry.seen.value !== event.value) {
       const { value } = event;
       const write = this.puts.get(value) ?? null;
@@ -274,8 +300,9 @@ export class ChangeLog {
     change.write ??= write;
     change.isAcknowledged ||= isAnswer;
 
-    // The answer to a transaction does not say which of its deletes found an entry. But if any part of a transaction is
-    // seen, all of its puts have happened.
+    // Collect the changes of entries that this observation proves. The answer to a transaction does not say which of
+    // its deletes found an entry, so it proves none of them. But if any part of a transaction is seen, all of its puts
+    // have happened.
     const shown = isAnswer && write?.changes.length !== 1 ? [] : [seen];
     if (write !== null && write.changes.length > 1) {
       for (const [name, value] of write.changes) if (value !== null) shown.push({ ...seen, name, value });
@@ -290,7 +317,7 @@ export class ChangeLog {
     return write === null ? null : assignRevision(write, seen);
   }
 
-  /** Whether one write can have made all that is known of a revision. */
+  /** Whether a single write can explain both the new observation `seen` and all that is known of its revision. */
   #isOneWrite({ write: known, entries }: Change, seen: Observation, write: Write | null): boolean {
     if (known !== null) return write === null ? asksFor(known, seen) : write === known;
     const candidates = write === null ? [...this.uncertainWrites.values()] : [write];
@@ -336,15 +363,16 @@ export class ChangeLog {
     const guess = changes.length - 1 - ((changes.at(-1)?.revision ?? 0) - revision);
     if (guess >= changes.length) return changes.length;
     if (guess >= 0 && changes[guess]?.revision === revision) return guess;
-    // Holes can only move the index towards the end, so the search begins at the guess.
 
+    // Holes can only move the index towards the end, so the search begins at the guess.
     const min = Math.max(0, guess);
     return min + countWhile(changes.length - min, (offset) => (changes[min + offset]?.revision ?? revision) < revision);
   }
 }
 
 /**
- * Whether a write that got a revision has certainly changed each of its entries. A transaction's delete may not have.
+ * Whether a write that got a revision has certainly changed each of its entries. That is not certain for a transaction
+ * with a delete, because the deleted entry may not have existed.
  */
 const changesAllEntries = ({ changes }: Write): boolean =>
   changes.length === 1 || changes.every(([, value]) => value !== null);
@@ -354,7 +382,10 @@ const isSameClaim = (one: EntryBefore, other: EntryBefore): boolean =>
   one.previous?.[0] === other.previous?.[0] &&
   one.previous?.[1] === other.previous?.[1];
 
-/** Gives a write its revision. A write has only one, which must be above all that were known before its call. */
+/**
+ * Gives a write the revision that `second` shows. Returns an anomaly if the write already has another revision, or if
+ * this one is not above all that were known before its call.
+ */
 function assignRevision(write: Write, second: Observation): Anomaly | null {
   const { after, seen } = write;
   if (seen !== null)

@@ -11,7 +11,8 @@ export interface Entry {
   /** Whether any watcher has received an event for this change. */
   isDelivered: boolean;
   /**
-   * The different things that events have said about the entry before this change, and the operations that got them.
+   * The distinct "claims" of the events for this change. A claim is what an event says about the entry before the
+   * change, such as its previous value. Each comes with the first operation that received it.
    */
   claims: readonly { readonly claim: EntryBefore; readonly operationIndex: number }[];
 }
@@ -24,7 +25,7 @@ export interface Change {
   readonly firstSeen: Observation;
   /** The entries that certainly changed. A transaction may also ask to delete an entry that does not exist. */
   readonly entries: Entry[];
-  /** The write that made this revision. It is null while only events of deletes have shown the revision. */
+  /** The write that made this revision. Null as long as only events of deletes, which name no write, have shown it. */
   write: Write | null;
   /** Whether the write has returned this revision. */
   isAcknowledged: boolean;
@@ -68,8 +69,9 @@ export interface Watcher {
   unbrokenFrom: number;
   /** If true, the next event may have any later revision, because an answer was lost or told of a compaction. */
   isBroken: boolean;
-  /** The call of the last successful request for this watcher. */
+  /** When the last successful `watch` or `events` of this watcher was called. */
   askedNs: number;
+  /** The ranges of revisions that the watcher's answers have covered, in ascending order. */
   readonly answers: CoveringAnswer[];
 }
 
@@ -79,7 +81,7 @@ export function covers({ opened }: Watcher, entryName: string): boolean {
   return entryName === (name ?? entryName) && entryName.startsWith(prefix ?? "");
 }
 
-/** Whether a watcher has asked for a part of a change that no watcher has received. */
+/** Whether this watcher should get an event of the change, for an entry whose event no watcher has received yet. */
 export function waitsFor(watcher: Watcher, { revision, write, entries }: Change): boolean {
   const { from = null } = watcher.opened.input as WatcherInput;
   const isWrittenAfterOpening = from === null && (write?.callNs ?? 0) > (watcher.opened.returnNs ?? 0);

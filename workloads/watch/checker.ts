@@ -28,9 +28,15 @@ import { ChangeLog, Unjudgeable } from "./change-log.js";
 import { isDelivered, waitsFor, type Change } from "./change-records.js";
 import { findWrongPreviousState } from "./previous-state.js";
 
+/** The change log of one key. */
+interface LogOfKey {
+  readonly key: JsonValue;
+  readonly changeLog: ChangeLog;
+}
+
 /** Hands each call and each answer of a growing history to the change log of its key, once and in their order. */
 class HistoryReader {
-  readonly keys = new ByValue<{ readonly key: JsonValue; readonly changeLog: ChangeLog }>();
+  readonly keys = new ByValue<LogOfKey>();
   /** Why the history cannot be judged, or null if it can. */
   problem: string | null = null;
   #callsRead = 0;
@@ -142,8 +148,8 @@ function unknownReasonOf(key: JsonValue, changeLog: ChangeLog, run: Recorded): U
   if (!underLoad.some(({ entries }) => entries.some((entry) => entry.isDelivered)))
     return unknownReason("no-observation", `no watcher received an acknowledged change${ofKey}`, "vacuous");
 
-  // The final watchers of a run replay all recent changes. In other histories, watchers need only get what they asked
-  // for.
+  // In a run of Minos, the final watchers replay all recent changes that no compaction has removed, so each of those
+  // must have been received. In other histories, a change must only have been received if some watcher asked for it.
   const replayedFrom = Math.max(oldest, (changes.at(-1)?.revision ?? 0) - reach.final);
   const isRequired = (change: Change): boolean =>
     isRunOfMinos || change.entries.length === 0 || watchers.some((watcher) => waitsFor(watcher, change));
@@ -154,6 +160,26 @@ function unknownReasonOf(key: JsonValue, changeLog: ChangeLog, run: Recorded): U
 
   const message = `no watcher covered revision ${unseen.revision}${ofKey}, so its loss could not show`;
   return unknownReason("final-reads-missing", message);
+}
+
+const sumOver = (keys: readonly LogOfKey[], countOf: (changeLog: ChangeLog) => number): number =>
+  keys.reduce((total, { changeLog }) => total + countOf(changeLog), 0);
+
+/** A sentence on how much the watchers of all keys have seen. */
+function summaryOf(keys: readonly LogOfKey[]): string {
+  const watcherCount = sumOver(keys, ({ watchers }) => watchers.size);
+  const eventCount = sumOver(keys, ({ counts }) => counts.events);
+  const compactedCount = sumOver(keys, ({ counts }) => counts.compacted);
+  const changeCount = sumOver(keys, ({ changes }) => changes.length);
+  const deliveredCount = sumOver(keys, ({ changes }) => changes.filter(isDelivered).length);
+
+  return (
+    `${plural(watcherCount, "watcher")} received ${plural(eventCount, "event")}, ` +
+    `which show ${deliveredCount} of ${plural(changeCount, "change")}; ` +
+    `a compaction ended ${plural(compactedCount, "watcher")}.`
+  );
+
+  // A history from another tool can be valid although some changes reached no watcher. The user is warned of that.
 }
 
 function check(run: Recorded): Result {
@@ -172,19 +198,12 @@ function check(run: Recorded): Result {
     .map(({ key, changeLog }) => unknownReasonOf(key, changeLog, run))
     .filter((reason) => reason !== null);
 
-  const sum = (countOf: (changeLog: ChangeLog) => number): number =>
-    keys.reduce((total, { changeLog }) => total + countOf(changeLog), 0);
-  const watcherCount = sum(({ watchers }) => watchers.size);
-  const eventCount = sum(({ counts }) => counts.events);
-  const compactedCount = sum(({ counts }) => counts.compacted);
-  const changeCount = sum(({ changes }) => changes.length);
-  const deliveredCount = sum(({ changes }) => changes.filter(isDelivered).length);
-  const message =
-    `${plural(watcherCount, "watcher")} received ${plural(eventCount, "event")}, ` +
-    `which show ${deliveredCount} of ${plural(changeCount, "change")}; ` +
-    `a compaction ended ${plural(compactedCount, "watcher")}.`;
+  const message = summaryOf(keys);
 
-  const unseen = sum(({ changes }) => changes.filter((change) => change.isAcknowledged && !isDelivered(change)).length);
+  const unseen = sumOver(
+    keys,
+    ({ changes }) => changes.filter((change) => change.isAcknowledged && !isDelivered(change)).length,
+  );
   const isPartial = unseen > 0 && unknown.length === 0 && (run.nodes ?? []).length === 0;
   const warnings = [`not judged: no watcher received ${unseen} of the acknowledged changes`];
   return { valid: unknown.length === 0 ? true : "unknown", unknown, message, ...(isPartial ? { warnings } : {}) };

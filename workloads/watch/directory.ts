@@ -9,7 +9,7 @@ const entriesInUse = 8;
  * entry, and drop others without an error. NATS keeps 64.
  */
 export const maxChangesOfEntry = 32;
-/** The greatest distances, in revisions, between the start of a watcher and the newest revision. */
+/** How far from the newest revision a watcher may start, in revisions. */
 export const reach = {
   /** For most watchers that start in the future. */
   future: 20,
@@ -21,8 +21,8 @@ export const reach = {
   final: 20_000,
 } as const;
 /**
- * A system removes compacted revisions in the background. The load allows it this long before a watcher starts at the
- * oldest remaining revision, to see whether too much is gone.
+ * A system removes compacted revisions in the background, and may wrongly remove too many. A watcher that starts at the
+ * oldest remaining revision can show that, but only after the removal. So the load first waits for this long.
  */
 const compactionMs = 5_000;
 
@@ -44,7 +44,7 @@ export class Directory {
 
   constructor(readonly key: string) {}
 
-  /** A number for a name or a value that no other has in this directory. */
+  /** Returns a number that this directory has not used before, for the name of an entry or for a value. */
   #uniqueNumber(): number {
     this.#lastNumber += 1;
     return this.#lastNumber;
@@ -62,7 +62,10 @@ export class Directory {
     return { function: "delete-entry", key: this.key, input: { name } };
   }
 
-  /** Draws a put or a delete. A missing entry is always put, and the last change of each entry is a delete. */
+  /**
+   * Draws a put or a delete. An entry that does not exist is always put. But the change that reaches
+   * `maxChangesOfEntry` is always a delete, and a new entry then takes the place of the old one.
+   */
   drawChange(random: Random): ClientRequest {
     const entry = random.pick(this.#entries);
     const { name } = entry;
@@ -84,8 +87,8 @@ export class Directory {
     if (outcome === "ok" && Number.isSafeInteger(output)) this.newest = Math.max(this.newest, Number(output));
     if (outcome !== "fail") return;
 
-    // A failed change does not count. Otherwise each outage would replace the entries, and leave the old ones
-    // undeleted.
+    // A failed change is taken off the entry's count. Otherwise, during an outage, entries would reach their limit and
+    // be replaced although their deletes never took effect.
     const entry = this.#entries.find(({ name }) => name === (input as EntryInput).name);
     if (entry !== undefined) entry.changes -= 1;
   }
@@ -96,8 +99,9 @@ export class Directory {
   }
 
   /**
-   * Draws the start of a watcher: a future revision within the reach `ahead`, the next revision, the oldest one, or a
-   * recent one. A recent one may already have been compacted.
+   * Draws the revision at which a new watcher starts: a future one, the next one, the oldest one, or a recent one,
+   * which may already have been compacted. `futureShare` is the chance of a future revision, and `reach[ahead]` is how
+   * far ahead that may be.
    */
   drawStart(random: Random, futureShare: number, nowMs: number, ahead: "future" | "far"): number {
     if (random.chance(futureShare)) return this.newest + random.integer(2, reach[ahead]);

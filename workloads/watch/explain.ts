@@ -73,7 +73,7 @@ class Describer {
   }
 
   /**
-   * Describes an event that no write explains. `failedWrite` is the index of a refused write with its value, if any.
+   * Describes an event that no write explains. `failedWrite` is the index of a failed write with its value, if any.
    */
   #describeUnexplainedEvent(event: Observation, failedWrite: number | null): Description {
     let reason = "no client had asked for that put";
@@ -110,7 +110,10 @@ class Describer {
     return this.#describeSequence(opened, previous ?? before, next, missed);
   }
 
-  /** Describes that a watcher received `event` directly after `before`. `missed` is the change in between, if any. */
+  /**
+   * Describes that a watcher received `event` directly after `before`. `opened` is the index of the operation that
+   * opened the watcher, and `missed` is the change that it should have received in between, if any.
+   */
   #describeSequence(opened: number, before: Received | null, event: Received, missed: Observation | null): Description {
     const { from = null, name = null, prefix = null } = this.at(opened).input as WatcherInput;
     let scope = "";
@@ -128,8 +131,11 @@ class Describer {
     const operations = [opened, before?.operationIndex, missed?.operationIndex, event.operationIndex].filter(
       (index) => index !== undefined,
     );
-    if (missed === null)
-      return { message: `${received}.`, operations, rows: [{ label, cells: [...earlier, cellOf(event, "wrong")] }] };
+    if (missed === null) {
+      const cells = [...earlier, cellOf(event, "wrong")];
+      return { message: `${received}.`, operations, rows: [{ label, cells }] };
+    }
+
     return {
       message: `${received}, but ${this.#describeObservation(missed)}.`,
       operations,

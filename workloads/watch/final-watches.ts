@@ -1,8 +1,8 @@
 // The final reads of the workload `watch`. A missing event shows only when a later one arrives, so the run ends like
 // this:
 //
-// - Each node takes one more put. Its revision is too low if the node has lost a write, and its event shows whether a
-//   watcher has missed the ones before.
+// - Each node takes one more put. If the node has lost a write, the put gets too low a revision. The put's event also
+//   reveals whether a watcher has missed earlier events.
 // - A new watcher on each node then replays the changes.
 // - The watchers that are still open from the load catch up.
 import type { ClientRequest } from "../../cluster/index.js";
@@ -62,7 +62,8 @@ export function finalWatches(
 ): Generator {
   const threads = new Map<number, ThreadState>();
   for (let thread = 0; thread < concurrency; thread += 1) {
-    // The last thread of each node was a writer, so it has no watcher that a new one would replace.
+    // The last thread of each node does the replay. It was a writer during the load, so it has no open watcher that the
+    // new one would replace. The other threads let their watchers catch up.
     const isLastOfNode = thread >= concurrency - nodes.length;
     const steps = isLastOfNode ? replay(thread, watchers, directories) : catchUp(thread, watchers);
     if (!without.has(nodes[thread % nodes.length] ?? "")) threads.set(thread, { steps, isOk: true, dueMs: 0 });

@@ -20,7 +20,10 @@ import { finalWatches } from "./final-watches.js";
 import { WatchLoad } from "./load.js";
 import { Watchers } from "./watchers.js";
 
-/** A delete may rightly find nothing. It is due to have an effect only after an acknowledged put of its entry. */
+/**
+ * The effect (effects.ts) of `delete-entry`. A delete may rightly find nothing. So it only should have had an effect if
+ * the last change of its entry was an acknowledged put.
+ */
 const deletes: Effect = {
   ...unlessAnswer(null, "deleted an entry"),
   wasDue(deletion, operations) {
@@ -35,7 +38,8 @@ const deletes: Effect = {
 const { functions, reads, signatures } = declareFunctions({
   "put-entry": { effect: anyAnswer, stores: (input) => [fieldOf(input, "value") ?? null] },
   "delete-entry": { effect: deletes, stores: () => [] },
-  // A library may open a watcher without waiting for its node.
+  // A client library may open a watcher without waiting for its node. `buffered` allows such a success while the node
+  // is down.
   watch: { reads: true, effect: anyAnswer, buffered: true },
   events: {
     reads: true,
@@ -81,7 +85,7 @@ const generated = generatedWorkload(
     return {
       load: new WatchLoad(loadContext, directories, watchers),
       finalReads: (boundMs, without) => finalWatches(loadContext.options, { directories, watchers }, boundMs, without),
-      // The list of final reads is empty because they depend on the answers, so the checker requires them itself.
+      // The list of final reads is empty because they depend on the answers. The checker itself requires them instead.
       // The reads are `passive`, which means that their success does not show a working system: a client answers
       // `events` from its own buffer, and a node needs no majority to accept a watcher.
       declared: { functions, reads, passive: reads, finalReads: [] },

@@ -27,8 +27,9 @@ export class WatchLoad implements Generator {
   readonly #ended: { readonly watcher: OpenWatcher; readonly node: number }[] = [];
   #openWrites = 0;
   /**
-   * While a fault asks for a pause of all writes: the writes that are still to be sent before it, one at a time. The
-   * last is a delete, whose revision no entry keeps, so the system must remember it in another way. Otherwise null.
+   * Null unless a fault asks for a pause of all writes (`writesRest`). Then this has the writes that are still to be
+   * sent before the pause, one at a time: a put and a delete. That leaves the newest revision with a delete. No stored
+   * entry carries that revision, which tests whether the system remembers it in another way.
    */
   #lastWrites: ClientRequest[] | null = null;
 
@@ -105,7 +106,8 @@ export class WatchLoad implements Generator {
     const [resumed] = resumes ? this.#ended.splice(resumableIndex, 1) : [];
     const directory = resumed?.watcher.directory ?? this.#drawDirectory();
 
-    // A node's third watcher may start so far ahead that its node falls behind, and catches up, before the first event.
+    // The third watcher of a node may start far in the future. Its node then has time to fall behind and to catch up
+    // again, before the watcher's first event is due.
     const ahead = thread >= 2 * nodeCount ? "far" : "future";
     const from =
       resumed?.watcher.nextRevision ?? directory.drawStart(random, numberOption("future_share"), nowMs, ahead);

@@ -22,7 +22,8 @@ export function findWrongPreviousState(changeLog: ChangeLog): Anomaly | null {
       if (value !== null || write?.seen == null || entries.some(({ seen }) => seen.name === name)) continue;
 
       const deleted = { ...write.seen, name, value };
-      // The entry certainly existed if no put could have created it in this revision.
+      // The entry certainly existed before this revision if an event could not truthfully claim to have created it
+      // here.
       const hasExisted = !isPossible(changeLog, deleted, { created: true }, lastChangeByName.get(name) ?? null);
       const anomaly = hasExisted ? changeLog.addEntry(change, deleted) : null;
       if (anomaly !== null) return anomaly;
@@ -56,7 +57,8 @@ function isPossible(
     const [previousRevision, value] = previous;
     if (previousRevision === lastRevision) return last?.value === value;
 
-    // The event names a change that no client has seen. An indeterminate put must explain it, in a free revision.
+    // The event names a previous change that no client has seen. That can only be true if an indeterminate put wrote
+    // this value, and if no other write is known to have that revision.
     const put = changeLog.puts.get(value);
     const isUnseenPut = put?.seen === null && !put.hasFailed && asksFor(put, { name, value });
     const isInBetween = lastRevision < previousRevision && previousRevision < revision;
@@ -67,7 +69,8 @@ function isPossible(
   const wasAbsent = (last?.value ?? null) === null;
   if (created === null || created === wasAbsent) return true;
 
-  // An uncertain write must have deleted the entry in between if the event created it, or put it if the event found it.
+  // The claim contradicts the last known change, so an unseen write must lie in between. If the event claims to have
+  // created the entry, that write must be a delete. If it claims that the entry existed, that write must be a put.
   const hasExplainingWrite = [...changeLog.uncertainWrites.values()].some(({ changes, seen }) => {
     const mayBeInBetween = seen === null || (lastRevision < seen.revision && seen.revision < revision);
     return (

@@ -12,13 +12,13 @@ export interface OpenWatcher {
   /** The lowest revision that the watcher has yet to receive. */
   nextRevision: number;
   /**
-   * The watcher ends after this many more answers. Only answers with events count. So a watcher outlasts a fault of its
-   * node, and a stuck one stays until the end of the run.
+   * The watcher ends after this many more answers. Only answers with events count, so a watcher whose node delivers
+   * nothing during a fault stays open. One that is stuck for good stays until the end of the run, where that shows.
    */
   answersLeft: number;
 }
 
-/** A client answers `events` at once, so a thread waits this long before it asks again. */
+/** A client answers `events` at once, even if it has nothing new. So a thread waits this long before it asks again. */
 export const askEveryMs = 10;
 
 export const eventsOf = ({ number, directory }: OpenWatcher): ClientRequest => ({
