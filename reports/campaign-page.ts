@@ -1,6 +1,7 @@
-// The summary page of a campaign or a hunt. Its centre is a matrix with a row for each workload and a column for each
-// nemesis, in which every run is a small coloured mark that links to its report. Lists of the violations, of the runs
-// that were not valid, and of the machines follow. The page has no script, and loads nothing.
+// The summary page of a campaign (many runs with one summary) or a hunt (a search through many short runs). Its centre
+// is a matrix with a row for each workload and a column for each nemesis, in which every run is a small coloured mark
+// that links to its report. Lists of the violations, of the runs that were not valid, and of the machines follow. The
+// page has no script, and loads nothing.
 import type { Violation } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { maskedValue } from "../history/index.js";
@@ -25,18 +26,20 @@ import {
   type CanaryRow,
 } from "./campaign-sections.js";
 
+/** How a run ended: with one of the three verdicts, or without one (`crash`, `bad usage`, `not run`). */
 export type RunState = keyof typeof stateStyles;
 
 export interface CampaignPageRun {
   /** The number of the run in the campaign, from 1. */
   readonly run: number;
   readonly title: string;
-  /** The run's row and column in the matrix. */
+  /** The run's row in the matrix, which names its workload. */
   readonly row: string;
+  /** The run's column in the matrix, which names its nemesis. */
   readonly column: string;
   readonly state: RunState;
   readonly seed: number | null;
-  /** The settings with which the system ran, such as a mutant, or null if it had none. */
+  /** The system's settings, such as a mutant (a deliberate bug in Minos' own store), or null if it had none. */
   readonly settings: string | null;
   readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "message" | "known">[];
   /** The share of operations that were not answered, or null without operations. */
@@ -52,7 +55,7 @@ export interface CampaignPageRun {
   /** The number of faults, or null if that is unknown. */
   readonly faults: number | null;
   readonly durationMs: number;
-  /** The link to its report, relative to the page, or null without a report. */
+  /** The link to the run's report, relative to the page, or null without a report. */
   readonly link: string | null;
   readonly machine: MachineLoad | null;
   /** An earlier attempt that was starved: its machine was too busy for a verdict, so the run was repeated. */
@@ -77,7 +80,7 @@ interface Combination extends Pick<CampaignPageRun, "row" | "column"> {
 export interface CampaignPage {
   readonly name: string;
   readonly valid: boolean | "unknown";
-  /** Replaces the name of the verdict. */
+  /** If this is set, the page shows it as its heading in place of the verdict's name. */
   readonly heading?: string | null;
   /** The result in one sentence. */
   readonly headline: string;
@@ -90,13 +93,14 @@ export interface CampaignPage {
   readonly lines: readonly string[];
   /** The results of the canaries: runs in which Minos falsifies answers to show that the test can fail. */
   readonly canary: readonly CanaryRow[] | null;
-  /** The campaign may still be under way, so the page reloads itself. */
+  /** Whether the campaign may still be under way. If so, the page reloads itself. */
   readonly live?: boolean;
 }
 
 /** All states, the worst first. */
 const statesWorstFirst: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
+/** The page as HTML, with all secrets masked. */
 export function campaignPage(unmasked: CampaignPage): string {
   const page = maskedValue(unmasked);
   const { name, valid, headline, runs, lines, canary, allRuns, combinations = [], live = false } = page;
@@ -112,6 +116,7 @@ export function campaignPage(unmasked: CampaignPage): string {
     headline: markup`<strong>${name}</strong> · ${headline}${combinations.length === 0 && noteOnVariants(runs)}`,
   };
 
+  // A campaign with too many runs to list gets a shorter page, with counts in place of the matrix.
   if (allRuns !== undefined) {
     const lists = [fingerprintsSection(runs, allRuns), notValidSection(runs, allRuns)];
     return htmlPage({ ...header, main: [countsSection(combinations), confidence, scoresSection([], canary), lists] });
@@ -133,7 +138,7 @@ export function campaignPage(unmasked: CampaignPage): string {
   });
 }
 
-/** A note for the headline if only runs with settings of their own, such as a mutant, have violations. */
+/** A note for the headline if all runs with a violation had special settings, such as a mutant. Otherwise "". */
 function noteOnVariants(runs: readonly CampaignPageRun[]): string {
   const violating = runs.filter(({ state }) => state === "violation");
   if (violating.length === 0 || violating.some(({ settings }) => settings === null)) return "";
@@ -212,7 +217,7 @@ function runsTable(runs: readonly CampaignPageRun[]): Html {
   );
 }
 
-/** Shows both results of each run that was starved and then repeated. */
+/** Shows both results of each run that was repeated because its machine was too busy for a verdict ("starved"). */
 function repeatedRunsSection(runs: readonly CampaignPageRun[]): Content {
   const result = (run: CampaignPageRun): Html => {
     const { machine, state } = run;
@@ -229,7 +234,7 @@ function repeatedRunsSection(runs: readonly CampaignPageRun[]): Content {
   return rows.length > 0 && section("Starved, and repeated", table(["run", "what", "first", "then"], rows));
 }
 
-/** Everything that depends on where and when a run was made. */
+/** A table of how long each run took, on which machine it ran, and how busy that machine was. */
 function machinesAndTimes(runs: readonly CampaignPageRun[]): Html {
   return table(
     ["run", "seconds", "attempts", "machine", "processors", "busy, %", "load average"],

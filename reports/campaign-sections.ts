@@ -1,5 +1,6 @@
-// The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
-// mutants, and the slowest and worst runs.
+// The lower half of a campaign's page (`campaign-page.ts`): the violations grouped by kind, how many deliberate bugs
+// were detected, and the slowest and the least available runs. A deliberate bug is a canary (see `CanaryRow`) or a
+// mutant, which is a copy of Minos' own store with a bug.
 import { groupBy } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
@@ -7,7 +8,9 @@ import type { CampaignPageRun, RunState } from "./campaign-page.js";
 
 /** The result of one canary: a run in which Minos falsifies some answers, to show that the checkers notice. */
 export interface CanaryRow {
+  /** The name of the canary. */
   readonly canary: string;
+  /** `caught` means that the checkers noticed the false answers, and `missed` that they did not. */
   readonly outcome: "caught" | "missed" | "not injected" | "not finished" | "not applicable";
   readonly detail: string;
 }
@@ -26,12 +29,15 @@ export function mark({ run, title, state, detail, link }: CampaignPageRun, seed 
 /** Longer seeds do not fit into a mark. */
 const maxSeedDigits = 6;
 
+/** Like `mark`, but the sign also shows the run's seed if that is short enough. */
 export function seedMark(run: CampaignPageRun): Html {
   const digits = run.seed === null ? "" : String(run.seed);
   return mark(run, digits.length > maxSeedDigits ? "" : digits);
 }
 
+/** The lists of the slowest and of the least available runs each have at most this many. */
 const maxExtremeRuns = 5;
+/** The most marks in one table cell, and the most kinds of violation in the table. */
 const maxListed = 30;
 
 const marks = (runs: readonly CampaignPageRun[]): Html =>
@@ -41,11 +47,11 @@ const marks = (runs: readonly CampaignPageRun[]): Html =>
 export function fingerprintsSection(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
   const violations = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
   const groups = [...groupBy(violations, (violation) => violation.known?.title ?? violation.fingerprint)].map(
-    ([fingerprint, alike]) => ({
+    ([fingerprint, sameKind]) => ({
       fingerprint,
-      name: alike[0]?.class ?? "",
-      message: alike[0]?.message ?? "",
-      runs: [...new Set(alike.map(({ run }) => run))],
+      name: sameKind[0]?.class ?? "",
+      message: sameKind[0]?.message ?? "",
+      runs: [...new Set(sameKind.map(({ run }) => run))],
     }),
   );
   if (groups.length === 0) return null;
@@ -65,7 +71,7 @@ export function fingerprintsSection(runs: readonly CampaignPageRun[], allRuns = 
   ]);
 }
 
-/** An outcome borrows the sign and the colour of a run's state. A missed canary is as bad as a violation. */
+/** A canary's outcome is drawn with the sign and colour of a run's state. A missed canary is as bad as a violation. */
 const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
   caught: "valid",
   missed: "violation",
@@ -76,12 +82,12 @@ const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
 
 /** Shows which settings, such as mutants, and which canaries led to violations. */
 export function scoresSection(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
-  const varied = runs.filter(({ settings }) => settings !== null);
-  const variants = groupBy(varied, ({ settings }) => settings ?? "");
+  const runsWithSettings = runs.filter(({ settings }) => settings !== null);
+  const runsBySettings = groupBy(runsWithSettings, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
 
-  if (variants.size > 0) {
-    const rows = [...variants].map(([settings, variantRuns]) => {
+  if (runsBySettings.size > 0) {
+    const rows = [...runsBySettings].map(([settings, variantRuns]) => {
       const ran = variantRuns.filter(({ state }) => state !== "not run");
       const detected = ran.filter(({ state }) => state === "violation");
       const score = detected.length === 0 ? markup`<span class="unsure">missed in all</span>` : "detected";

@@ -25,13 +25,16 @@ export interface ReportInput<Events = Sequence<HistoryEvent>> {
   /** The statuses that Minos polled from the nodes. They tell who led which group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
   readonly logs?: readonly LogExcerpt[];
-  /** The messages and state changes of the nodes. Only simulated runs and Maelstrom programs have a trace. */
+  /**
+   * The messages and state changes of the nodes. Only simulated runs have a trace, and runs of programs that speak the
+   * protocol of Jepsen's Maelstrom, because there Minos carries the messages itself.
+   */
   readonly trace?: TraceDocument;
   /** The command line that repeats this run. */
   readonly rerun: string;
 }
 
-/** A report's input whose events are iterated only once, or are packed already. */
+/** A report's input whose events may be a generator, or have been compressed during the run (`PackedHistory`). */
 export type StreamedReport = Omit<ReportInput, "events"> & { readonly events: Iterable<HistoryEvent> | PackedHistory };
 
 // The indices of the first two sections of the payload. The columns of the operations follow them.
@@ -62,9 +65,10 @@ function packEvents({ events, verdict, trace }: StreamedReport): PackedRun {
     if (trace !== undefined) tracedEvents.push(event);
     if (!violationOperations.has(operation)) continue;
 
-    const before = exact.get(operation);
-    if (before === undefined) exact.set(operation, { operation, callNs: event.time, endNs: null });
-    else exact.set(operation, { ...before, endNs: event.time });
+    // The first event of an operation is its call, and the second one is its end.
+    const callTimes = exact.get(operation);
+    if (callTimes === undefined) exact.set(operation, { operation, callNs: event.time, endNs: null });
+    else exact.set(operation, { ...callTimes, endNs: event.time });
   }
 
   return {
@@ -76,7 +80,8 @@ function packEvents({ events, verdict, trace }: StreamedReport): PackedRun {
 
 /**
  * Takes the linearizations out of the verdict, because they are too large for JSON, and encodes them in the order of
- * checkers and keys. Also adds a description to each measure of test strength, which the page cannot look up.
+ * checkers and keys. Also adds a description to each measure of test strength (a number that says how much the run has
+ * tested), because the code in the browser cannot look those descriptions up.
  */
 function splitVerdict(
   verdict: Verdict,

@@ -13,7 +13,9 @@ import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
 import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } from "./payload.js";
 
+/** A report holds at most this many marks, and then a note that says where the others are. */
 const maxMarks = 2000;
+/** A report holds at most this many changes of role for one node in one group. */
 const maxRoleRecords = 20_000;
 
 /** The time of the latest event. */
@@ -34,12 +36,12 @@ function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
 /** One record for each fault, in the order in which the faults were requested. */
 export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultRecord[] {
   const faultEvents = filter(events, (event) => event.type === "fault") as Iterable<FaultEvent>;
-  const records = [...groupBy(faultEvents, ({ fault }) => fault)].map(([fault, stages]): FaultRecord => {
+  const records = [...groupBy(faultEvents, ({ fault }) => fault)].map(([fault, stageEvents]): FaultRecord => {
     const timeOfStage = (stage: FaultEvent["stage"]): TimeNs | null =>
-      stages.find((event) => event.stage === stage)?.time ?? null;
-    const { kind = "", spec = null } = stages.at(-1) ?? {};
+      stageEvents.find((event) => event.stage === stage)?.time ?? null;
+    const { kind = "", spec = null } = stageEvents.at(-1) ?? {};
     // Minos describes each of its faults in `words`. The histories of other tools have only the kind.
-    const words = stages.findLast((event) => event.words !== undefined)?.words;
+    const words = stageEvents.findLast((event) => event.words !== undefined)?.words;
     const { title = kind, begins = kind, ends = `The ${kind} ends` } = words ?? {};
 
     return {
@@ -49,13 +51,13 @@ export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultReco
       begins,
       ends,
       spec,
-      targets: [...new Set(stages.flatMap((event) => event.targets))],
-      requestedNs: timeOfStage("requested") ?? stages[0]?.time ?? 0,
+      targets: [...new Set(stageEvents.flatMap((event) => event.targets))],
+      requestedNs: timeOfStage("requested") ?? stageEvents[0]?.time ?? 0,
       confirmedOnNs: timeOfStage("confirmed-on"),
       healRequestedNs: timeOfStage("heal-requested"),
       confirmedOffNs: timeOfStage("confirmed-off"),
-      state: stateOf(stages),
-      evidence: stages.map((event) => ({ stage: event.stage, timeNs: event.time, evidence: event.evidence })),
+      state: stateOf(stageEvents),
+      evidence: stageEvents.map((event) => ({ stage: event.stage, timeNs: event.time, evidence: event.evidence })),
     };
   });
   return records.sort((a, b) => a.requestedNs - b.requestedNs || a.fault - b.fault);
@@ -69,7 +71,10 @@ export function gatherPhases(events: readonly HistoryEvent[], endNs: TimeNs): re
     .filter(({ phase }) => phase !== "end");
 }
 
-/** One mark for each event of a node or the runner, except for expected assertions and broken connections. */
+/**
+ * One mark for each event of a node or of the runner (the part of Minos that performs a run). Broken connections get
+ * no mark, and neither do those of the system's assertions that are expected.
+ */
 export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecord[] {
   const marks: MarkRecord[] = [];
   for (const event of events) {
@@ -86,7 +91,7 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
   return marks;
 }
 
-/** The events of the runner that tell of a problem. The others only record facts for the judge. */
+/** The events of the runner that tell of a problem. Its other events only record facts that the verdict needs. */
 const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
   "lag",
   "runner-load",
@@ -104,19 +109,20 @@ function markOf(event: NodeEvent | RunnerEvent): MarkRecord {
   return { timeNs, node: null, expected: !runnerProblems.has(event.what), ...mark } as MarkRecord;
 }
 
-/** The role of each node in each group over time. Only changes are kept. */
+/** The role of each node over time, in each group (the nodes that replicate the same keys). Only changes are kept. */
 export function gatherGroups(samples: readonly ReportStatusSample[]): readonly GroupRecord[] {
   const groups = new Map<number, Map<string, LeaderRecord[]>>();
   const groupsOfNode = new Map<string, Set<number>>();
   const addIfChanged = (group: number, node: string, record: LeaderRecord): void => {
-    const lanes = getOrCreate(groups, group, () => new Map<string, LeaderRecord[]>());
-    const records = getOrCreate(lanes, node, () => []);
+    const recordsByNode = getOrCreate(groups, group, () => new Map<string, LeaderRecord[]>());
+    const records = getOrCreate(recordsByNode, node, () => []);
     const last = records.at(-1);
     const isUnchanged = last?.role === record.role && last.leader === record.leader && last.ballot === record.ballot;
     if (!isUnchanged && records.length < maxRoleRecords) records.push(record);
   };
 
   for (const { time_ns: timeNs, node, status } of samples.toSorted((a, b) => a.time_ns - b.time_ns)) {
+    // A node that did not answer the poll is "silent" in every group to which it has belonged.
     if (status === null) {
       for (const group of groupsOfNode.get(node) ?? [])
         addIfChanged(group, node, { timeNs, role: "silent", leader: null, ballot: "" });
@@ -124,7 +130,8 @@ export function gatherGroups(samples: readonly ReportStatusSample[]): readonly G
     }
 
     for (const { group, leader = null, ballot = "", members } of status.groups) {
-      // A node that has left the group still gets records. Otherwise the page would show its last role for ever.
+      // Skip only the groups to which the node has never belonged. A node that has left a group still gets records,
+      // because the page would otherwise show its last role for ever.
       if (!members.includes(node) && groupsOfNode.get(node)?.has(group) !== true) continue;
       getOrCreate(groupsOfNode, node, () => new Set<number>()).add(group);
       addIfChanged(group, node, { timeNs, role: leader === node ? "leader" : "follower", leader, ballot });
@@ -133,8 +140,8 @@ export function gatherGroups(samples: readonly ReportStatusSample[]): readonly G
 
   return [...groups]
     .toSorted(([a], [b]) => a - b)
-    .map(([group, lanes]) => ({
+    .map(([group, recordsByNode]) => ({
       group,
-      nodes: [...lanes].toSorted(([a], [b]) => byName(a, b)).map(([node, records]) => ({ node, records })),
+      nodes: [...recordsByNode].toSorted(([a], [b]) => byName(a, b)).map(([node, records]) => ({ node, records })),
     }));
 }

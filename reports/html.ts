@@ -27,6 +27,7 @@ function textOf(content: Content): string {
 
 /** A template tag that escapes its values: markup`<b>${"a < b"}</b>` gives `<b>a &lt; b</b>`. */
 export function markup(parts: TemplateStringsArray, ...contents: readonly Content[]): Html {
+  // `String.raw` is used only to interleave the fixed parts with the escaped values.
   return new Html(String.raw({ raw: parts }, ...contents.map(textOf)));
 }
 
@@ -79,6 +80,7 @@ export interface HtmlPage {
   /** The sentence below the heading. */
   readonly headline: Content;
   readonly main: Content;
+  /** The links of a navigation bar above the header. Without links, the page has no such bar. */
   readonly links?: readonly (readonly [path: string, title: string])[];
   /** Whether the page reloads itself every ten seconds. */
   readonly live?: boolean;

@@ -44,7 +44,7 @@ const markdownSyntax = /[\\`*<|]|\](?=\()|(?<!\w)@/g;
 /** Everything but the first and the last 200 characters. */
 const middleOfLongText = /(?<=^.{200}).+(?=.{200})/s;
 
-/** The text of a system must not become markup, or mention a user. */
+/** Escapes text from the system under test, so that it cannot become markup or mention a GitHub user. */
 const escapeMarkdown = (text = ""): string => oneLine(text).replaceAll(markdownSyntax, "\\$&");
 /** Masks secrets, and replaces line breaks and other control characters by spaces. */
 const oneLine = (text: string): string => masked(text).replaceAll(/\p{Cc}+/gu, " ");
@@ -55,7 +55,8 @@ export const markdownList = (items: readonly string[], isNumbered = false): stri
   items.map((item, index) => `${isNumbered ? `${index + 1}.` : "-"} ${escapeMarkdown(item)}`).join("\n");
 
 /**
- * The paragraphs about the first violation, if any. `kinds` describes faults, and `logAt` reads more of a node's log.
+ * The paragraphs about the run's first violation, or none if it has no violation.
+ * `kinds` describes each kind of fault, and `logAt` reads parts of a node's log that the report does not hold.
  */
 export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: LogReader): readonly string[] {
   const run = runOfReport(input);
@@ -65,12 +66,15 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: L
 
   const { documented, known } = violation;
   const outage = outageOf(run, violation);
+  // `rows` holds the indices of the operations to list: those that contradict each other (the "core"), or for an
+  // outage the first few that got no answer.
   const rows = outage === null ? coreOf(violation).slice(-maxListed) : violation.operations.slice(0, 5);
   const operations = rows.map((row) => operationOf(run, row));
   const callsNs = operations.map(({ callNs }) => callNs);
   const { toNs } = spanOf(run, violation);
 
-  // The report's excerpt of a busy node's log may begin after an operation was called. Then more of the log is read.
+  // The report's excerpt of a busy node's log may begin only after a listed operation was called on that node. In that
+  // case, the part of the log around the operation is read too.
   const earlierLogs = operations.flatMap(({ node, callNs, endNs }) => {
     const lateExcerpt = logs.find((log) => log.node === node && (log.timesNs?.[0] ?? 0) > callNs);
     const log = lateExcerpt && logAt?.(lateExcerpt.node, endNs ?? callNs);
@@ -102,7 +106,7 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: L
 function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKinds): readonly string[] {
   const distance = ({ fromNs, toNs }: Span) => Math.min(...momentsNs.map((ns) => Math.max(0, fromNs - ns, ns - toNs)));
   const earlierFaults = faultsDuring(run.faults, -Infinity, Math.max(...momentsNs));
-  // A recorded history may not tell its faults.
+  // A history that was read from a file may omit its faults, so the issue must not claim that there were none.
   if (earlierFaults.length === 0)
     return isRecorded(run.payload.plan) ? [] : ["No fault was injected before the violation."];
 
@@ -115,8 +119,8 @@ function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKind
     return `At ${seconds(fromNs)}: ${action}${titleNote}. ${end}`;
   });
 
-  const used = [...kinds].filter(([kind]) => shown.some(({ record }) => record.kind === kind));
-  const meanings = used.map(([kind, { description }]) => `${kind}: ${description.replaceAll(minosOnlyText, "")}`);
+  const shownKinds = [...kinds].filter(([kind]) => shown.some(({ record }) => record.kind === kind));
+  const meanings = shownKinds.map(([kind, { description }]) => `${kind}: ${description.replaceAll(minosOnlyText, "")}`);
   const selectionNote = earlierFaults.length > maxListed ? " These came closest to it." : "";
   const lead = `Faults until the violation: ${earlierFaults.length}.${selectionNote}`;
   return [`${lead} Times count from the start of the load.`, markdownList(steps, true), markdownList(meanings)];
@@ -149,10 +153,11 @@ function describeOperations(run: Run, violation: Violation, rows: readonly numbe
 /** A collapsed block with the last lines that fit into `maxCharacters`. It ends a few lines after `atNs`. */
 function formatLog({ node, lines, timesNs = [] }: LogExcerpt, atNs: number, maxCharacters: number): string {
   const times = timesNs.map((ns) => seconds(ns));
-  const timed = lines.map(
+  const timedLines = lines.map(
     (line, index) => `\n    ${times[index] ?? ""} ${oneLine(line).slice(0, maxLogLineCharacters)}`,
   );
-  const shown = timed.filter((_, index) => (timesNs[index - logLinesAfter] ?? -Infinity) <= atNs).join("");
+  // Keep a line if the line `logLinesAfter` above it was written by `atNs`. Then cut whole lines off the start.
+  const shown = timedLines.filter((_, index) => (timesNs[index - logLinesAfter] ?? -Infinity) <= atNs).join("");
   const text = shown.slice(shown.indexOf("\n", shown.length - maxCharacters));
   return `<details><summary>The log of ${escapeMarkdown(node)} until about ${seconds(atNs)}</summary>\n${text}\n\n</details>`;
 }

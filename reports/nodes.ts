@@ -10,12 +10,12 @@ import { byName } from "./order.js";
 export type ReportStatusSample = Pick<StatusSample, "time_ns" | "node" | "status"> &
   Partial<Pick<StatusSample, "error" | "cpu_time_ms" | "resident_bytes">>;
 
-/** The samples of one node. Each list but `silentAt` and `silences` has one entry for each sample. */
+/** The samples of one node. The lists, except `silentAt` and `silences`, have one entry for each sample. */
 export interface NodeSeries {
   readonly node: string;
   /** The replication group in which the node was last a member, or null if that is unknown. */
   readonly group: number | null;
-  /** The whole milliseconds since the previous sample. */
+  /** For each sample, the whole milliseconds since the previous one. The first counts from the start of the load. */
   readonly stepsMs: readonly number[];
   /** Indices of the samples that the node did not answer. */
   readonly silentAt: readonly number[];
@@ -54,7 +54,8 @@ export function gatherNodes(samples: readonly ReportStatusSample[]): readonly No
     .map(([node, nodeSamples]) => ({ ...seriesOf(node, downsample(nodeSamples)), silences: silencesOf(nodeSamples) }));
 }
 
-const ownGroup = ({ node, status }: ReportStatusSample) =>
+/** The sample's status of the first replication group that lists the sampled node as a member. */
+const groupStatusOf = ({ node, status }: ReportStatusSample) =>
   status?.groups.find(({ members }) => members.some((member) => member === node));
 
 function silencesOf(samples: readonly ReportStatusSample[]): NodeSeries["silences"] {
@@ -77,16 +78,16 @@ function seriesOf(node: string, samples: readonly ReportStatusSample[]): Omit<No
   const last = samples.findLast(({ status }) => status !== null);
   const hasCpuTime = samples.some(({ cpu_time_ms: cpu }) => typeof cpu === "number");
   const hasMemory = samples.some(({ resident_bytes: bytes }) => typeof bytes === "number");
-  const decided = samples.map((sample) => ownGroup(sample)?.decidedIndex ?? null);
+  const decided = samples.map((sample) => groupStatusOf(sample)?.decidedIndex ?? null);
   const timesMs = samples.map(({ time_ns: timeNs }) => Math.round(timeNs / 1e6));
 
   return {
     node,
-    group: last === undefined ? null : (ownGroup(last)?.group ?? null),
+    group: last === undefined ? null : (groupStatusOf(last)?.group ?? null),
     stepsMs: timesMs.map((ms, index) => ms - (timesMs[index - 1] ?? 0)),
     silentAt: [...samples.keys()].filter((index) => samples[index]?.status === null),
     decided: decided.every((value) => value === null) ? null : decided,
-    cpuPercent: hasCpuTime ? samples.map((sample, index) => cpuShare(samples[index - 1], sample)) : null,
+    cpuPercent: hasCpuTime ? samples.map((sample, index) => cpuPercentBetween(samples[index - 1], sample)) : null,
     memoryMb: hasMemory ? samples.map(memoryMbOf) : null,
   };
 }
@@ -96,12 +97,16 @@ function memoryMbOf({ resident_bytes: bytes }: ReportStatusSample): number | nul
   return typeof bytes === "number" ? Math.round(bytes / 1e5) / 10 : null;
 }
 
-/** Percent of a processor between two samples, or null across a restart, which resets the counter. */
-function cpuShare(before: ReportStatusSample | undefined, sample: ReportStatusSample): number | null {
-  const from = before?.cpu_time_ms;
-  const to = sample.cpu_time_ms;
-  if (before === undefined || typeof from !== "number" || typeof to !== "number" || to < from) return null;
+/**
+ * The percent of one processor that a node used between two samples. Returns null if a sample is missing, or if the
+ * node's CPU time went back because it was restarted.
+ */
+function cpuPercentBetween(before: ReportStatusSample | undefined, sample: ReportStatusSample): number | null {
+  const cpuBeforeMs = before?.cpu_time_ms;
+  const cpuNowMs = sample.cpu_time_ms;
+  if (before === undefined || typeof cpuBeforeMs !== "number" || typeof cpuNowMs !== "number" || cpuNowMs < cpuBeforeMs)
+    return null;
 
-  const ms = (sample.time_ns - before.time_ns) / 1e6;
-  return ms <= 0 ? null : Math.round(((to - from) / ms) * 1000) / 10;
+  const elapsedMs = (sample.time_ns - before.time_ns) / 1e6;
+  return elapsedMs <= 0 ? null : Math.round(((cpuNowMs - cpuBeforeMs) / elapsedMs) * 1000) / 10;
 }

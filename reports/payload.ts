@@ -20,7 +20,8 @@ export interface ReportSubject {
   /** The name of the system, if the plan's own is not enough. */
   readonly title?: string | undefined;
   /**
-   * False if Minos cannot see inside the nodes, as with Maelstrom programs. The report then omits leaders and disks.
+   * False if Minos cannot ask the nodes for their status, as with programs written for Jepsen's Maelstrom.
+   * The report then omits leaders and disks.
    */
   readonly hasStatus?: boolean | undefined;
 }
@@ -38,7 +39,7 @@ export interface PageClock {
 
 /** Replaces the plan for a history that was read from a file. */
 export interface RecordedFile {
-  /** Stands where a plan names its backend. */
+  /** A plan names its backend in `on`. The value `file` says that nothing ran, and the history was read from a file. */
   readonly on: "file";
   readonly name: string;
   readonly build: null;
@@ -88,10 +89,11 @@ export interface PhaseRecord {
 /** A node's reported role in a group, valid until its next record. */
 export interface LeaderRecord {
   readonly timeNs: TimeNs;
-  /** `leader`: it says it leads; `follower`: it does not; `silent`: it gave no answer. */
+  /** `leader`: the node says that it leads. `follower`: it answered, but does not lead. `silent`: it gave no answer. */
   readonly role: "leader" | "follower" | "silent";
   /** The leader according to this node. */
   readonly leader: string | null;
+  /** The node's ballot, as in Paxos, or its term, as in Raft. The text is empty if the node reported none. */
   readonly ballot: string;
 }
 
@@ -110,10 +112,11 @@ export interface GroupRecord {
 /** A small event that the timeline shows as a sign: a start, an exit, a change of leader, or a problem of Minos. */
 export type MarkRecord = MarkOf<NodeEvent | RunnerEvent>;
 
+/** The mark for each type of event. The condition distributes over the union, so `what` still narrows `detail`. */
 type MarkOf<Event> = Event extends NodeEvent | RunnerEvent
   ? Pick<Event, "what" | "detail"> & {
       readonly timeNs: TimeNs;
-      /** Null for an event of the runner. */
+      /** Null for an event of the runner, the part of Minos that performs a run. */
       readonly node: string | null;
       /** False for a crash of a node or a problem of the runner, which the timeline highlights. */
       readonly expected: boolean;
@@ -135,7 +138,10 @@ export interface LogExcerpt {
   readonly timesNs?: readonly TimeNs[];
 }
 
-/** A measure of test strength with its description. `enough` says whether it meets its requirement. */
+/**
+ * A measure of test strength (a number that says how much the run has tested) with its description.
+ * `enough` says whether the measure meets its requirement.
+ */
 export type PayloadMeasure = Measure & MeasureDescription & { readonly enough: boolean };
 
 /** The verdict in the JSON part. The keys' linearizations are null here, because a binary section holds them. */
@@ -167,9 +173,11 @@ export interface Payload {
   readonly groups: readonly GroupRecord[];
   readonly nodes: readonly NodeSeries[];
   readonly marks: readonly MarkRecord[];
+  /** The exact times of the operations that a violation names. */
   readonly exact: readonly ExactTimes[];
   readonly logs: readonly LogExcerpt[];
   /** The data for the diagram of messages, or null if the run has no trace. */
   readonly diagram: Diagram | null;
+  /** The strings and sizes that are needed to decode the columns of the operations. */
   readonly operations: Dictionaries;
 }

@@ -1,6 +1,6 @@
-// Turns a recorded history into a report. The page counts nanoseconds from the start of a run, but
-// a file may have only line numbers, or another origin or unit. So its times are shifted and
-// scaled, and the page converts them back when it prints them.
+// Turns a recorded history, one that `minos check` has read from a file, into the input of a report. The page counts
+// nanoseconds from the start of a run, but a file may have only line numbers, or another origin or unit. So the file's
+// times are shifted and scaled, and the page converts them back when it prints them.
 import {
   sequenceOf,
   type HeaderEvent,
@@ -33,8 +33,11 @@ export interface RecordedHistory {
   readonly rerun: string;
 }
 
-/** The page resolves only microseconds. So one line, or one tick of a very short history, becomes a millisecond. */
-const nsPerStep = 1e6;
+/**
+ * The page resolves only microseconds. So if a history counts lines or events, or lasts less than a millisecond, each
+ * unit of its clock is stretched to this many nanoseconds.
+ */
+const stretchedUnitNs = 1e6;
 
 function clockOf(unit: Reading["clock"], events: Sequence<HistoryEvent>): PageClock {
   let first: TimeNs = Infinity;
@@ -46,12 +49,13 @@ function clockOf(unit: Reading["clock"], events: Sequence<HistoryEvent>): PageCl
   }
 
   const length = Math.max(0, last - first);
-  const needsScaling = unit !== "times" || length < nsPerStep;
+  const needsScaling = unit !== "times" || length < stretchedUnitNs;
   // If more time lies before the history than within it, as with Unix times, the page begins at its first event.
   const needsShift = first > length && first < Infinity;
-  // A shift by whole microseconds keeps the rounding of the page's times.
+  // A scaled history begins one unit after the page's zero. Any other is shifted by whole microseconds, so that its
+  // times round to the same microseconds as without the shift.
   const start = needsScaling ? first - 1 : first - (first % 1000);
-  return { unit, scale: needsScaling ? nsPerStep : 1, origin: needsShift ? start : 0 };
+  return { unit, scale: needsScaling ? stretchedUnitNs : 1, origin: needsShift ? start : 0 };
 }
 
 /** Makes the input of a report. The events are converted while they are read, and not copied. */
@@ -76,6 +80,7 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
   };
   const plan: RecordedFile = { on: "file", name, build: null, assumed, clock };
 
+  // The new header comes first. If the file has a header of its own, that one event is skipped.
   const replacedHeaders = events.at(0)?.type === "header" ? 1 : 0;
   const eventAt = (index: number): HistoryEvent | undefined => {
     const event = index === 0 ? header : events.at(index - 1 + replacedHeaders);

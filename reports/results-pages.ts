@@ -21,13 +21,15 @@ export interface ListedRun {
   readonly nemesis: string;
   /** The backend on which the nodes ran. */
   readonly on: string;
+  /** The settings with which the system ran, or null if it had none. */
   readonly settings: string | null;
+  /** The run's canary, which is a way in which Minos falsifies answers to show that the test can fail, or null. */
   readonly canary: string | null;
   readonly seed: number | null;
   readonly faults: number | null;
   /** The number of operations that were answered. */
   readonly answered: number | null;
-  /** The path of the run's campaign in the results folder. */
+  /** The path in the results folder of the campaign (a series of runs with one summary) to which the run belongs. */
   readonly campaign: string | null;
 }
 
@@ -94,8 +96,10 @@ export function runsPage(runs: readonly ListedRun[], filter: RunFilter, page: nu
 }
 
 function describeRun({ id, valid, summary }: ListedRun): Content {
-  if (valid === "damaged") return markup`<a href="/runs/${pathOf(id)}">Damaged</a>: ${summary}.`;
-  return valid === null ? markup`Under way, or killed. <a href="/runs/${pathOf(id)}">Judge its history</a>` : summary;
+  if (valid === "damaged") return markup`<a href="/runs/${urlPathOf(id)}">Damaged</a>: ${summary}.`;
+  return valid === null
+    ? markup`Under way, or killed. <a href="/runs/${urlPathOf(id)}">Judge its history</a>`
+    : summary;
 }
 
 function filterFields(runs: readonly ListedRun[], filter: RunFilter): Content {
@@ -126,6 +130,7 @@ export interface RunPage {
   /** The command that repeats the run, in the folder in which the server was started. */
   readonly again: string;
   readonly violations: readonly { readonly class: string; readonly message: string }[];
+  /** The reasons why the verdict is unknown. */
   readonly unknown: readonly { readonly message: string }[];
   readonly warnings: readonly string[];
   readonly files: readonly { readonly path: string; readonly bytes: number }[];
@@ -200,13 +205,13 @@ export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
   const title = "Campaigns and hunts";
   const headline = `${campaigns.length} in this results folder`;
   const main = section("", rows.length === 0 ? emptyMessage : campaignTable);
-  return htmlPage({ title, kind: "none", heading: title, headline, main, links, live: true });
+  return htmlPage({ title, kind: "none", heading: title, headline, main, links: navigationLinks, live: true });
 }
 
-/** All violations in the results folder that share a fingerprint, and so probably a cause. */
+/** All violations in the results folder that share a fingerprint, a short text that stands for their kind. */
 export interface ListedViolation {
   readonly fingerprint: string;
-  /** What was tested: the system, with its mutant or settings. */
+  /** What was tested: the system, with its settings or its mutant (a deliberate bug). */
   readonly subject: string;
   /** `new`, `ongoing`, `rare` or `resolved`; see `campaign/browse/triage.ts`. */
   readonly state: string;
@@ -215,7 +220,7 @@ export interface ListedViolation {
   readonly first: string;
   readonly last: string;
   readonly message: string;
-  /** The run with the fewest operations that shows it, by its path in the results folder. */
+  /** The run with the fewest operations that shows the violation, by its path in the results folder. */
   readonly cheapest: string;
 }
 
@@ -226,7 +231,7 @@ export function violationsPage(groups: readonly ListedViolation[], leftOut = 0):
     markup`${fingerprint}<br><span class="muted">${subject}</span>`,
     count,
     markup`${first}<br>${last}`,
-    markup`<div class="summary"><a href="/runs/${pathOf(cheapest)}">${message}</a></div>`,
+    markup`<div class="summary"><a href="/runs/${urlPathOf(cheapest)}">${message}</a></div>`,
   ]);
 
   const emptyMessage = markup`<p class="muted">No judged run in this results folder shows one.</p>`;
@@ -241,6 +246,7 @@ export function violationsPage(groups: readonly ListedViolation[], leftOut = 0):
   );
 }
 
+/** A page that has only a title and one sentence, such as an error. */
 export const messagePage = (title: string, message: string): string => pageWithNavigation(title, message, null);
 
 function titleOf({ workload, nemesis, on, settings, canary, seed, id }: ListedRun): string {
@@ -250,21 +256,21 @@ function titleOf({ workload, nemesis, on, settings, canary, seed, id }: ListedRu
 
 function mark(run: ListedRun): Html {
   const { label, sign, kind } = styleOf(run.valid);
-  return markup`<a class="mark ${kind}" href="/runs/${pathOf(run.id)}" aria-label="${label}: ${run.id}" title="${label}">${sign}</a>`;
+  return markup`<a class="mark ${kind}" href="/runs/${urlPathOf(run.id)}" aria-label="${label}: ${run.id}" title="${label}">${sign}</a>`;
 }
 
 const formatDate = (ms: number | null): string =>
   ms === null ? "" : new Date(ms).toISOString().slice(0, 19).replace("T", " ");
-const pathOf = (id: string): string => id.split("/").map(encodeURIComponent).join("/");
-const fileLink = (id: string, path: string): string => `/files/${pathOf(id)}/${pathOf(path)}`;
+const urlPathOf = (id: string): string => id.split("/").map(encodeURIComponent).join("/");
+const fileLink = (id: string, path: string): string => `/files/${urlPathOf(id)}/${urlPathOf(path)}`;
 const campaignLink = (id: string): string => `/?campaign=${encodeURIComponent(id)}`;
 
-const links = [
+const navigationLinks = [
   ["/", "Runs"],
   ["/campaigns", "Campaigns"],
   ["/violations", "Violations"],
 ] as const;
 
 function pageWithNavigation(title: string, headline: string, main: Content, kind = "none"): string {
-  return htmlPage({ title, kind, heading: title, headline, main, links });
+  return htmlPage({ title, kind, heading: title, headline, main, links: navigationLinks });
 }

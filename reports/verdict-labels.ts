@@ -67,7 +67,10 @@ function countPhrase(preposition: string, count: number, noun: string): string {
   return ` ${preposition} ${count} ${noun}${ending}`;
 }
 
-/** A sentence about the weaker models that a violated history satisfies, if they were checked. */
+/**
+ * A sentence that names the weaker consistency models, such as sequential consistency, that a history with a violation
+ * still satisfies. The list is empty if no checker has tried them.
+ */
 export const stillHolding = ({ checkers }: Pick<Verdict, "checkers">): readonly string[] =>
   checkers.flatMap(({ stillHolds: models }) =>
     models === undefined ? [] : `Weaker models that are shown to hold on each key: ${models.join(", ") || "none"}.`,
@@ -99,6 +102,7 @@ export function systemOfPlan(plan: ReportPlan, client?: string): string {
   const { system, system_version: version, upgrade_to: upgrade, settings } = plan;
   const words = [system];
   if (version != null) words.push(version);
+  // `upgrade_to` lists the versions to which the run upgrades the nodes, separated by commas.
   for (const step of upgrade?.split(",") ?? []) words.push(`→ ${step}`);
   if (settings !== undefined) words.push(`(${settings})`);
   if (client !== undefined) words.push(`with the client "${client}"`);

@@ -6,7 +6,7 @@ const initialCapacity = 1024;
 /** A safe integer has 53 bits, which take eight bytes of seven bits. */
 const maxIntegerBytes = 8;
 
-/** The largest magnitude that `signed` carries: its zigzag form must stay a safe integer. */
+/** The largest magnitude that `ByteWriter.signed` accepts. Zigzag doubles it, and the result must be a safe integer. */
 export const signedLimit = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
 /** Maps 0, -1, 1, -2, … to 0, 1, 2, 3, … */
@@ -68,7 +68,7 @@ export class ByteWriter {
     this.#length = 0;
   }
 
-  /** The bytes written so far, as a view. Use or copy it before you write more. */
+  /** The bytes written so far, without copying or removing them. Use or copy the result before you write more. */
   take(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }

@@ -15,7 +15,7 @@ export const outcomeFail = 1;
 export const outcomeInfo = 2;
 export const outcomeOpen = 3;
 
-/** The columns of bytes or of LEB128 numbers, in the order in which they are written. */
+/** The columns of bytes or of variable-length integers (`bytes.ts`), in the order in which they are written. */
 export const byteColumns = [
   // How many ends lie between a call and the previous call. The decoder needs that to interleave calls and ends.
   "endsBeforeCall",
@@ -41,14 +41,15 @@ export type ByteColumn = (typeof byteColumns)[number];
 
 /** The columns whose numbers differ widely in size. Each takes two sections, symbols and bits (`numbers.ts`). */
 export const numberColumns = [
-  // The microseconds since the previous event. The four kinds of gap have different typical sizes, and so compress
-  // better apart.
+  // The microseconds since the previous event. The four kinds of gap have different typical sizes, so they compress
+  // better in separate columns.
   "callAfterCall",
   "callAfterEnd",
   "endAfterCall",
   "endAfterEnd",
   // The number of a thread, at its first call.
   "newThread",
+  // See `lagUs` and `systemIndex` in `OperationColumns`.
   "lag",
   "systemIndex",
   // The numbers inside values and errors that were not used recently; see `compact-values.ts`.
@@ -121,11 +122,11 @@ export function pairEvents(events: Iterable<HistoryEvent>): readonly OperationEv
 export interface OperationColumns {
   /** When the operation was called, rounded down to whole microseconds. */
   readonly callNs: Float64Array;
-  /** When the client got its answer or gave up, rounded likewise. NaN if it did neither. */
+  /** When the client got its answer or gave up, rounded down to whole microseconds. NaN if it did neither. */
   readonly endNs: Float64Array;
   readonly thread: Int32Array;
   readonly process: Float64Array;
-  /** An index into `nodes`, or -1 if the client named no node. */
+  /** An index into `Dictionaries.nodes`, or -1 if the client named no node. */
   readonly node: Int32Array;
   /** An index into `functions`. */
   readonly function: Int32Array;
@@ -133,17 +134,17 @@ export interface OperationColumns {
   readonly key: Int32Array;
   /** An index into `outcomes`. */
   readonly outcome: Uint8Array;
-  /** How much later the operation was called than the runner intended, within 3 %. 0 if that was not recorded. */
+  /** How much later the operation was called than Minos had scheduled, within 3 %. 0 if that was not recorded. */
   readonly lagUs: Float64Array;
   /** An index into `phases`, or -1 if the call has no phase. */
   readonly phase: Int8Array;
   /** The position of the call among all calls and ends. It keeps the exact order, which the rounded times lose. */
   readonly callPosition: Uint32Array;
-  /** The position of the end, likewise. It is meaningless for an operation that did not end. */
+  /** The position of the end among all calls and ends. It is meaningless for an operation that did not end. */
   readonly endPosition: Uint32Array;
   /** How many attempts the client made, or -1 if that was not recorded. */
   readonly attempts: Int32Array;
-  /** The position in the system's own log, or NaN if it was not recorded. */
+  /** The operation's position in the log of the system under test, or NaN if the client did not record one. */
   readonly systemIndex: Float64Array;
 }
 
@@ -169,7 +170,10 @@ export function emptyColumns(count: number): OperationColumns {
 
 /** All decoded operations of a run. */
 export interface Operations extends Dictionaries, OperationColumns {
-  /** Only transactions have this column, which replaces `key`. For each row, it lists the key of each step. */
+  /**
+   * Only a history of transactions has this column, which replaces `key`. For each row, it lists the key of each step
+   * (micro-operation) of the transaction.
+   */
   readonly stepKeys?: readonly (readonly number[])[];
   // `input`, `output` and `error` return JSON text, or null if the operation has no such field.
   input(row: number): string | null;

@@ -11,12 +11,13 @@ import { Dictionary } from "./dictionary.js";
 import { NumberWriter, type NumberReader } from "./numbers.js";
 import { MoveToFrontList } from "./move-to-front.js";
 
-/** Stands for a number in a template. JSON text never holds a raw NUL, so it cannot be mistaken. */
+/** Stands for a number in a template. JSON text never holds a raw NUL, so this cannot be confused with real text. */
 const placeholder = "\u0000";
-/** The printable symbol ␀, which replaces a NUL should a text hold one after all. */
+/** The printable symbol ␀. If a text that is not valid JSON does hold a NUL, this symbol replaces it. */
 const visibleNul = "\u2400";
-/** A report truncates longer values. The history file has them whole. */
+/** A report truncates values that have more characters than this. The history file has them whole. */
 export const textLimit = 2000;
+/** A text with more numbers than this is stored whole, as its own template. */
 const maxPlaceholders = 16;
 /** A number with more digits may not be a safe integer. */
 const maxDigits = 15;
@@ -35,7 +36,7 @@ function extractNumbers(text: string, numbers: number[]): string {
       value = 10 * value + digit;
     }
 
-    // Printed again, the number must give the same digits.
+    // Digits stay in the template unless printing their number gives the same digits again. "007" would become "7".
     const digits = index - start;
     const hasLeadingZero = digits > 1 && text.charCodeAt(start) === zeroCode;
     if (digits === 0 || digits > maxDigits || hasLeadingZero) continue;
@@ -92,6 +93,7 @@ export class TextWriter {
     const escaped = text.includes(placeholder) ? text.replaceAll(placeholder, visibleNul) : text;
     const numbers: number[] = [];
     const template = extractNumbers(truncate(escaped), numbers);
+    // The column holds the template's index plus one, because 0 stands for an absent field.
     column.unsigned(this.templates.intern(template) + 1);
     for (const value of numbers) this.#writeNumber(value, key);
     this.numberCount += numbers.length;
@@ -139,6 +141,7 @@ export class TextReader {
     this.#numbers = new Float64Array(numberCount);
   }
 
+  /** Reads the next text from `source`, and stores it as `row` of `column`. `key` is the index of the row's key. */
   readRow(source: ByteReader, column: TextColumn, row: number, key: number): void {
     const storedIndex = source.unsigned();
     column.template[row] = storedIndex;
@@ -178,6 +181,7 @@ export class TextReader {
   }
 }
 
+/** Allocates an empty column for this number of rows. */
 export function textColumn(rows: number): TextColumn {
   return { template: new Uint32Array(rows), start: new Uint32Array(rows) };
 }

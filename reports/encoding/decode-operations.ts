@@ -20,6 +20,7 @@ import { TextReader, textColumn, type TextColumn } from "./compact-values.js";
 /** Reads all operations in its constructor. The results are in the public fields. */
 class OperationsDecoder {
   readonly columns: OperationColumns;
+  /** Reads the texts of inputs and outputs, which share their templates. */
   readonly values: TextReader;
   readonly errors: TextReader;
   readonly input: TextColumn;
@@ -29,7 +30,9 @@ class OperationsDecoder {
   readonly #numbers: Readonly<Record<NumberColumn, NumberReader>>;
   readonly #lastProcessOfThread = new Map<number, number>();
   readonly #lastNodeOfThread = new Map<number, number>();
+  /** All threads, the most recently answered first. Threads that wait for an answer come last. */
   readonly #threads = new MoveToFrontList(Number.POSITIVE_INFINITY);
+  /** The rows of the operations that were called and have not ended, in order of call. */
   readonly #pendingRows: number[] = [];
   #timeUs = 0;
   #eventCount = 0;
@@ -44,6 +47,7 @@ class OperationsDecoder {
     };
     this.#bytes = byColumn(byteColumns, (_, index) => new ByteReader(section(index)));
     this.#numbers = byColumn(numberColumns, (name, index) => {
+      // Each column of numbers takes two sections, its symbols and its low bits.
       const first = byteColumns.length + 2 * index;
       return new NumberReader(section(first), section(first + 1), name === "lag" ? lagPrecision : undefined);
     });
@@ -77,6 +81,8 @@ class OperationsDecoder {
     columns.callNs[row] = this.#timeUs * 1000;
     columns.callPosition[row] = this.#eventCount++;
 
+    // The thread is stored as its index in `#threads`. The index after the last one announces a new thread, which
+    // `add` puts at index 0.
     const threadIndex = bytes.thread.unsigned();
     const isNewThread = threadIndex === this.#threads.length;
     if (isNewThread) this.#threads.add(numbers.newThread.read());
@@ -84,12 +90,14 @@ class OperationsDecoder {
     this.#threads.moveToBack(isNewThread ? 0 : threadIndex);
     columns.thread[row] = thread;
 
+    // The process and the node are stored as differences from those of the thread's previous call.
     const process = (this.#lastProcessOfThread.get(thread) ?? thread) + bytes.process.signed();
     this.#lastProcessOfThread.set(thread, process);
     columns.process[row] = process;
 
     const node = (this.#lastNodeOfThread.get(thread) ?? 0) + bytes.node.signed();
     this.#lastNodeOfThread.set(thread, node);
+    // Optional fields (node, lag and phase) are stored plus one, so that 0 can mean "absent".
     columns.node[row] = node - 1;
 
     columns.function[row] = bytes.function.unsigned();

@@ -23,7 +23,10 @@ import { Dictionary } from "./dictionary.js";
 import { NumberWriter } from "./numbers.js";
 import { MoveToFrontList } from "./move-to-front.js";
 
-/** Returns `value` if a column can hold it, and otherwise the fallback. A malformed history needs a report too. */
+/**
+ * Returns `value` if a column can hold it, and otherwise the fallback, because a malformed history needs a report too.
+ * The limit is halved, because columns store the difference of two such values.
+ */
 function integerOr(value: number | undefined, fallback: number): number {
   const fits = value !== undefined && Number.isSafeInteger(value) && Math.abs(value) < signedLimit / 2;
   return fits ? value : fallback;
@@ -42,7 +45,7 @@ function jsonText(value: JsonValue | undefined): string | null {
   return value === null || typeof value === "number" ? `${value}` : JSON.stringify(value);
 }
 
-/** How much later an operation was called than the runner intended, or null if that was not recorded. */
+/** How much later an operation was called than Minos had scheduled, or null if that was not recorded. */
 function lagUsOf({ time, intended }: InvokeEvent): number | null {
   if (intended === undefined) return null;
   const callNs = integerOr(time, 0);
@@ -74,6 +77,7 @@ export class OperationsEncoder {
   /** The rows of the pending operations, in order of call. */
   readonly #pendingRows: number[] = [];
   readonly #pendingByProcess = new Map<number, PendingOperation>();
+  /** The number of operations so far, which is also the row of the next one. */
   #count = 0;
   #endsSinceCall = 0;
   #lastEventUs = 0;
@@ -83,7 +87,7 @@ export class OperationsEncoder {
   lastKey = 0;
 
   constructor() {
-    // The text writers bring their own columns. All other columns get a new writer.
+    // The two text writers own the columns of their numbers, and `lag` is rounded. All other columns get plain writers.
     const bytes: Partial<Record<ByteColumn, ByteWriter>> = {
       recentIndices: this.#values.recentIndices,
       errorRecentIndices: this.#errors.recentIndices,
@@ -119,6 +123,7 @@ export class OperationsEncoder {
       this.#numbers.newThread.write(thread);
       this.#threads.add(thread);
     }
+    // The thread now waits for an answer, so it is the least likely to call next. A new thread is at index 0.
     this.#threads.moveToBack(Math.max(0, index));
   }
 

@@ -37,6 +37,7 @@ export function operationsByKey(keyColumn: Int32Array, keyCount: number): readon
   for (const key of keyColumn) counts[key] = (counts[key] ?? 0) + 1;
   const rowsByKey = Array.from(counts, (count) => new Int32Array(count));
 
+  // From here on, `counts` says how many rows of each key have been filled in.
   counts.fill(0);
   for (let row = 0; row < keyColumn.length; row++) {
     const key = keyColumn[row] ?? 0;

@@ -88,6 +88,7 @@ export class NumberWriter {
       return;
     }
 
+    // The highest bit is always 1, so the symbol holds only the exponent and the two bits after the highest one.
     const exponent = exponentOf(value);
     const droppedBits = Math.max(0, exponent - this.precision);
     const lowBits = exponent - 2;
@@ -130,6 +131,7 @@ export class NumberReader {
     if (symbol < firstExponentSymbol) return symbol;
     if (symbol === negativeSymbol) return -this.read() - 1;
 
+    // Four symbols share an exponent. The symbol's last two bits follow the number's leading 1, which is the 4 below.
     const exponent = ((symbol - firstExponentSymbol) >> 2) + 3;
     const droppedBits = exponent > this.#precision ? exponent - this.#precision : 0;
     const lowBits = exponent - 2;

@@ -23,6 +23,7 @@ export interface PackedEvents {
   readonly endNs: number;
 }
 
+/** Takes the events of one history in order with `add`. Then `end` returns the packed result. */
 export class EventPacker {
   readonly #packer = new SectionPacker();
   readonly #encoder = new OperationsEncoder();
@@ -30,7 +31,7 @@ export class EventPacker {
   readonly #otherEvents: HistoryEvent[] = [];
   /** Two numbers for each operation: its key, and its position among the operations of that key. */
   readonly #keyPositions = new IntList();
-  readonly #countOfKey: number[] = [];
+  readonly #operationCountByKey: number[] = [];
   #endNs = 0;
   /** The number of events so far. */
   count = 0;
@@ -44,8 +45,8 @@ export class EventPacker {
     const operation = this.#encoder.add(event);
     if (type === "invoke") {
       const key = this.#encoder.lastKey;
-      const position = this.#countOfKey[key] ?? 0;
-      this.#countOfKey[key] = position + 1;
+      const position = this.#operationCountByKey[key] ?? 0;
+      this.#operationCountByKey[key] = position + 1;
       this.#keyPositions.push(key);
       this.#keyPositions.push(position);
     }
@@ -97,7 +98,7 @@ export class PackedHistory {
     return this.#packer.end();
   }
 
-  /** The times of these operations in nanoseconds, which the columns do not keep. */
+  /** The exact times of the operations with these indices. The columns keep only microseconds. */
   timesOf(operations: Iterable<number>): readonly ExactTimes[] {
     const { history } = this;
     return [...operations].map((operation) => {

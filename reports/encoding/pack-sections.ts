@@ -6,7 +6,7 @@ import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { ByteWriter } from "./bytes.js";
 import { checkLength, readSections } from "./sections.js";
 
-/** So many bytes are deflated at a time. Deflating blocks the event loop, and thus the clients of a run. */
+/** How many bytes are deflated at a time. Deflating blocks the event loop and a run's clients, so a chunk is small. */
 const chunkBytes = 1 << 17;
 
 /** The empty final block, which ends a deflate stream. */

@@ -9,7 +9,7 @@ import { coreHeight, coreShapes } from "../viewer/src/core-drawing.js";
 import { decodeRun, type Run } from "../viewer/src/run.js";
 import { colours, fitted, svgOf, text } from "./shapes.js";
 
-/** More operations would make the picture unreadable. The report shows them all. */
+/** At most this many operations are drawn, because more would make the picture unreadable. The report shows all. */
 const operationsShown = 9;
 const headingHeight = 20;
 
@@ -40,6 +40,7 @@ export function drawCore(input: ReportInput, top: number, width: number): Drawn 
   const size = 12;
   const heading = fitted(`${legend.slice(0, 1).toUpperCase()}${legend.slice(1)}`, width - 80, { size });
 
+  // The culprit is the operation whose answer is impossible. If the checker names none, the last one is highlighted.
   const culprit = violation.culprit ?? violation.operations.at(-1);
   const drawing = svgOf(coreShapes(run, core, culprit, width - 80), top + headingHeight);
   return {

@@ -16,16 +16,17 @@ import type { Drawn } from "./core.js";
 import { box, colours, fitted, coordinate, text, textWidth } from "./shapes.js";
 
 /** The histograms begin at this x. The names of the nodes stand to its left. */
-const left = 96;
+const histogramLeftX = 96;
 /** The widths that a column may have. The narrowest one that holds `operationsPerColumn` on average is chosen. */
 const columnWidths = [4, 6, 8, 12, 16];
 const operationsPerColumn = 3;
 const rowHeight = 24;
+/** The height of a lane, which is one line of faults above the histograms. */
 const laneHeight = 18;
 /** With more nodes than this, all nodes share one histogram. */
-const nodesShown = 16;
+const maxHistograms = 16;
 /** Faults that overlap get lanes below each other. Those beyond this many lanes are only counted. */
-const lanesShown = 8;
+const maxLanes = 8;
 const maxFaultLabelPx = 220;
 
 export interface DensityInput {
@@ -47,17 +48,17 @@ interface Row {
 
 export function drawDensity(input: DensityInput, top: number, width: number): Drawn {
   const right = width - 40;
-  const columnPx = columnWidth(input.operations, right - left);
-  const columns = Math.floor((right - left) / columnPx);
+  const columnPx = columnWidth(input.operations, right - histogramLeftX);
+  const columns = Math.floor((right - histogramLeftX) / columnPx);
   const endNs = Math.max(input.endNs, 1);
-  const x = (ns: number): number => left + (Math.min(Math.max(ns, 0), endNs) / endNs) * (columns * columnPx);
+  const x = (ns: number): number => histogramLeftX + (Math.min(Math.max(ns, 0), endNs) / endNs) * (columns * columnPx);
   const rows = rowsOf(input.operations, endNs, columns);
 
   const spans = faultSpans(input.faults, endNs).filter(({ record }) => record.state !== "skipped");
   const skippedCount = input.faults.length - spans.length;
   const lanes = lanesOf(spans, x);
   const note = describeHiddenFaults(lanes, skippedCount);
-  const histogramsTop = top + (Math.min(lanes.length, lanesShown) + (note === "" ? 0 : 1)) * laneHeight + 6;
+  const histogramsTop = top + (Math.min(lanes.length, maxLanes) + (note === "" ? 0 : 1)) * laneHeight + 6;
   const bottom = histogramsTop + rows.length * rowHeight;
 
   const parts = mergedSpans(spans).map(({ fromNs, toNs }) =>
@@ -70,7 +71,7 @@ export function drawDensity(input: DensityInput, top: number, width: number): Dr
     ),
   );
   parts.push(drawLanes(lanes, x, top));
-  if (note !== "") parts.push(text(left, histogramsTop - 10, note, { size: 11, fill: colours.muted }));
+  if (note !== "") parts.push(text(histogramLeftX, histogramsTop - 10, note, { size: 11, fill: colours.muted }));
 
   const max = typicalMax(rows);
   for (const [index, row] of rows.entries())
@@ -82,7 +83,7 @@ export function drawDensity(input: DensityInput, top: number, width: number): Dr
 
 function rowsOf(operations: readonly OperationEvents[], endNs: number, columns: number): readonly Row[] {
   const names = [...new Set(operations.map(({ call }) => call.node ?? "no node"))].toSorted(byName);
-  const isMerged = names.length > nodesShown;
+  const isMerged = names.length > maxHistograms;
   const rows = (isMerged ? [`${names.length} nodes`] : names).map((name) => ({
     name,
     ok: new Uint32Array(columns),
@@ -103,7 +104,7 @@ function rowsOf(operations: readonly OperationEvents[], endNs: number, columns: 
   return rows;
 }
 
-/** The 98th percentile of the columns. With the maximum, one burst would flatten the rest. */
+/** The count that fills a histogram's height: the 98th percentile. With the maximum, a burst would flatten the rest. */
 function typicalMax(rows: readonly Row[]): number {
   const values = rows
     .flatMap(({ ok, notOk }) => Array.from(ok, (value, column) => value + (notOk[column] ?? 0)))
@@ -118,7 +119,7 @@ function columnWidth(operations: readonly OperationEvents[], widthPx: number): n
   return wanted ?? columnWidths.at(-1) ?? 16;
 }
 
-/** A long name loses its middle, because services often differ only at their end. */
+/** Shortens a long node name in its middle, because the names of services often differ only at their end. */
 const fittedName = (name: string): string => (name.length <= 12 ? name : `${name.slice(0, 5)}…${name.slice(-5)}`);
 
 function drawRow({ name, ok, notOk }: Row, top: number, max: number, columnPx: number, right: number): string {
@@ -130,14 +131,14 @@ function drawRow({ name, ok, notOk }: Row, top: number, max: number, columnPx: n
     for (const [column, value] of counts.entries()) {
       if (value === 0) continue;
       const foot = base - (stackedOn === null ? 0 : scale(stackedOn[column] ?? 0));
-      path += `M${coordinate(left + column * columnPx)},${coordinate(foot)}v${coordinate(-scale(value))}h${columnPx - 1}v${coordinate(scale(value))}z`;
+      path += `M${coordinate(histogramLeftX + column * columnPx)},${coordinate(foot)}v${coordinate(-scale(value))}h${columnPx - 1}v${coordinate(scale(value))}z`;
     }
     return path;
   };
 
   return [
-    text(left - 10, base - 2, fittedName(name), { size: name.length > 7 ? 11 : 13, anchor: "end" }),
-    `<path d="M${left},${coordinate(base)} H${right}" stroke="${colours.line}" stroke-width="1"/>`,
+    text(histogramLeftX - 10, base - 2, fittedName(name), { size: name.length > 7 ? 11 : 13, anchor: "end" }),
+    `<path d="M${histogramLeftX},${coordinate(base)} H${right}" stroke="${colours.line}" stroke-width="1"/>`,
     `<path d="${barsPath(ok, null)}" fill="${colours.get}"/>`,
     `<path d="${barsPath(notOk, ok)}" fill="${colours.info}"/>`,
   ].join("");
@@ -178,9 +179,11 @@ function lanesOf(spans: readonly FaultSpan[], x: (ns: number) => number): readon
 
 function drawLanes(lanes: readonly Lane[], x: (ns: number) => number, top: number): string {
   const parts =
-    lanes.length === 0 ? [] : [text(left - 10, top + 12, "faults", { size: 12, fill: colours.muted, anchor: "end" })];
+    lanes.length === 0
+      ? []
+      : [text(histogramLeftX - 10, top + 12, "faults", { size: 12, fill: colours.muted, anchor: "end" })];
 
-  for (const [index, { spans }] of lanes.slice(0, lanesShown).entries()) {
+  for (const [index, { spans }] of lanes.slice(0, maxLanes).entries()) {
     const y = top + index * laneHeight;
     for (const span of spans) {
       const from = x(span.fromNs);
@@ -196,9 +199,9 @@ function drawLanes(lanes: readonly Lane[], x: (ns: number) => number, top: numbe
   return parts.join("\n");
 }
 
-/** Describes what the lanes do not show. */
+/** A note on the faults that are not drawn, because they did not fit or were skipped. It is empty if there are none. */
 function describeHiddenFaults(lanes: readonly Lane[], skippedCount: number): string {
-  const hidden = lanes.slice(lanesShown).reduce((sum, { spans }) => sum + spans.length, 0);
+  const hidden = lanes.slice(maxLanes).reduce((sum, { spans }) => sum + spans.length, 0);
   const skipped = `${plural(skippedCount, "fault")} of the plan ${skippedCount === 1 ? "was" : "were"} never carried out`;
   return [hidden > 0 && `${plural(hidden, "more fault")} at the same times`, skippedCount > 0 && skipped]
     .filter(Boolean)

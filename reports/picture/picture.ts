@@ -25,8 +25,9 @@ export interface Picture {
 }
 
 const width = 1200;
-const reasonsShown = 3;
+const maxReasons = 3;
 
+/** The name of each verdict's colour in `colours`. */
 const verdictInks = { true: "good", false: "bad", unknown: "unsure" } as const;
 
 /** The run's operations, faults and length in one line. */
@@ -52,7 +53,7 @@ function messagesOf({ verdict }: ReportInput): readonly string[] {
   }
 
   const reasons = verdict.unknown.map(({ code, message }) => `${code}: ${message}`);
-  const shown = reasons.slice(0, reasonsShown);
+  const shown = reasons.slice(0, maxReasons);
   const rest = reasons.length - shown.length;
   return [meaningOf(verdict), ...shown, ...(rest > 0 ? [`and ${plural(rest, "more reason")}`] : [])];
 }

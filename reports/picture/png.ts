@@ -35,7 +35,7 @@ export class NoPictureError extends Error {
   override readonly name = "NoPictureError";
 }
 
-/** Writes the picture as a PNG file, atomically. The browser's profile goes below `temporary`. */
+/** Writes the picture as a PNG file, atomically. `temporary` is the folder that takes the browser's files meanwhile. */
 export async function writePng(path: string, drawn: Picture, temporary = tmpdir()): Promise<void> {
   const chromium = findChromium();
   if (chromium === null)

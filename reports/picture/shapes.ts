@@ -30,7 +30,7 @@ export const colours = {
 /** The name of a colour. */
 export type Ink = keyof typeof colours;
 
-/** An SVG element of a drawing that the page shows too. Whoever renders it escapes its text. */
+/** An SVG element of a drawing that the report shows too. `text` is raw, so the renderer must escape it. */
 export interface Shape {
   readonly tag: "text" | "rect" | "circle" | "path";
   readonly attributes: Readonly<Record<string, string | number>>;
@@ -43,7 +43,7 @@ export function textShape(x: number, y: number, text: string, fill: Ink, attribu
   return { tag: "text", attributes: { x, y, "font-size": 13, ...attributes }, fill, text };
 }
 
-/** A shape's attributes with its colours. */
+/** A shape's attributes plus `fill` and `stroke`. `colourOf` turns the name of a colour into a CSS value. */
 export function painted({ attributes, fill, stroke }: Shape, colourOf: (ink: Ink) => string): Shape["attributes"] {
   return {
     ...attributes,
@@ -52,7 +52,7 @@ export function painted({ attributes, fill, stroke }: Shape, colourOf: (ink: Ink
   };
 }
 
-/** A drawing as markup, inside the picture's margin and below `top`. */
+/** Renders shapes as SVG markup, moved right by the picture's margin and down by `top`. */
 export function svgOf(shapes: readonly Shape[], top: number): string {
   const elements = shapes.map((shape) => {
     const attributes = Object.entries(painted(shape, (ink) => colours[ink])).map(
@@ -113,7 +113,7 @@ export function textWidth(value: string, { size, mono: isMonospaced = false }: T
   return Array.from(value).reduce((sum, letter) => sum + emWidthOf(letter), 0) * size;
 }
 
-/** No line holds more characters, so the rest is not measured. */
+/** No line is wide enough for more characters than this, so longer texts are cut before they are measured. */
 const maxLetters = 400;
 
 /** Cuts a text to a width, with an ellipsis. */

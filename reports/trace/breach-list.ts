@@ -1,10 +1,11 @@
+// Collects breaches for `breaches.ts`. A breach is a moment in a trace at which a node broke a rule of consensus.
 import type { TracedCommand } from "../../cluster/index.js";
 import type { Breach, Rule, Step } from "./steps.js";
 
 /** One bug usually breaks its rule again and again, so only the first breaches of each rule are kept. */
 const maxBreachesPerRule = 3;
 
-/** A breach as a check reports it. */
+/** What a check passes to `BreachList.add` when it finds a breach. */
 export interface BreachReport {
   readonly rule: Rule;
   /** When and on which node the rule was broken. Any trace event has this shape. */
@@ -12,7 +13,7 @@ export interface BreachReport {
   readonly commands: readonly TracedCommand[];
   /** A sentence that says what was wrong. */
   readonly text: string;
-  /** The steps that led to the breach, in any order. */
+  /** The sentences about what led to the breach, in any order. */
   readonly earlierSteps?: readonly Step[];
   /** The ids of the messages that broke the rule. */
   readonly messages?: readonly number[];
@@ -24,7 +25,10 @@ export interface BreachReport {
 export class BreachList {
   readonly found: Breach[] = [];
 
-  /** `requests` names the requests of the violation. A breach that involves one of them is kept beyond the limit. */
+  /**
+   * `requests` names the client requests that the checker's violation is about. A breach that involves one of them is
+   * kept even beyond `maxBreachesPerRule`.
+   */
   constructor(private readonly requests: ReadonlySet<string>) {}
 
   add({ rule, event, commands, text, earlierSteps = [], messages = [], decides }: BreachReport): void {

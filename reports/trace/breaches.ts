@@ -29,7 +29,10 @@ interface Delivery {
   readonly promised: string;
 }
 
-/** All breaches in order of time. Those that involve one of the violation's `requests` are never left out. */
+/**
+ * All breaches in order of time. Only the first few of each rule are kept, plus those that involve one of `requests`,
+ * the client requests that the checker's violation is about.
+ */
 export function findBreaches(
   events: readonly TraceEvent[],
   groups: Membership,
@@ -53,6 +56,7 @@ interface CommandAtNode {
   readonly timeNs: number;
 }
 
+/** Replays a trace event by event, and adds each breach that it finds to a `BreachList`. */
 class BreachSearch {
   readonly #replicas = new Replicas();
   /** The send event of each message, by its id. */
@@ -66,7 +70,7 @@ class BreachSearch {
   readonly #decided = new Map<string, CommandAtNode>();
   /** How many entries each node had decided in its previous state. */
   readonly #decidedLength = new Map<string, number>();
-  /** The terms whose leader's log has been checked, as "node ballot". */
+  /** The terms whose leader's log has been checked, as "node ballot". A term is one node's leadership in one ballot. */
   readonly #checkedTerms = new Set<string>();
   /** The writes that clients got an answer for. */
   readonly #acknowledged: CommandAtNode[] = [];
@@ -84,6 +88,7 @@ class BreachSearch {
 
   /** Processes the next event of the trace. */
   take(event: TraceEvent): void {
+    // An append is checked before the event is applied, so the check sees the node as it was before the write.
     if (event.what === "write") this.#checkAppend(event);
     this.#replicas.follow(event);
     this.quorums.follow(event);
@@ -116,32 +121,42 @@ class BreachSearch {
 
   /** Runs the checks that still wait at the end of the trace. */
   finish(): void {
+    // `splice(0)` empties the list and returns its items, so that each check runs only once.
     for (const actions of this.#deferredChecks.values()) for (const action of actions.splice(0)) action();
   }
 
   /**
    * Defers a check until the trace shows the node's current log. A node changes its log in memory first. The trace
-   * shows the change only when the node writes it, which is at the end of its turn, or after a pending fsync.
+   * shows the change only when the node writes it, which is when the node has handled its current input, or after a
+   * pending fsync.
    */
   #deferUntilWritten(node: string, action: () => void): void {
     addTo(this.#deferredChecks, node, action);
   }
 
-  /** Runs a node's waiting checks when it writes, or when it sends a message and has no write pending. */
+  /**
+   * Runs and removes a node's deferred checks once the trace shows its current log. That is so when the node writes,
+   * and when it sends a message with no write pending, because then it had nothing to write.
+   */
   #runDeferredChecks({ node, what }: TraceEvent): void {
     if (node === null || (what === "send" && this.#replicas.of(node).pending !== null)) return;
     for (const action of this.#deferredChecks.get(node)?.splice(0) ?? []) action();
   }
 
+  /** The members of a node's group. If the group is unknown, all nodes of the trace count as its members. */
   #members(node: string): readonly string[] {
     return this.quorums.membersOf(node) ?? this.#replicas.all.map((replica) => replica.node);
   }
 
-  /** The trace does not say who was a member when. So after a change of members, one disk must count as enough. */
-  #majority(node: string): number {
+  /**
+   * How many disks must hold a command. The trace does not say who was a member when. So if the members ever change,
+   * this returns 1, to avoid reporting breaches that did not happen.
+   */
+  #majoritySize(node: string): number {
     return this.quorums.haveChanged ? 1 : Math.floor(this.#members(node).length / 2) + 1;
   }
 
+  /** Remembers the arrival of a message that carries commands under a ballot. Other messages are ignored. */
   #recordDelivery(event: TraceEventOf<"receive">): void {
     const message = this.#sends.get(event.id)?.message;
     if (event.node === null || message?.ballot === undefined || (message.count ?? 0) === 0) return;
@@ -151,7 +166,7 @@ class BreachSearch {
     this.#deliveriesByNode.set(event.node, deliveries.slice(-maxDeliveriesPerNode));
   }
 
-  /** Detects a follower that appends a command sent only under ballots below its promise. */
+  /** Detects a follower that appends a command which reached it only under ballots below the one it had promised. */
   #checkAppend(event: TraceEventOf<"write">): void {
     if (event.node === null) return;
     const replica = this.#replicas.of(event.node);
@@ -159,6 +174,7 @@ class BreachSearch {
 
     for (const change of event.changes) {
       if (change.type !== "append") continue;
+      // A command without an id came from no client, and is not checked.
       for (const command of change.commands.filter(({ id }) => id !== null)) {
         const deliveries = this.#deliveriesOf(event.node, command);
         const last = deliveries.at(-1);
@@ -217,7 +233,7 @@ class BreachSearch {
     this.#decidedLength.set(node, state.decided);
     if (state.decided <= previousLength) return;
 
-    // The disks count as they are at the moment of the decision, although the check runs later.
+    // The check runs later, but must judge the disks as they are at the moment of the decision. So they are read here.
     const replica = this.#replicas.of(node);
     const members = this.#members(node);
     const disks = members.map((name) => ({ name, entry: this.#replicas.of(name).disk[state.decided - 1] }));
@@ -226,20 +242,21 @@ class BreachSearch {
       const command = replica.log[state.decided - 1] ?? null;
       const wasDecided = this.#decided.has(`${state.group}/${state.decided - 1}`);
       this.#checkAgreement(replica, state.group, previousLength, state.decided, timeNs);
+      // The quorum is checked only where a leader is the first to decide a client's command.
       if (state.role !== "leader" || wasDecided || command === null || command.id === null) return;
 
       const holders = disks.filter(({ entry }) => mayBe(entry, command)).map(({ name }) => name);
-      if (holders.length >= this.#majority(node)) return;
+      if (holders.length >= this.#majoritySize(node)) return;
 
       const text =
         `${node} decides ${quoted(command)} as entry ${state.decided}, though ${onDisk(holders)}; ` +
-        `${this.#majority(node)} of ${members.length} are needed.`;
+        `${this.#majoritySize(node)} of ${members.length} are needed.`;
       this.breaches.add({
         rule: "decided without a quorum",
         event: { time_ns: timeNs, node },
         commands: [command],
         text,
-        earlierSteps: this.#falseClaims(node, state.promised, state.decided, command, timeNs),
+        earlierSteps: this.#falseClaimSteps(node, state.promised, state.decided, command, timeNs),
         decides: state.decided,
       });
     });
@@ -252,8 +269,17 @@ class BreachSearch {
     this.#acceptClaims.set(link, claims.slice(-maxClaimsPerLink));
   }
 
-  /** Steps for the members that told the leader `node` that they had accepted `length` entries, but lack the last. */
-  #falseClaims(node: string, ballot: string, length: number, command: TracedCommand, untilNs: number): readonly Step[] {
+  /**
+   * A step for each member that told the leader `node`, under `ballot` and by `untilNs`, that it had accepted `length`
+   * entries, although its disk does not hold `command` as the last of those entries.
+   */
+  #falseClaimSteps(
+    node: string,
+    ballot: string,
+    length: number,
+    command: TracedCommand,
+    untilNs: number,
+  ): readonly Step[] {
     return this.#members(node).flatMap((member): Step[] => {
       const send = (this.#acceptClaims.get(`${member} ${node}`) ?? []).find(
         ({ message, time_ns: timeNs }) =>
@@ -275,14 +301,14 @@ class BreachSearch {
     for (let index = from; index < Math.min(to, log.length); index += 1) {
       const command = log[index] ?? null;
       if (command === null) continue;
-      const name = `${group}/${index}`;
-      const earlier = this.#decided.get(name);
-      if (earlier === undefined) this.#decided.set(name, { command, node, timeNs });
+      const entryName = `${group}/${index}`;
+      const earlier = this.#decided.get(entryName);
+      if (earlier === undefined) this.#decided.set(entryName, { command, node, timeNs });
       else if (!sameCommand(earlier.command, command)) this.#reportDiverged(node, index, command, earlier, timeNs);
     }
   }
 
-  /** Explains a diverged entry: the command that the node missed, and the one it took instead. */
+  /** Explains why `node` has `command` at `index` of its log, where another node has decided `agreedCommand`. */
   #explainDivergence(
     node: string,
     index: number,
@@ -306,6 +332,7 @@ class BreachSearch {
     return [...lost, step(arrival.time_ns, node, text, [arrival.id])];
   }
 
+  /** A step for a message with a command that `node` should have taken, but that was lost or ignored. */
   #missedStep(node: string, { id, time_ns: sentNs, node: from, message }: SendEvent, command: TracedCommand): Step {
     const arrivedNs = this.#arrivalNs.get(id);
     const quotedCommand = quoted(command);
@@ -316,12 +343,12 @@ class BreachSearch {
   }
 
   #reportDiverged(node: string, index: number, command: TracedCommand, earlier: CommandAtNode, timeNs: number): void {
-    const first = `${earlier.node} decides ${quoted(earlier.command)} as entry ${index + 1} of the log.`;
+    const earlierText = `${earlier.node} decides ${quoted(earlier.command)} as entry ${index + 1} of the log.`;
 
     const text = `${node} decides ${quoted(command)} as entry ${index + 1}, where ${earlier.node} has ${quoted(earlier.command)}: the logs differ from here on.`;
     const decides = index + 1;
     const steps = [
-      { ...step(earlier.timeNs, earlier.node, first), decides },
+      { ...step(earlier.timeNs, earlier.node, earlierText), decides },
       ...this.#explainDivergence(node, index, command, earlier.command),
     ];
 
@@ -351,9 +378,9 @@ class BreachSearch {
     for (const answer of answers) {
       const request = this.#replicas.asked(answer.id, client);
       if (request === null || request.request === null || answer.kind === "refusal") continue;
-      const name = `${request.request} ${request.text}`;
-      if (this.#checkedAnswers.has(name)) continue;
-      this.#checkedAnswers.add(name);
+      const requestName = `${request.request} ${request.text}`;
+      if (this.#checkedAnswers.has(requestName)) continue;
+      this.#checkedAnswers.add(requestName);
 
       const flaw = this.#flawOfAnswer(node, request, answer);
       if (flaw !== null) this.breaches.add({ ...flaw, event, commands: [request], messages });
@@ -363,25 +390,28 @@ class BreachSearch {
 
   /** Says which rule an answer breaks. Returns null if the node was allowed to answer. */
   #flawOfAnswer(node: string, request: TracedCommand, answer: TracedCommand): Flaw | null {
+    // A read that needs no log entry is fine unless the node lacks something that was decided before the read began.
     const skipsLog = this.quorums.skipsLog(request);
     if (skipsLog && !this.quorums.isBehind(this.#replicas.of(node).state, request)) return null;
 
     const members = this.#members(node);
-    const majority = this.#majority(node);
+    const majority = this.#majoritySize(node);
     const holders = skipsLog ? [] : this.#holdersOfRequest(request).filter((name) => members.includes(name));
     if (holders.length >= majority) return null;
 
-    const answers = `${node} answers ${quoted(request)} (${answer.text})`;
+    const answerClause = `${node} answers ${quoted(request)} (${answer.text})`;
     const needed = `${majority} of ${members.length} are needed`;
     if (holders.length > 0)
-      return { rule: "answered without a quorum", text: `${answers}, though ${onDisk(holders)}; ${needed}.` };
+      return { rule: "answered without a quorum", text: `${answerClause}, though ${onDisk(holders)}; ${needed}.` };
 
+    // No disk holds the request. If it belongs in the log, the node answered too early. Otherwise it is a read that
+    // the node served from its local state.
     const goesThroughLog =
       !skipsLog && (request.kind !== "read" || this.#replicas.all.some(({ log }) => mayHold(log, request)));
     if (goesThroughLog)
-      return { rule: "answered without a quorum", text: `${answers} before it is on any disk; ${needed}.` };
+      return { rule: "answered without a quorum", text: `${answerClause} before it is on any disk; ${needed}.` };
 
-    const text = `${answers} from its own copy, without asking the others${this.#describeLag(node, members)}.`;
+    const text = `${answerClause} from its own copy, without asking the others${this.#describeLag(node, members)}.`;
     return { rule: "answered without the log", text };
   }
 
@@ -398,7 +428,7 @@ class BreachSearch {
     return this.#replicas.all.filter(({ disk }) => mayHold(disk, command)).map(({ node }) => node);
   }
 
-  /** Checks at a leader's first accept message that its log has every acknowledged command. */
+  /** When a leader sends its first `Accept` or `AcceptSync`, checks that its log has every acknowledged write. */
   #checkNewLeader(event: SendEvent): void {
     const { node, message } = event;
     if (node === null || (message.kind !== "AcceptSync" && message.kind !== "Accept")) return;
@@ -420,13 +450,13 @@ class BreachSearch {
     if (missing === undefined) return;
 
     const ballot = event.message.ballot ?? "";
-    const acknowledges = `${missing.node} answers ${quoted(missing.command)}: it is acknowledged.`;
+    const acknowledgementText = `${missing.node} answers ${quoted(missing.command)}: it is acknowledged.`;
     this.breaches.add({
       rule: "lost what was acknowledged",
       event,
       commands: [missing.command],
       text: `${node} leads ballot ${ballot} with a log that lacks ${quoted(missing.command)}: what was acknowledged is lost.`,
-      earlierSteps: [step(missing.timeNs, missing.node, acknowledges)],
+      earlierSteps: [step(missing.timeNs, missing.node, acknowledgementText)],
       messages: [event.id],
     });
   }

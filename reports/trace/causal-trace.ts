@@ -6,9 +6,11 @@
 //   3. Client 0 has its answer to "put 2".
 //   4. Wrong: n1 answers "get" from its own copy, without asking the others.
 //
-// The steps begin with the breaches (`breaches.ts`) that concern the violation's requests. The clients' operations are
-// added, and then the elections, log lines and faults of the same time. The trace of a Maelstrom program is "opaque":
-// it has messages, but no states or disk writes. `program-steps.ts` finds the steps for such a trace.
+// The steps begin with the breaches, the broken rules of consensus (`breaches.ts`), that concern the violation's
+// requests. The clients' operations are added, and then the elections, log lines and faults of the same time.
+//
+// The trace of a program that was written for Jepsen's Maelstrom is "opaque": it has messages, but no states or disk
+// writes. `program-steps.ts` finds the steps for such a trace.
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { OperationEvents } from "../encoding/columns.js";
@@ -33,13 +35,13 @@ const maxSteps = 16;
 /** If there are too many steps, the kinds at the end of this list are dropped first. */
 const kindsByImportance: readonly Step["kind"][] = ["wrong", "client", "step", "fault", "log"];
 const maxFaults = 3;
-/** An opaque run within these limits, such as a shrunk one, is told from its beginning. */
+/** A run with an opaque trace and at most so many operations and faults is told from its beginning. */
 const smallRun = { operations: 12, faults: 8 };
-/** The diagram shows between a tenth of this and this much time before and after the steps. */
+/** The diagram adds a margin of time before and after the steps. The margin lies between these two limits. */
 const maxMarginNs = 20e6;
 const minMarginNs = maxMarginNs / 10;
-/** A fault that ended this recently may still be the cause. */
-const justBeforeNs = 100e6;
+/** A fault that ended, or a line that was logged, at most this long before the first step may still be the cause. */
+const lookBackNs = 100e6;
 
 export interface CausalTraceInput {
   readonly events: readonly TraceEvent[];
@@ -59,6 +61,7 @@ export interface CausalTrace {
   readonly cause: string | null;
   /** The span of time that the diagram shows at first. */
   readonly fromNs: number;
+  /** The end of that span. */
   readonly toNs: number;
   /** The threads of the clients that take part. Each gets a lane in the diagram. */
   readonly threads: readonly number[];
@@ -70,23 +73,24 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
   if (violation === undefined) return null;
 
   const traced = traceOperations(violation.operations, input);
+  // The culprit is the operation whose answer is impossible.
   const culprit = violation.culprit === undefined ? [] : traceOperations([violation.culprit], input);
   const breaches = relevantBreaches(input.breaches, commandsOf(traced), commandsOf(culprit));
-  const clients = clientSteps(traced, input.events);
+  const stepsOfClients = clientSteps(traced, input.events);
 
   const isOpaque = input.isOpaque === true;
-  const endNs = clients.at(-1)?.timeNs ?? violation.timeNs;
+  const endNs = stepsOfClients.at(-1)?.timeNs ?? violation.timeNs;
   if (isOpaque && isSmallRun(input) && endNs !== null && breaches.length === 0)
     return wholeCausalTrace(violation, endNs, input);
 
   const explainsOutage = violation.class === "unavailable" && !isOpaque;
-  const stuck = explainsOutage ? stuckSteps(input.events, input.groups, endOfLastFault(input.faults)) : [];
+  const outageSteps = explainsOutage ? stuckSteps(input.events, input.groups, endOfLastFault(input.faults)) : [];
   const mainSteps = [
     ...breaches.flatMap(({ steps }) => steps),
     ...(isOpaque ? lostSteps(traced, input.events) : []),
-    ...stuck,
+    ...outageSteps,
     // One unanswered request is enough to show an outage.
-    ...(stuck.length === 0 ? clients : clients.slice(0, 1)),
+    ...(outageSteps.length === 0 ? stepsOfClients : stepsOfClients.slice(0, 1)),
   ];
   if (mainSteps.length === 0) {
     const atNs = violation.timeNs ?? input.events.at(-1)?.time_ns ?? 0;
@@ -96,13 +100,13 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
   const times = mainSteps.map(({ timeNs }) => timeNs);
   const fromNs = Math.min(...times);
   const toNs = Math.max(...times);
-  const candidates = unique([...contextSteps(input, mainSteps, fromNs, toNs), ...mainSteps]);
+  const candidates = sortedWithoutDuplicates([...contextSteps(input, mainSteps, fromNs, toNs), ...mainSteps]);
   const steps = nearest(candidates, maxSteps, ({ kind }) => kindsByImportance.indexOf(kind));
 
   const beginNs = Math.min(fromNs, ...steps.map(({ timeNs }) => timeNs));
   const marginNs = Math.min(Math.max((toNs - beginNs) * 0.04, minMarginNs), maxMarginNs);
   const threads = [...new Set(traced.filter(({ asks }) => asks.length > 0).map(({ pair }) => pair.call.thread))];
-  const causeSteps = breaches[0]?.steps ?? stuck.slice(0, 2);
+  const causeSteps = breaches[0]?.steps ?? outageSteps.slice(0, 2);
   const cause = causeSteps.findLast(({ kind }) => kind === "wrong")?.text ?? null;
   return { steps, cause, fromNs: beginNs - marginNs, toNs: toNs + marginNs, threads };
 }
@@ -122,21 +126,23 @@ function contextSteps(input: CausalTraceInput, mainSteps: readonly Step[], fromN
   const faults = input.faults.filter(({ targets }) =>
     targets.some((target) => target.split(">").some((node) => nodes.has(node))),
   );
-  // A much earlier fault is already drawn as background. Its step would compress the time axis.
-  const longBeforeNs = fromNs - 2 * Math.max(toNs - fromNs, justBeforeNs);
+  // The step of a much earlier fault is left out, because it would stretch the time axis and squeeze the other steps.
+  // The diagram still tints the time of that fault.
+  const longBeforeNs = fromNs - 2 * Math.max(toNs - fromNs, lookBackNs);
 
   return [
     ...leaderSteps(input.events, fromNs, toNs).filter(({ node }) => node !== null && nodes.has(node)),
-    ...logSteps(input.events.filter(({ time_ns: ns }) => ns >= fromNs - justBeforeNs && ns <= toNs)),
+    ...logSteps(input.events.filter(({ time_ns: ns }) => ns >= fromNs - lookBackNs && ns <= toNs)),
     ...faultSteps(faults, fromNs, toNs).filter(({ timeNs }) => timeNs >= longBeforeNs),
   ];
 }
 
 /**
- * Tells a small opaque run from its start until the violation at `toNs`. Each of its faults and requests may matter.
+ * Tells a small run with an opaque trace from its start until the violation at `toNs`. No operation or fault is
+ * filtered out as irrelevant, except for final reads, because in so small a run each of them may matter.
  */
 function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTraceInput): CausalTrace {
-  const { operations: core, culprit, message } = violation;
+  const { operations: violationOperations, culprit, message } = violation;
   const events = input.events.filter(({ time_ns: ns }) => ns <= toNs);
   const faults = faultSteps(input.faults, 0, toNs, smallRun.faults);
 
@@ -145,24 +151,26 @@ function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTrace
   const rareMessages = rareMessageSteps(events, beganNs);
   const shownMessages = new Set(rareMessages.flatMap(({ messages }) => messages));
 
+  // An operation is told as its request and its answer, with the nodes that took part. An operation of the violation
+  // also gets a step for the message that led to its answer.
   const stepsOfOperation = ({ call }: OperationEvents, index: number): readonly Step[] => {
-    const isInCore = core.includes(index);
-    if (call.phase === "final-read" && !isInCore) return [];
+    const isInViolation = violationOperations.includes(index);
+    if (call.phase === "final-read" && !isInViolation) return [];
     const rawSteps = clientSteps(traceOperations([index], input), events);
     const steps = rawSteps.map((raw) => ({ ...raw, text: spaceJson(raw.text) }));
     const [ask, answer] = steps;
     if (ask?.node == null || answer === undefined) return steps;
 
-    const between = events.filter(({ time_ns: ns }) => ns >= ask.timeNs && ns <= answer.timeNs);
-    const reply = between.findLast((event) => event.what === "answer" && event.thread === call.thread);
+    const eventsUntilAnswer = events.filter(({ time_ns: ns }) => ns >= ask.timeNs && ns <= answer.timeNs);
+    const reply = eventsUntilAnswer.findLast((event) => event.what === "answer" && event.thread === call.thread);
     const answerer = reply?.node ?? ask.node;
-    const chain = chainTo({ ...answer, node: answerer }, between);
+    const chain = chainTo({ ...answer, node: answerer }, eventsUntilAnswer);
     const participants =
       answerer === ask.node
-        ? describeParticipants(answerer, between, chain[0])
+        ? describeParticipants(answerer, eventsUntilAnswer, chain[0])
         : `${answerer} answered in place of ${ask.node}.`;
 
-    const isWrong = culprit === undefined ? answer.timeNs === toNs && isInCore : index === culprit;
+    const isWrong = culprit === undefined ? answer.timeNs === toNs && isInViolation : index === culprit;
     const answered: Step = {
       ...answer,
       kind: isWrong ? "wrong" : "client",
@@ -170,18 +178,18 @@ function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTrace
       messages: chain.map(({ id }) => id),
     };
     // The last message before an answer usually shows what the node has relied on.
-    const reason = isInCore ? chain.find(({ id }) => !shownMessages.has(id)) : undefined;
-    return reason === undefined ? [ask, answered] : [ask, messageStep([reason]), answered];
+    const lastNewMessage = isInViolation ? chain.find(({ id }) => !shownMessages.has(id)) : undefined;
+    return lastNewMessage === undefined ? [ask, answered] : [ask, messageStep([lastNewMessage]), answered];
   };
-  const clients = input.operations.flatMap(stepsOfOperation);
+  const stepsOfClients = input.operations.flatMap(stepsOfOperation);
 
-  const lost = rareMessages.length > 0 ? [] : lostSteps(traceOperations(core, input), events);
+  const lost = rareMessages.length > 0 ? [] : lostSteps(traceOperations(violationOperations, input), events);
   const nodeSteps = [...logSteps(events), ...rareMessages, ...lateSteps(events, shownMessages), ...lost];
   // A violation without operations, such as a crash, has no wrong answer. Its message becomes the last step.
-  const ending = core.length > 0 ? [] : [{ ...step(toNs, null, message), kind: "wrong" } as const];
-  const steps = unique([...faults, ...clients, ...nodeSteps, ...ending]);
+  const ending = violationOperations.length > 0 ? [] : [{ ...step(toNs, null, message), kind: "wrong" } as const];
+  const steps = sortedWithoutDuplicates([...faults, ...stepsOfClients, ...nodeSteps, ...ending]);
 
-  const threads = [...new Set(clients.flatMap(({ thread }) => thread ?? []))];
+  const threads = [...new Set(stepsOfClients.flatMap(({ thread }) => thread ?? []))];
   return { steps, cause: null, fromNs: (steps[0]?.timeNs ?? 0) - minMarginNs, toNs: toNs + minMarginNs, threads };
 }
 
@@ -205,7 +213,7 @@ function endOfLastFault(faults: readonly FaultRecord[]): number {
   return Math.max(0, ...faults.map(({ healRequestedNs, confirmedOffNs }) => confirmedOffNs ?? healRequestedNs ?? 0));
 }
 
-/** A breach of these rules affects only one answer, so it explains nothing about other requests. */
+/** A breach of these rules affects only one answer, so it cannot explain a violation that is about other requests. */
 const singleAnswerRules: readonly Breach["rule"][] = ["answered without the log", "answered without a quorum"];
 
 function involves(breach: Breach, commands: readonly TracedCommand[]): boolean {
@@ -214,47 +222,50 @@ function involves(breach: Breach, commands: readonly TracedCommand[]): boolean {
 
 /**
  * Chooses the breaches for the causal trace, at most one for each rule. For each rule, it prefers a breach that
- * involves the culprit, then another operation of the violation, and then a command on which the logs diverged.
+ * involves the culprit (the operation whose answer is impossible), then one that involves another operation of the
+ * violation, and then one that involves a command on which the logs diverged.
  */
 function relevantBreaches(
   breaches: readonly Breach[],
   violationCommands: readonly TracedCommand[],
   culpritCommands: readonly TracedCommand[],
 ): readonly Breach[] {
-  const ofViolation = breaches.filter((breach) => involves(breach, violationCommands));
+  const breachesOfViolation = breaches.filter((breach) => involves(breach, violationCommands));
   const divergence = breaches.find(({ rule }) => rule === "decided two different commands");
 
   const chosen: Breach[] = [];
   for (const rule of new Set(breaches.map((breach) => breach.rule))) {
-    const ofRule = breaches.filter((breach) => breach.rule === rule);
-    const fallback = ofViolation.length > 0 && singleAnswerRules.includes(rule) ? undefined : ofRule[0];
+    const breachesOfRule = breaches.filter((breach) => breach.rule === rule);
+    const fallback = breachesOfViolation.length > 0 && singleAnswerRules.includes(rule) ? undefined : breachesOfRule[0];
     const best =
-      ofRule.find((breach) => involves(breach, culpritCommands)) ??
-      ofRule.find((breach) => ofViolation.includes(breach)) ??
-      ofRule.find((breach) => divergence !== undefined && involves(breach, divergence.commands)) ??
+      breachesOfRule.find((breach) => involves(breach, culpritCommands)) ??
+      breachesOfRule.find((breach) => breachesOfViolation.includes(breach)) ??
+      breachesOfRule.find((breach) => divergence !== undefined && involves(breach, divergence.commands)) ??
       fallback;
     if (best !== undefined) chosen.push(best);
   }
   chosen.sort((a, b) => a.timeNs - b.timeNs);
 
-  // Breaches after the logs have diverged are only consequences.
+  // Once the logs have diverged, later breaches are only consequences, so the list ends there. If no breach involves
+  // the violation's requests, a broken invariant ends the list likewise.
   const finalRules: Breach["rule"][] = ["decided two different commands"];
-  if (ofViolation.length === 0) finalRules.push("an invariant");
+  if (breachesOfViolation.length === 0) finalRules.push("an invariant");
   const finalIndex = chosen.findIndex(({ rule }) => finalRules.includes(rule));
   if (finalIndex !== -1) return chosen.slice(0, finalIndex + 1);
 
-  if (violationCommands.length === 0 || ofViolation.length === 0) return chosen.slice(0, 3);
-  const lastIndex = chosen.findLastIndex((breach) => ofViolation.includes(breach));
+  // Otherwise the list ends with the last breach that involves the violation, or after three if none does.
+  if (violationCommands.length === 0 || breachesOfViolation.length === 0) return chosen.slice(0, 3);
+  const lastIndex = chosen.findLastIndex((breach) => breachesOfViolation.includes(breach));
   return chosen.slice(0, lastIndex + 1);
 }
 
 /** A message that is lost within this time after a request may have carried that request's write. */
-const spreadingNs = 1e9;
+const replicationWindowNs = 1e9;
 const maxLosses = 2;
 
 /**
- * Steps for the first messages that did not arrive after the violation's first request. If some of them were meant for
- * the node of its last request, only those count, because they explain what that node did not know.
+ * Steps for the first messages that were lost or held back after the violation's first request. If some of them were
+ * meant for the node that got the violation's last request, only those count, because they explain what it missed.
  */
 function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
   const first = traced[0]?.pair.call;
@@ -263,9 +274,9 @@ function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEve
 
   const lost = events
     .filter((event) => event.what === "send")
-    .filter(({ fate, time_ns: ns }) => fate !== "sent" && ns >= first.time && ns <= first.time + spreadingNs);
-  const toLast = lost.filter(({ to }) => to === last?.node);
-  return (toLast.length > 0 ? toLast : lost)
+    .filter(({ fate, time_ns: ns }) => fate !== "sent" && ns >= first.time && ns <= first.time + replicationWindowNs);
+  const lostToLastNode = lost.filter(({ to }) => to === last?.node);
+  return (lostToLastNode.length > 0 ? lostToLastNode : lost)
     .slice(0, maxLosses)
     .map(({ time_ns: ns, node, to, id, fate, message }) =>
       step(ns, node, `${node} sends ${to} “${message.text}”, which does not arrive (${fate}).`, [id]),
@@ -296,7 +307,7 @@ function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number
       onNs: record.confirmedOnNs ?? record.requestedNs,
       offNs: record.healRequestedNs ?? record.confirmedOffNs ?? Number.POSITIVE_INFINITY,
     }))
-    .filter(({ onNs, offNs }) => onNs <= toNs && offNs >= fromNs - justBeforeNs);
+    .filter(({ onNs, offNs }) => onNs <= toNs && offNs >= fromNs - lookBackNs);
 
   const common = { node: null, kind: "fault", messages: [] } as const;
   const steps: Step[] = [];
@@ -308,7 +319,7 @@ function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number
 }
 
 /** Sorts steps by time and removes duplicates. A breach replaces the plain step about the same decision. */
-function unique(steps: readonly Step[]): readonly Step[] {
+function sortedWithoutDuplicates(steps: readonly Step[]): readonly Step[] {
   const breachSteps = steps.filter(({ kind }) => kind === "wrong");
   const isReplaced = ({ kind, timeNs, node, decides }: Step): boolean =>
     kind === "step" &&

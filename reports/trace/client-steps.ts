@@ -10,19 +10,24 @@ type AskEvent = Extract<TraceEvent, { readonly command: TracedCommand }>;
 
 /** An operation of the history with its attempts in the trace. */
 export interface TracedOperation {
+  /** The operation's call and end in the history. */
   readonly pair: OperationEvents;
+  /** The `ask` event of each attempt. */
   readonly asks: readonly AskEvent[];
   /** The command of each attempt. */
   readonly commands: readonly TracedCommand[];
 }
 
-/** The two records of one run. */
+/** The two records of one run: the events of its trace, and the operations of its history. */
 export interface TraceAndHistory {
   readonly events: readonly TraceEvent[];
   readonly operations: readonly OperationEvents[];
 }
 
-/** Where two events of a history coincide, the recorder moves one a few nanoseconds later than the trace has it. */
+/**
+ * A history's times must rise strictly, so an event that coincides with another is recorded a few nanoseconds later
+ * than the trace has it. An `ask` event may therefore precede its call by up to this time.
+ */
 const recorderSlackNs = 1000;
 
 /** Finds the attempts of the operations with these indices. */
@@ -63,18 +68,19 @@ export function clientSteps(traced: readonly TracedOperation[], events: readonly
   const steps: Step[] = [];
   const replicas = new Replicas();
   /** The operation that waits for an answer, by client, node and attempt id. */
-  const waiting = new Map<string, TracedOperation | undefined>();
-  const decided = new Set<TracedCommand>();
+  const operationByAttempt = new Map<string, TracedOperation | undefined>();
+  const commandsWithDecisionStep = new Set<TracedCommand>();
 
+  // Adds a step for each operation whose command lies within the first `decidedLength` entries of the leader's log.
   const addDecisions = (leader: string, timeNs: number, decidedLength: number): void => {
     const { log } = replicas.of(leader);
     for (const { commands } of traced) {
       const [command] = commands;
-      if (command === undefined || decided.has(command)) continue;
+      if (command === undefined || commandsWithDecisionStep.has(command)) continue;
       const index = log.findIndex((entry) => entry !== null && sameRequest(entry, command));
       if (index === -1 || index >= decidedLength) continue;
 
-      decided.add(command);
+      commandsWithDecisionStep.add(command);
       const text = `${leader}, the leader, has “${command.text}” decided as entry ${index + 1} of the log.`;
       steps.push(step(timeNs, leader, text));
     }
@@ -88,8 +94,9 @@ export function clientSteps(traced: readonly TracedOperation[], events: readonly
     if (event.what !== "ask" && event.what !== "answered") continue;
 
     const attempt = `${event.thread} ${node} ${event.command.id ?? ""}`;
-    const operation = event.what === "ask" ? traced.find(({ asks }) => asks.includes(event)) : waiting.get(attempt);
-    waiting.set(attempt, operation);
+    const operation =
+      event.what === "ask" ? traced.find(({ asks }) => asks.includes(event)) : operationByAttempt.get(attempt);
+    operationByAttempt.set(attempt, operation);
     const command = operation?.commands[0];
     if (operation === undefined || command === undefined) continue;
     const isRetry = event.what === "ask" && event !== operation.asks[0];

@@ -13,14 +13,15 @@ import { requestsOf, causalTraceOf, type CausalTrace } from "./causal-trace.js";
 
 /** A report holds at most this many events of a trace. */
 const maxEvents = 12_000;
-/** At most this many of them are heartbeats. */
+/** At most this many of the kept events are heartbeats. */
 const maxHeartbeats = 3_000;
-/** A valid run needs only a sample. */
+/** The limit for a run without a violation, whose diagram only shows a sample of what the nodes do. */
 const maxEventsOfValidRun = 3_000;
 
 export interface Diagram {
   readonly nodes: readonly string[];
   readonly events: readonly TraceEvent[];
+  /** The few numbered steps that explain the violation, or null if there is no violation. */
   readonly causalTrace: CausalTrace | null;
   /** The span of time that the diagram shows at first. */
   readonly fromNs: number;
@@ -48,6 +49,7 @@ const quorumRules: readonly Rule[] = ["decided without a quorum", "answered with
 /** Returns null if the trace has no events. */
 export function buildDiagram(input: DiagramInput): Diagram | null {
   const { trace, groups, violations } = input;
+  // An opaque trace comes from a Maelstrom program. It has messages and log lines, but no states or disk writes.
   const isOpaque = trace.header.opaque === true;
   const events = isOpaque && violations.length > 0 ? withHeartbeats(withoutInFlight(trace.events)) : trace.events;
   if (events.length === 0) return null;
@@ -55,10 +57,11 @@ export function buildDiagram(input: DiagramInput): Diagram | null {
   const members = new Map(
     groups.flatMap(({ nodes }) => nodes.map(({ node }) => [node, nodes.map((member) => member.node)] as const)),
   );
-  const found = violations.length === 0 ? [] : findBreaches(events, members, requestsOf({ ...input, events }));
-  // A trace does not say who was a member when, so it cannot count a quorum after a change.
+  const allBreaches = violations.length === 0 ? [] : findBreaches(events, members, requestsOf({ ...input, events }));
+  // A trace does not say who was a member when. So if the members changed, a quorum cannot be counted, and breaches of
+  // the rules about quorums are dropped.
   const changesMembers = input.faults.some(({ kind }) => kind.startsWith("member-"));
-  const breaches = found.filter(({ rule }) => {
+  const breaches = allBreaches.filter(({ rule }) => {
     // The other rules need the states and writes of the nodes, which an opaque trace lacks.
     if (isOpaque) return rule === "an invariant";
     return !changesMembers || !quorumRules.includes(rule);
@@ -66,7 +69,8 @@ export function buildDiagram(input: DiagramInput): Diagram | null {
 
   const causalTrace = causalTraceOf({ ...input, events, breaches, groups: members, isOpaque });
   const { fromNs, toNs } = causalTrace ?? defaultWindow(input);
-  // The causal trace of a program can span a whole run, from a write to the final read.
+  // The steps of an opaque trace can span a whole run, from a write to the final read. So the events near each step
+  // are kept, and not those of the whole span.
   const moments = isOpaque ? (causalTrace?.steps ?? []).map(({ timeNs }) => timeNs) : [];
   const kept = selectEvents(events, fromNs, toNs, violations.length === 0 ? maxEventsOfValidRun : maxEvents, moments);
 
@@ -75,7 +79,10 @@ export function buildDiagram(input: DiagramInput): Diagram | null {
   return { nodes, events: kept, causalTrace, fromNs, toNs, leftOut };
 }
 
-/** The first view if there is no violation: around the first fault or operation. A long trace has lost its start. */
+/**
+ * The span that the diagram shows at first if there is no violation: around the first fault, or else the first
+ * operation. The early events of a long trace were dropped, so the span never begins before the first kept event.
+ */
 function defaultWindow({ faults, operations, trace }: DiagramInput): Pick<Diagram, "fromNs" | "toNs"> {
   const beginNs = trace.events[0]?.time_ns ?? 0;
   const firstFault = faults.find(
@@ -87,7 +94,7 @@ function defaultWindow({ faults, operations, trace }: DiagramInput): Pick<Diagra
 
 /**
  * Keeps at most `max` events, in their order: those nearest to the span, or to `moments` if there are any.
- * Heartbeats get only the room that other events leave.
+ * Heartbeats are kept only if fewer than `max` other events remain.
  */
 export function selectEvents(
   events: readonly TraceEvent[],

@@ -16,14 +16,14 @@ export interface TraceFilter {
 
 export function filterTrace(events: readonly TraceEvent[], filter: TraceFilter): readonly TraceEvent[] {
   const { fromNs = Number.NEGATIVE_INFINITY, toNs = Number.POSITIVE_INFINITY, nodes = [], key, all = false } = filter;
-  const concerns = key === undefined ? () => true : concernsKey(events, key);
+  const passesKeyFilter = key === undefined ? () => true : concernsKey(events, key);
   return events.filter(
     (event) =>
       event.time_ns >= fromNs &&
       event.time_ns <= toNs &&
       (all || !isHeartbeat(event)) &&
       (nodes.length === 0 || nodesOf(event).some((node) => nodes.includes(node))) &&
-      concerns(event),
+      passesKeyFilter(event),
   );
 }
 
@@ -42,12 +42,13 @@ function nodesOf(event: TraceEvent): readonly string[] {
 function concernsKey(events: readonly TraceEvent[], key: string): (event: TraceEvent) => boolean {
   const attemptIds = new Set<string>();
   const messageIds = new Set<number>();
-  const writes = new Set<string>();
-  /** Two clients or connections may use the same id, so the events of clients are remembered one by one. */
+  const writesOnKey = new Set<string>();
+  /** The clients' events on the key. Two clients may use the same id, so this set holds events and not ids. */
   const clientEvents = new Set<TraceEvent>();
   const attemptIsOnKey = new Map<string, boolean>();
 
   const namesKey = (command: TracedCommand): boolean => (command.keys ?? [command.key]).includes(key);
+  // A command that names no key, such as an answer, counts if it has the id of a request on the key.
   const isOnKey = (command: TracedCommand): boolean =>
     namesKey(command) ||
     (command.key === null && command.keys === undefined && command.id !== null && attemptIds.has(command.id));
@@ -63,12 +64,13 @@ function concernsKey(events: readonly TraceEvent[], key: string): (event: TraceE
     if (event.what === "send" && event.message.commands?.some(isOnKey) === true) messageIds.add(event.id);
     const appended = event.what === "write" ? event.changes.filter((change) => change.type === "append") : [];
     if (event.what === "write" && appended.some(({ commands }) => commands.some(isOnKey)))
-      writes.add(`${event.node ?? ""} ${event.write}`);
+      writesOnKey.add(`${event.node ?? ""} ${event.write}`);
   }
 
   return (event) => {
     if (event.what === "send" || event.what === "receive") return messageIds.has(event.id);
-    if (event.what === "write" || event.what === "durable") return writes.has(`${event.node ?? ""} ${event.write}`);
+    if (event.what === "write" || event.what === "durable")
+      return writesOnKey.has(`${event.node ?? ""} ${event.write}`);
     return isClientEvent(event) ? clientEvents.has(event) : event.what !== "state";
   };
 }

@@ -1,11 +1,11 @@
 // The simulation checks invariants of consensus while it runs (`cluster/simulation/invariants.ts`), and writes a
-// `violation` event into the trace when one fails. This file turns those events into breaches, and adds to each the
-// message or the election that led to it.
+// `violation` event into the trace when one fails. This file turns those events into breaches (see `steps.ts`), and
+// adds to each the message or the election that led to it.
 import { getOrCreate } from "../../checker/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
 import { electionStep, step, type Breach, type TraceEventOf, type Step } from "./steps.js";
 
-/** Later breaches are usually consequences of the first ones. */
+/** Only this many breaches are kept, because later ones are usually consequences of the first. */
 const maxBreaches = 3;
 /** A node's message counts as a reply only to a message that arrived within this time before it. */
 const maxReplyDelayNs = 100e6;
@@ -46,7 +46,8 @@ export class InvariantBreaches {
 
     const isBrokenByMessage = invariant === "claims are durable" || invariant === "promises are kept";
     const received = isBrokenByMessage ? lastReceivedStep(activity, timeNs) : [];
-    // The node's crash and restart after its earlier election need no step here, because they appear as faults.
+    // A node can lead the same ballot twice if it crashed in between. Its earlier election gets a step here. The crash
+    // and the restart need none, because they appear as faults.
     const term = invariant === "one leader per ballot" ? activity.lastTerm : undefined;
     const elected = term === undefined ? [] : [electionStep(term.timeNs, node, term.ballot)];
 
@@ -56,15 +57,18 @@ export class InvariantBreaches {
     this.found.push({ rule: "an invariant", timeNs, node, commands: [], steps: [...received, ...elected, wrong] });
   }
 
-  /** Links a message to its breach. Invariants fail just before the message is sent. */
+  /**
+   * Adds a message to the breach that it caused. The simulation reports a broken invariant just before it sends the
+   * offending message, so that is the node's next consensus message with the same time.
+   */
   #attachMessage({ id, time_ns: timeNs, node, message }: TraceEventOf<"send">): void {
-    const name = `${timeNs} ${node ?? ""}`;
-    const index = this.#awaitingMessage.get(name);
+    const timeAndNode = `${timeNs} ${node ?? ""}`;
+    const index = this.#awaitingMessage.get(timeAndNode);
     const breach = index === undefined ? undefined : this.found[index];
     const last = breach?.steps.at(-1);
     if (index === undefined || breach === undefined || last === undefined || message.topic !== "agreement") return;
 
-    this.#awaitingMessage.delete(name);
+    this.#awaitingMessage.delete(timeAndNode);
     this.found[index] = { ...breach, steps: [...breach.steps.slice(0, -1), { ...last, messages: [id] }] };
   }
 }
@@ -81,8 +85,8 @@ function respellBallots(text: string): string {
 }
 
 /** A step for the message that a node received just before it replied wrongly, if there is one. */
-function lastReceivedStep({ lastReceived: heard }: NodeActivity, timeNs: number): readonly Step[] {
-  if (heard === undefined || heard.time_ns < timeNs - maxReplyDelayNs) return [];
-  const text = `${heard.node ?? ""} receives from ${heard.from}: ${heard.message.text}.`;
-  return [step(heard.time_ns, heard.node, text, [heard.id])];
+function lastReceivedStep({ lastReceived: received }: NodeActivity, timeNs: number): readonly Step[] {
+  if (received === undefined || received.time_ns < timeNs - maxReplyDelayNs) return [];
+  const text = `${received.node ?? ""} receives from ${received.from}: ${received.message.text}.`;
+  return [step(received.time_ns, received.node, text, [received.id])];
 }

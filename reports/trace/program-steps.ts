@@ -1,6 +1,7 @@
-// Finds the steps of a causal trace (`causal-trace.ts`) for a Maelstrom program. Minos knows nothing of that program's
-// protocol, so it cannot check rules. It tells only what any trace of messages shows: which nodes took part in an
-// answer, which messages are rare (those of an election, say), which came late, and what the nodes logged.
+// Finds the steps of a causal trace, the numbered sentences that explain a violation (`causal-trace.ts`), for a program
+// that was written for Jepsen's Maelstrom. Minos knows nothing of that program's protocol, so it cannot check rules. It
+// tells only what any trace of messages shows: which nodes took part in an answer, which messages are rare (those of an
+// election, say), which came late, and what the nodes logged.
 import { addTo, quantile } from "../../checker/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
 import { byName, nearest } from "../order.js";
@@ -8,10 +9,11 @@ import { step, type TraceEventOf, type Step } from "./steps.js";
 
 type Send = TraceEventOf<"send">;
 
+/** A causal trace has at most this many steps for log lines. */
 const maxLogs = 8;
 const maxRareMessages = 10;
 /** Whatever a node does within this time counts as its reaction to one event. */
-const atOnceNs = 1e6;
+const reactionNs = 1e6;
 /** A message counts as a heartbeat if the same text is sent this often on its link. */
 const minHeartbeatRepeats = 4;
 /** A kind of message is rare if its count is below this share of the count of the most frequent kind. */
@@ -19,7 +21,8 @@ const rareShare = 0.5;
 /** A message is late if it takes this many times as long as the median one. */
 const lateFactor = 10;
 
-const listOf = (names: Iterable<string>): string => new Intl.ListFormat("en-GB").format([...names].toSorted(byName));
+const formatNames = (names: Iterable<string>): string =>
+  new Intl.ListFormat("en-GB").format([...names].toSorted(byName));
 
 /** Returns a function that says how many of the items have the same key as a given item. */
 function occurrenceCounter<T>(items: readonly T[], keyOf: (item: T) => string): (item: T) => number {
@@ -53,11 +56,11 @@ export function withHeartbeats(events: readonly TraceEvent[]): readonly TraceEve
     addTo(idsByContent, key, event.id);
   }
 
-  const repeats = new Set(
+  const repeatedIds = new Set(
     [...idsByContent.values()].flatMap((ids) => (ids.length < minHeartbeatRepeats ? [] : ids.slice(1))),
   );
   return events.map((event) =>
-    "message" in event && repeats.has(event.id)
+    "message" in event && repeatedIds.has(event.id)
       ? { ...event, message: { ...event.message, topic: "liveness" } }
       : event,
   );
@@ -69,16 +72,20 @@ export function withoutInFlight(events: readonly TraceEvent[]): readonly TraceEv
   return events.filter((event) => event.what !== "send" || event.fate !== "sent" || arrived.has(event.id));
 }
 
-/** Steps for lines of standard error. If there are too many, the rarest forms of line win, and then the latest. */
+/**
+ * Steps for the lines that the nodes wrote to standard error. If there are too many, lines that resemble few others
+ * are preferred, and among those the latest.
+ */
 export function logSteps(events: readonly TraceEvent[]): readonly Step[] {
   const logEvents = events.filter((event) => event.what === "log");
-  // The first line of a stack says enough.
+  // Of a stack trace, only the first frame is kept.
   const isStackFrame = (index: number): boolean => /^\s+at /.test(logEvents[index]?.text ?? "");
   const lines = logEvents.filter((_, index) => !(isStackFrame(index) && isStackFrame(index - 1))).toReversed();
 
   // Lines have the same form if they differ only in numbers or in trailing JSON.
   const countOfForm = occurrenceCounter(lines, ({ text }) => text.replaceAll(/\d+|[{[].*/g, ""));
-  // A library may log each message, which the diagram shows anyway.
+  // Very frequent forms are dropped entirely. They usually come from a library that logs each message, and the diagram
+  // shows the messages anyway.
   const candidates = lines.filter((line) => countOfForm(line) <= 2 * maxLogs);
   return nearest(candidates, maxLogs, countOfForm)
     .toReversed()
@@ -91,7 +98,7 @@ export function logSteps(events: readonly TraceEvent[]): readonly Step[] {
  */
 export function rareMessageSteps(events: readonly TraceEvent[], fromNs: number): readonly Step[] {
   const sends = events.filter((event) => event.what === "send");
-  // Lost messages get no answers, which would then seem rare.
+  // Only messages that arrive are counted. A lost request gets no reply, so counting it would make replies seem rare.
   const arriving = sends.filter((send) => !isLost(send));
   const countOfKind = occurrenceCounter(arriving, ({ message }) => message.kind);
   const highestCount = sends.reduce((count, send) => Math.max(count, countOfKind(send)), 0);
@@ -108,6 +115,7 @@ export function rareMessageSteps(events: readonly TraceEvent[], fromNs: number):
 
   // A node that is cut off may ask in vain again and again, so groups that were lost entirely are dropped first.
   const shown = nearest(groups.toReversed(), maxRareMessages, (group) => Number(group.every(isLost))).toReversed();
+  // Each group becomes one step, which says "again" if an earlier step has the same message on the same link.
   return shown.map((group, index) => {
     const [first] = group;
     const isAgain = shown
@@ -122,12 +130,15 @@ export function rareMessageSteps(events: readonly TraceEvent[], fromNs: number):
 /** Whether two messages have the same content, and either leave one node at once or go to the same node. */
 function shareStep(earlier: Send, later: Send): boolean {
   if (briefOf(earlier) !== briefOf(later)) return false;
-  return earlier.node === later.node ? later.time_ns - earlier.time_ns < atOnceNs : earlier.to === later.to;
+  return earlier.node === later.node ? later.time_ns - earlier.time_ns < reactionNs : earlier.to === later.to;
 }
 
 const isLost = ({ fate }: Send): boolean => fate !== "sent" && fate !== "held by a cut";
 
-/** A step for the arrival of each shown message that took far longer than most, and was overtaken on its link. */
+/**
+ * A step for the arrival of each message that took far longer than most, and was overtaken on its link.
+ * Only the messages with an id in `shownMessages`, those that other steps mention, are considered.
+ */
 export function lateSteps(events: readonly TraceEvent[], shownMessages: ReadonlySet<number>): readonly Step[] {
   const sends = new Map(events.filter((event) => event.what === "send").map((send) => [send.id, send]));
   const trips = events.flatMap((event) => {
@@ -154,10 +165,10 @@ export function messageStep(sends: readonly [Send, ...Send[]], isAgain = false):
   const lost = sends.filter(isLost).map((send) => (from.size > 1 ? `from ${send.node}` : `to ${send.to}`));
   let fate = "";
   if (lost.length === sends.length) fate = " (lost)";
-  else if (lost.length > 0) fate = ` (lost ${listOf(lost)})`;
+  else if (lost.length > 0) fate = ` (lost ${formatNames(lost)})`;
 
   const again = isAgain ? ", again" : "";
-  const text = `${listOf(from)} → ${listOf(to)}${again}: ${briefOf(first)}${fate}`;
+  const text = `${formatNames(from)} → ${formatNames(to)}${again}: ${briefOf(first)}${fate}`;
   const ids = sends.map(({ id }) => id);
   return step(first.time_ns, first.node, text, ids);
 }
@@ -172,9 +183,9 @@ function roundTripsOf(asked: string, between: readonly TraceEvent[]): readonly s
   const reachedByMessage = new Map<number, ReadonlySet<string> | undefined>();
   for (const event of between) {
     if (event.what === "send") reachedByMessage.set(event.id, reachedBy.get(event.node));
-    const brought = event.what === "receive" ? reachedByMessage.get(event.id) : undefined;
-    if (brought !== undefined)
-      reachedBy.set(event.node, new Set([event.node ?? "", ...brought, ...(reachedBy.get(event.node) ?? [])]));
+    const nodesInMessage = event.what === "receive" ? reachedByMessage.get(event.id) : undefined;
+    if (nodesInMessage !== undefined)
+      reachedBy.set(event.node, new Set([event.node ?? "", ...nodesInMessage, ...(reachedBy.get(event.node) ?? [])]));
   }
   return [...(reachedBy.get(asked) ?? [])].filter((node) => node !== asked);
 }
@@ -184,11 +195,11 @@ function roundTripsOf(asked: string, between: readonly TraceEvent[]): readonly s
  * without consulting any other. Returns that node, or null.
  */
 function soleDelegateOf(asked: string, between: readonly TraceEvent[], last: Send): string | null {
-  const untilNs = (between[0]?.time_ns ?? 0) + atOnceNs;
-  const [first, ...further] = between
+  const untilNs = (between[0]?.time_ns ?? 0) + reactionNs;
+  const [first, ...otherSends] = between
     .filter((event) => event.what === "send")
     .filter(({ node, time_ns: ns }) => node === asked && ns < untilNs);
-  if (first === undefined || first.to !== last.node || further.length > 0) return null;
+  if (first === undefined || first.to !== last.node || otherSends.length > 0) return null;
   // Maelstrom's services, such as `lin-kv`, always answer alone, which is not worth telling.
   const isNode = /^n\d/.test(first.to);
   if (!isNode) return null;
@@ -206,16 +217,19 @@ export function describeParticipants(asked: string, between: readonly TraceEvent
   const others = roundTripsOf(asked, between);
   return others.length === 0
     ? `${asked} answered alone, without a round trip to another node.`
-    : `${asked} answered after a round trip to ${listOf(others)}.`;
+    : `${asked} answered after a round trip to ${formatNames(others)}.`;
 }
 
-/** The messages that led straight to an answer, the last one first: each arrived just before the next one left. */
+/**
+ * The messages that led straight to an answer, the last one first: each arrived just before the next one left.
+ * `between` holds the events from the request to the answer.
+ */
 export function chainTo(answer: Pick<Step, "node" | "timeNs">, between: readonly TraceEvent[]): readonly Send[] {
   const chain: Send[] = [];
   let { node, timeNs } = answer;
   let messageId: number | null = null;
   for (const event of between.toReversed()) {
-    if (event.what === "receive" && event.node === node && timeNs - event.time_ns < atOnceNs) messageId ??= event.id;
+    if (event.what === "receive" && event.node === node && timeNs - event.time_ns < reactionNs) messageId ??= event.id;
     if (event.what !== "send" || event.id !== messageId) continue;
     chain.push(event);
     node = event.node;

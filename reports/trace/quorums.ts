@@ -10,7 +10,10 @@ export class Quorums {
   /** Whether the members changed. The trace does not say who was a member when, so no majority can then be counted. */
   readonly haveChanged: boolean;
   readonly #groupOf = new Map<string, number>();
-  /** The highest number of entries that any node has decided, by group. It is copied at each change. */
+  /**
+   * The highest number of entries that any node has decided, by group. Each change makes a new map, so that the maps
+   * in `#decidedAtAsk` keep their old values.
+   */
   #decidedByGroup: ReadonlyMap<number, number> = new Map();
   /** For each read, the value of `#decidedByGroup` when a client first asked for it. */
   readonly #decidedAtAsk = new Map<string, ReadonlyMap<number, number>>();
@@ -29,8 +32,8 @@ export class Quorums {
   /** Processes the next event of the trace. */
   follow(event: TraceEvent): void {
     if (event.what === "send" && event.message.kind === "Confirm") this.#confirmsReads = true;
-    if (event.what === "ask" && event.command.kind === "read" && !this.#decidedAtAsk.has(nameOf(event.command)))
-      this.#decidedAtAsk.set(nameOf(event.command), this.#decidedByGroup);
+    if (event.what === "ask" && event.command.kind === "read" && !this.#decidedAtAsk.has(requestNameOf(event.command)))
+      this.#decidedAtAsk.set(requestNameOf(event.command), this.#decidedByGroup);
     if (event.what === "state" && event.state.decided > (this.#decidedByGroup.get(event.state.group) ?? 0))
       this.#decidedByGroup = new Map(this.#decidedByGroup).set(event.state.group, event.state.decided);
   }
@@ -42,15 +45,15 @@ export class Quorums {
     return [...this.#groupOf.keys()].filter((name) => this.#groupOf.get(name) === group);
   }
 
-  /** Whether a command needs no log entry. That holds for a read of one key in a system that confirms its leader. */
+  /** Whether a command needs no log entry. That holds for a read of one key, once the system has sent a `Confirm`. */
   skipsLog({ kind, keys }: TracedCommand): boolean {
     return this.#confirmsReads && kind === "read" && keys === undefined;
   }
 
-  /** Whether the node lacks something that was decided before the read was asked. */
+  /** Whether a node in this state lacks an entry that some node had decided before the client asked for the read. */
   isBehind(state: TracedState | null, read: TracedCommand): boolean {
-    return state !== null && state.decided < (this.#decidedAtAsk.get(nameOf(read))?.get(state.group) ?? 0);
+    return state !== null && state.decided < (this.#decidedAtAsk.get(requestNameOf(read))?.get(state.group) ?? 0);
   }
 }
 
-const nameOf = ({ request, text }: TracedCommand): string => `${request ?? ""} ${text}`;
+const requestNameOf = ({ request, text }: TracedCommand): string => `${request ?? ""} ${text}`;

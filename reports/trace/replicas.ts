@@ -35,6 +35,7 @@ export class Replicas {
     return [...this.#byName.values()];
   }
 
+  /** The replica of a node. It is created, with an empty log, at the first call. */
   of(node: string): Replica {
     return getOrCreate(this.#byName, node, () => ({ node, state: null, log: [], disk: [], pending: null }));
   }
@@ -65,6 +66,7 @@ export class Replicas {
         return;
       case "start":
         replica.state = null;
+        // A node that starts has only what was on its disk.
         replica.log.splice(0, replica.log.length, ...replica.disk);
         return;
       case "state":
@@ -79,6 +81,7 @@ export class Replicas {
         return;
       case "crash":
         replica.state = null;
+        // `kept` means that the write that was under way reached the disk despite the crash.
         if (event.batch === "kept") makePendingDurable(replica);
         replica.pending = null;
         return;
@@ -103,13 +106,13 @@ function apply(log: TracedLog, changes: readonly TracedChange[]): void {
   }
 }
 
-/** Whether two log entries are the same. If one has lost its attempt id, the request decides. */
+/** Whether two log entries are the same. If either has no attempt id, their requests are compared instead. */
 export function sameCommand(a: TracedCommand, b: TracedCommand): boolean {
   if (a.text !== b.text) return false;
   return a.id === b.id || ((a.id === null || b.id === null) && a.request === b.request);
 }
 
-/** Whether two commands belong to one request. Another client may use the same id or name. */
+/** Whether two commands belong to one request. Their texts must match too, because clients may use the same ids. */
 export function sameRequest(a: TracedCommand, b: TracedCommand): boolean {
   if (a.text !== b.text) return false;
   return (a.id !== null && a.id === b.id) || (a.request !== null && a.request === b.request);

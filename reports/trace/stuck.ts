@@ -1,5 +1,5 @@
-// Explains why a group stayed unavailable after all faults had ended: what each node waited for,
-// and which messages it repeated without success.
+// Explains why a group of replicas stayed unavailable after all faults had ended: what each node waited for, and which
+// messages it repeated without success. The result is a list of steps, the numbered sentences of `causal-trace.ts`.
 import { groupBy } from "../../checker/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
 import type { Membership } from "./quorums.js";
@@ -8,8 +8,9 @@ import { step, type TraceEventOf, type Step } from "./steps.js";
 
 /** A message counts as unsuccessful if it is sent this often. */
 const minRepeats = 5;
+/** At most this many waiting nodes get a step, those that have waited longest. */
 const maxNodes = 4;
-/** A message that arrived this recently may have caused a change. */
+/** A message that arrived at most this long before a node's state changed counts as the cause of that change. */
 const maxReactionNs = 1e6;
 
 /** The last state of a node that is up at the end of the trace. */
@@ -25,7 +26,7 @@ interface FinalState {
  */
 export function stuckSteps(events: readonly TraceEvent[], groups: Membership, quietSinceNs: number): readonly Step[] {
   const finalStates = lastStates(events);
-  // A follower that works is in the phase `accept`.
+  // A follower that is in sync with its leader is in the phase `accept`. A follower in any other phase is waiting.
   const waiting = [...finalStates.values()].filter(
     ({ event: { state } }) => state.role !== "leader" && state.phase !== "accept",
   );
@@ -49,8 +50,12 @@ function lastStates(events: readonly TraceEvent[]): ReadonlyMap<string, FinalSta
 
     const before = last.get(event.node);
     const { role, phase, promised, leader } = event.state;
-    const old = before?.event.state;
-    const isUnchanged = old?.role === role && old.phase === phase && old.promised === promised && old.leader === leader;
+    const stateBefore = before?.event.state;
+    const isUnchanged =
+      stateBefore?.role === role &&
+      stateBefore.phase === phase &&
+      stateBefore.promised === promised &&
+      stateBefore.leader === leader;
     last.set(event.node, { event, sinceNs: isUnchanged && before !== undefined ? before.sinceNs : event.time_ns });
   }
   return last;
@@ -58,7 +63,7 @@ function lastStates(events: readonly TraceEvent[]): ReadonlyMap<string, FinalSta
 
 /** A step for the message after which a node began to wait, if there is one. */
 function triggerStep(events: readonly TraceEvent[], { event, sinceNs }: FinalState): readonly Step[] {
-  const heard = events.findLast(
+  const received = events.findLast(
     (candidate): candidate is TraceEventOf<"receive"> =>
       candidate.what === "receive" &&
       candidate.node === event.node &&
@@ -67,15 +72,15 @@ function triggerStep(events: readonly TraceEvent[], { event, sinceNs }: FinalSta
       candidate.message.topic === "agreement",
   );
   const send = events.find(
-    (candidate): candidate is TraceEventOf<"send"> => candidate.what === "send" && candidate.id === heard?.id,
+    (candidate): candidate is TraceEventOf<"send"> => candidate.what === "send" && candidate.id === received?.id,
   );
-  if (heard === undefined || send === undefined || event.node === null) return [];
+  if (received === undefined || send === undefined || event.node === null) return [];
 
   const { promised } = event.state;
   const isStale = send.message.ballot !== undefined && compareBallots(send.message.ballot, promised) < 0;
-  const why = isStale ? `, of a ballot that is over: ${event.node} has promised ${promised}` : "";
-  const text = `${event.node} receives from ${heard.from}: ${send.message.text}${why}.`;
-  return [step(heard.time_ns, event.node, text, [heard.id])];
+  const staleNote = isStale ? `, of a ballot that is over: ${event.node} has promised ${promised}` : "";
+  const text = `${event.node} receives from ${received.from}: ${send.message.text}${staleNote}.`;
+  return [step(received.time_ns, event.node, text, [received.id])];
 }
 
 /** A step that says in which phase a node waits, and which message it repeats most often. */
@@ -109,7 +114,7 @@ function stalledLeaderStep({ event }: FinalState, events: readonly TraceEvent[],
 
   const members = groups.get(node)?.length;
   const ofMembers = members === undefined ? "" : ` of its ${members} nodes`;
-  // Place the step at the first entry that was never decided.
+  // The step is placed at the moment when the leader first held an entry that was never decided.
   const stallBegins = events.find(
     (candidate) =>
       candidate.what === "state" &&

@@ -33,6 +33,7 @@ function deflateScript(): Plugin {
             `<script type="application/octet-stream" id="minos-viewer">${base64}</script>`,
             `<script type="module" id="minos-boot">${bootScript()}</script>`,
           ];
+          // With a function as its argument, `replace` gives no special meaning to a `$` in the scripts.
           file.source = page.replace(element, () => parts.join("\n    "));
         }
       },

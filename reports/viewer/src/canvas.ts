@@ -55,6 +55,7 @@ export function fillSpan({ context, scale }: Chart, { fromNs, toNs }: Span, top:
   if (right > left) context.fillRect(left, top, Math.max(right - left, 1), height);
 }
 
+/** Fills the whole chart with the background colour. */
 export function clear({ context, colours, width, height }: Chart): void {
   context.fillStyle = colours.panel;
   context.fillRect(0, 0, width, height);
@@ -100,7 +101,7 @@ export function nameStrip(chart: Chart, name: string, x: number, top: number, he
 /** A name may be this much wider than its room, because letters stay readable if they are squeezed a little. */
 const maxSqueeze = 1.2;
 
-/** Draws a name within `roomPx`. A long one loses its middle, because services often differ only at their end. */
+/** Draws a name within `roomPx`. A long name is cut in its middle, because names often differ only at their end. */
 export function drawName(context: CanvasRenderingContext2D, name: string, x: number, y: number, roomPx: number): void {
   let shown = name;
   for (let kept = Math.min(name.length - 1, 40); kept >= 2; kept--) {
@@ -135,7 +136,7 @@ export function oncePerFrame(draw: () => void): () => void {
 export function keepDrawn(element: HTMLElement, draw: () => void): () => void {
   const redraw = oncePerFrame(draw);
   new ResizeObserver(redraw).observe(element);
-  // Printing does not wait for a frame.
+  // The colours also change just before printing, which does not wait for the next frame. So this draws at once.
   onPaletteChange(draw);
   redraw();
   return redraw;

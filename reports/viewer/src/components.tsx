@@ -6,10 +6,10 @@ import type { JsonValue } from "../../../history/index.js";
 import { painted, type Shape } from "../../picture/shapes.js";
 import { verdictNames } from "../../verdict-labels.js";
 
-type Titled = RenderableProps<{ id?: string; title: string }>;
+type TitledProperties = RenderableProps<{ id?: string; title: string }>;
 
 /** A section of the page. `about` appears beside its title. */
-export function Section({ id, title, about, children }: Titled & { id: string; about?: ComponentChildren }) {
+export function Section({ id, title, about, children }: TitledProperties & { id: string; about?: ComponentChildren }) {
   return (
     <section id={id} aria-labelledby={`${id}-title`}>
       <div class="section-head">
@@ -29,7 +29,7 @@ export const Button = (properties: ButtonProperties) => <button type="button" {.
 export const PlainButton = (properties: ButtonProperties) => <Button class="plain" {...properties} />;
 
 /** A collapsed text alternative to a picture. Its content may be expensive, and is rendered only while it is open. */
-export function TextAlternative({ title, id, children }: Titled) {
+export function TextAlternative({ title, id, children }: TitledProperties) {
   const [open, setOpen] = useState(false);
   return (
     <details class="alternative" id={id} onToggle={(event) => setOpen(event.currentTarget.open)}>

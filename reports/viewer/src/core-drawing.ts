@@ -1,5 +1,5 @@
-// Draws the core of a violation (`core.ts`), for the report and for exported pictures. Each operation is a bar from
-// its call to its answer, on a time axis whose long gaps are shortened:
+// Draws the core of a violation, the few operations that contradict each other (`core.ts`), for the report and for
+// exported pictures. Each operation is a bar from its call to its answer, on a time axis whose long gaps are shortened:
 //
 //   (1) put 1  ████
 //   (2) put 2        ─► █████
@@ -14,7 +14,7 @@ import { labelOf } from "./describe-operation.js";
 import { badgeOf, operationOf, describeClient, type Run } from "./run.js";
 import { shortAxis, type ShortAxis } from "./short-axis.js";
 
-/** Each fault that acted meanwhile gets a band of this height above the operations, with its name. */
+/** Each fault that acted during the operations gets a band of this height above them, with its name. */
 const bandHeight = 17;
 const maxBands = 4;
 const rowHeight = 50;
@@ -40,15 +40,15 @@ interface Frame {
   readonly bottom: number;
 }
 
-function bandsOf(run: Run, core: readonly CoreOperation[]): readonly FaultSpan[] {
+function shownFaultsOf(run: Run, core: readonly CoreOperation[]): readonly FaultSpan[] {
   const { fromNs, toNs } = coreSpan(core);
   return faultsDuring(run.faults, fromNs, toNs).slice(0, maxBands);
 }
 
 export const coreHeight = (run: Run, core: readonly CoreOperation[]): number =>
-  bandsOf(run, core).length * bandHeight + core.length * rowHeight + 8 + footHeight;
+  shownFaultsOf(run, core).length * bandHeight + core.length * rowHeight + 8 + footHeight;
 
-/** The drawing, `width` pixels wide. `culprit` is the row of the impossible operation, which is drawn in red. */
+/** The drawing, `width` pixels wide. `culprit` is the index of the operation whose answer is impossible; it is red. */
 export function coreShapes(
   run: Run,
   core: readonly CoreOperation[],
@@ -58,7 +58,7 @@ export function coreShapes(
   const isNarrow = width < 620;
   const left = isNarrow ? 34 : 168;
   const right = width - 34;
-  const top = bandsOf(run, core).length * bandHeight;
+  const top = shownFaultsOf(run, core).length * bandHeight;
   const bottom = coreHeight(run, core) - footHeight;
   const frame = { run, core, axis: shortAxis(core, left, right), isNarrow, left, right, top, bottom };
 
@@ -66,6 +66,7 @@ export function coreShapes(
     ...drawFaults(frame),
     ...drawAxis(frame),
     ...edgesOf(run, core).flatMap((edge) => drawArrow(frame, edge)),
+    // "bad" and "put" are the names of colours, red and dark blue.
     ...core.flatMap((operation) => drawOperation(frame, operation, operation.operation === culprit ? "bad" : "put")),
   ];
 }
@@ -76,9 +77,9 @@ const line = (d: string, stroke: Ink): Shape => ({ tag: "path", attributes: { d 
 
 function drawFaults({ run, core, axis, left, right, bottom }: Frame): Shape[] {
   const whole = coreSpan(core);
-  const bands = bandsOf(run, core);
+  const bands = shownFaultsOf(run, core);
 
-  // A fault that began before the axis, or ended after it, goes past it.
+  // The band of a fault that began before the axis, or ended after it, sticks out by 6 pixels on that side.
   const fromX = ({ fromNs }: Span): number => (fromNs <= whole.fromNs ? left - 6 : axis.x(fromNs));
   const spanRect = (span: Span, y: number, height: number, fill: Ink): Shape => {
     const x = fromX(span);
@@ -99,6 +100,7 @@ function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
   const label = (x: number, y: number, text: string): Shape => textShape(x, y, text, "muted", { ...small, ...centred });
   const shapes = axis.stops.map(({ x }) => line(`M${x},${top + 4} V${bottom}`, "grid"));
   shapes.push(line(`M${left},${bottom} H${right}`, "muted"));
+  // A shortened gap is drawn as a break in the axis, two slashes, with its real length below.
   for (const { x, gapNs } of axis.shortened)
     shapes.push(
       { tag: "rect", attributes: { x: x - 5, y: bottom - 6, width: 10, height: 12 }, fill: "panel" },
@@ -120,7 +122,8 @@ function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
   const fromY = centreY(frame, from);
   const toY = centreY(frame, to);
   const endX = x(to.callNs) - 2;
-  // `start` is a Bézier curve up to its first control point. The second one is at `turnX`, so the curve ends level.
+  // `start` is the SVG path of a Bézier curve up to its first control point. The second control point lies at
+  // (`turnX`, `y`), as high as the end, so the curve ends horizontally. The second shape is the arrowhead.
   const arrow = (start: string, turnX: number, y: number, ink: Ink, dashes: string): Shape[] => {
     const d = `${start} ${turnX},${y} ${endX},${y}`;
     return [
@@ -150,7 +153,7 @@ function drawOperation(frame: Frame, operation: CoreOperation, fill: Ink): Shape
     "font-family": mono,
     "font-weight": 600,
     "text-anchor": isNearRightEdge ? "end" : "start",
-    // An outline keeps it legible over lines.
+    // An outline in the background colour keeps the label legible where it crosses a line.
     "paint-order": "stroke",
     "stroke-width": 6,
     "stroke-linejoin": "round",

@@ -13,7 +13,7 @@ import { describeOperation, jsonField } from "./describe-operation.js";
 import { coreOf, type Run } from "./run.js";
 
 export interface CoreOperation {
-  /** The row of the operation. */
+  /** The operation's row, which is its index in order of call. */
   readonly operation: number;
   /** The number that the pictures give it, from 1. */
   readonly number: number;
@@ -35,7 +35,10 @@ export function coreOperations(run: Run, violation: Violation): readonly CoreOpe
     .filter(({ operation }) => operation < run.operations.count);
 }
 
-/** An operation's interval, exact if the page has it. An indeterminate outcome ends at Infinity. */
+/**
+ * When an operation was called and ended. The times are exact for the operations of a violation, and otherwise rounded
+ * to microseconds. An operation with an indeterminate outcome ends at Infinity.
+ */
 export function intervalOf(run: Run, operation: number): { readonly callNs: number; readonly endNs: number } {
   const { operations } = run;
   const exact = run.payload.exact.find((times) => times.operation === operation);
@@ -60,6 +63,7 @@ export function written({ operations }: Run, operation: number): string | null {
   if (outcome === outcomeFail || isRead(name)) return null;
 
   if (name !== "cas") return operations.input(operation);
+  // A cas wrote its new value unless its answer has a status other than "ok". The status is JSON text, with quotes.
   const status = outcome === outcomeOk ? jsonField(operations.output(operation), "status") : null;
   return status === null || status === '"ok"' ? jsonField(operations.input(operation), "new") : null;
 }
@@ -68,6 +72,7 @@ export function written({ operations }: Run, operation: number): string | null {
 export function observed({ operations }: Run, operation: number): string | null {
   const name = functionOf(operations, operation);
   if (operations.outcome[operation] !== outcomeOk) return null;
+  // A refused cas reports the value that it observed. A successful one has seen the value that it expected.
   if (name === "cas")
     return jsonField(operations.output(operation), "observed") ?? jsonField(operations.input(operation), "expected");
   return isRead(name) ? operations.output(operation) : null;
@@ -76,7 +81,10 @@ export function observed({ operations }: Run, operation: number): string | null 
 /** How many earlier operations are searched for another write of the same value. */
 const maxSearchedOperations = 2000;
 
-/** Whether this write succeeded and is the only possible source of the value. */
+/**
+ * Whether `writer` succeeded, and no other operation on the key that was called up to `reader` may have written
+ * `value`. If there are too many operations to search, the answer is false.
+ */
 function isOnlyWriter(run: Run, writer: number, reader: number, value: string): boolean {
   const { operations } = run;
   if (operations.outcome[writer] !== outcomeOk) return false;
@@ -92,22 +100,27 @@ function isOnlyWriter(run: Run, writer: number, reader: number, value: string): 
 
 /** The edges of real-time order, without transitive ones, and the edges of reads-from. */
 export function edgesOf(run: Run, core: readonly CoreOperation[]): readonly Edge[] {
-  const before = (a: CoreOperation, b: CoreOperation): boolean => a.endNs < b.callNs;
+  const precedes = (a: CoreOperation, b: CoreOperation): boolean => a.endNs < b.callNs;
   const edges: Edge[] = [];
   for (const from of core)
     for (const to of core)
-      if (from !== to && before(from, to) && !core.some((between) => before(from, between) && before(between, to)))
+      if (
+        from !== to &&
+        precedes(from, to) &&
+        !core.some((between) => precedes(from, between) && precedes(between, to))
+      )
         edges.push({ kind: "precedes", from, to });
 
   for (const to of core) {
     const value = observed(run, to.operation);
+    // Reading the JSON value null means that the key was empty, which needs no write.
     if (value === null || value === "null") continue;
     const from = core.findLast(
       (writer) => writer !== to && writer.callNs < to.endNs && written(run, writer.operation) === value,
     );
     if (from === undefined) continue;
-    const certain = isOnlyWriter(run, from.operation, to.operation, value);
-    edges.push({ kind: certain ? "reads" : "may read", from, to });
+    const isCertain = isOnlyWriter(run, from.operation, to.operation, value);
+    edges.push({ kind: isCertain ? "reads" : "may read", from, to });
   }
   return edges;
 }
@@ -116,6 +129,7 @@ export function edgesOf(run: Run, core: readonly CoreOperation[]): readonly Edge
 export function operationPhrase(run: Run, operation: number): string {
   const { asked, answered, refusal, isDone } = describeOperation(run, operation);
   const outcome = run.operations.outcome[operation] ?? 0;
+  // `info` and `open` are the last two outcomes, and both are indeterminate.
   if (outcome >= outcomeInfo) return `${asked} (indeterminate)`;
   if (outcome === outcomeFail) return `${asked} (failed)`;
   if (isRead(functionOf(run.operations, operation))) return `${asked} (returned ${answered})`;

@@ -1,10 +1,11 @@
-// Keeps the view in the URL so that it can be shared: `#timeline?from=1.25&to=1.5&lanes=key&op=17`.
-// The part before the question mark names the section. Times are seconds of the run.
+// Keeps the view (the reader's zoom, filters and selection; see `view.ts`) in the URL so that it can be shared:
+// `#timeline?from=1.25&to=1.5&lanes=key&op=17`. The part before the question mark names the section. Times are seconds
+// of the run.
 import type { Run } from "./run.js";
 import { debounced, laneKindsOf, defaultChoices, type View, type ViewModel } from "./view.js";
 
 const nsPerSecond = 1e9;
-/** The debounce delay. Browsers limit how often a page may change its URL. */
+/** The URL is updated once the view has rested this long, because browsers limit how often a page may change it. */
 const writeDelayMs = 300;
 const maxQueryLength = 500;
 
@@ -39,6 +40,7 @@ export function viewOfLink(text: string, run: Run): Partial<LinkedView> {
   const to = Number(params.get("to") ?? Number.NaN);
   const lanes = laneKindsOf(run).find((kind) => kind === params.get("lanes"));
   const key = params.has("key") ? run.operations.keys.indexOf(params.get("key") ?? "") : -1;
+  // A link counts violations from 1, and the view counts them from 0.
   const violation = parseIntegerBelow(params.get("violation"), run.payload.verdict.violations.length + 1);
   const pinned = parseIntegerBelow(params.get("op"), run.operations.count);
 
@@ -59,7 +61,7 @@ export function followAddress(run: Run, viewModel: ViewModel): void {
     const [section = "", params] = location.hash.slice(1).split("?", 2);
     if (params === currentParams) return;
     if (params === undefined) {
-      // A link to a section keeps the current view.
+      // A link to a section, such as `#faults`, has no parameters. The view stays, and is written back into the URL.
       if (currentParams !== "") history.replaceState(null, "", `#${section}?${currentParams}`);
       return;
     }

@@ -39,31 +39,34 @@ function describeRequest(name: string, input: string | null): string {
 }
 
 type Answer = Omit<Description, "asked">;
-const answer = (answered: string): Answer => ({ answered, refusal: null, isDone: false });
-const done = (answered: string): Answer => ({ answered, refusal: null, isDone: true });
+/** An answer that is worth showing beside the request. */
+const shownAnswer = (answered: string): Answer => ({ answered, refusal: null, isDone: false });
+/** A plain success, for which `labelOf` shows only the request. */
+const plainSuccess = (answered: string): Answer => ({ answered, refusal: null, isDone: true });
 
 function describeAnswer(operations: Operations, row: number, name: string): Answer {
   const outcome = outcomes[operations.outcome[row] ?? 0] ?? "ok";
-  if (outcome === "open") return answer("never ended");
-  if (outcome === "info") return answer("indeterminate");
-  if (outcome === "fail") return answer("failed");
-  if (areTransactions(operations)) return done("committed");
+  if (outcome === "open") return shownAnswer("never ended");
+  if (outcome === "info") return shownAnswer("indeterminate");
+  if (outcome === "fail") return shownAnswer("failed");
+  if (areTransactions(operations)) return plainSuccess("committed");
 
   const output = operations.output(row);
   const status = jsonField(output, "status");
   if (status !== null) {
     const observed = jsonField(output, "observed");
     // The status is JSON text, so it has quotes.
-    const word = status.slice(1, -1);
-    if (word === "ok") return done(word);
-    if (observed === null) return { ...answer(word), refusal: word };
-    return { ...answer(`${word}, saw ${observed}`), refusal: `${word}: saw ${observed}` };
+    const statusName = status.slice(1, -1);
+    if (statusName === "ok") return plainSuccess(statusName);
+    if (observed === null) return { ...shownAnswer(statusName), refusal: statusName };
+    return { ...shownAnswer(`${statusName}, saw ${observed}`), refusal: `${statusName}: saw ${observed}` };
   }
 
   const previous = jsonField(output, "previous");
-  if (previous !== null) return done(`ok, replaced ${previous}`);
-  if (output === null || (output === "null" && name !== "get" && name !== "dequeue")) return done("ok");
-  return answer(output);
+  if (previous !== null) return plainSuccess(`ok, replaced ${previous}`);
+  // For `get` and `dequeue`, null is a result: nothing was there. For other functions it only means success.
+  if (output === null || (output === "null" && name !== "get" && name !== "dequeue")) return plainSuccess("ok");
+  return shownAnswer(output);
 }
 
 export function describeOperation(run: Run, row: number): Description {

@@ -1,5 +1,5 @@
 // The sentences that answer a maintainer's first questions about a violation: what was tested, on which versions,
-// which promise was broken, and which faults were active. The report's first screen and the Markdown for an issue
+// which promise (guarantee) was broken, and which faults were active. The report's first screen and an issue's Markdown
 // (`reports/issue.ts`) both show them.
 import type { Violation } from "../../../checker/index.js";
 import { fieldOf } from "../../../history/field-of.js";
@@ -18,7 +18,8 @@ export function planPhrases({ plan, subject }: Pick<Payload, "plan" | "subject">
   const groups = plan.replication > 0 ? Math.floor(plan.nodes / plan.replication) : 0;
   const inGroups = groups > 1 ? ` in ${groups} groups of ${plan.replication}` : "";
   const rate = plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`;
-  // The plan lacks the faults of a hunt or a replay, which arrive during the run.
+  // Some runs get their faults only while they run, as in a hunt or a replay. Their plans list none, so the phrase
+  // must not say "0 faults planned".
   const faultCount = plan.nemesis.faults.length;
   const plannedFaults = faultCount === 0 ? "" : `, ${plural(faultCount, "fault")} planned`;
 
@@ -32,12 +33,12 @@ export function planPhrases({ plan, subject }: Pick<Payload, "plan" | "subject">
   ];
 }
 
-/** The last word of each entry of a list that commas separate. */
+/** Matches the last word of each entry in a comma-separated list. */
 const lastWords = /[^\s,]+(?=,|$)/g;
 /** What follows the first twelve digits of an id such as `sha256:0123456789ab…`. */
 const restOfHash = /(?<=:\w{12})\w+/g;
 
-/** The versions, images and thresholds that the run has recorded, a short phrase each. */
+/** The versions, container images and settings that the run has recorded, a short phrase each. */
 export function versionsOf({ payload: { plan, environment } }: Run): readonly string[] {
   const lookUp = (...path: string[]) => path.reduce((part, name) => fieldOf(part, name) ?? null, environment);
   const distinctNames = (list: unknown) => [...new Set(String(list).match(lastWords))].join(", ");
@@ -72,7 +73,7 @@ export const modelMeanings: Readonly<Record<string, string>> = {
 /** The promise that a violation breaks, and what it means. */
 export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: Violation): string {
   const bound = isRecorded(plan) ? "in time" : `within ${plan.recovery_bound_ms / 1000} s`;
-  const promises = new Map([
+  const promiseByClass = new Map([
     ["crash", "no node ends or panics by itself"],
     ["assertion", "the system's own assertions hold"],
     ["unavailable", `the system recovers ${bound} after the last fault has ended`],
@@ -81,8 +82,9 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
 
   const checkedModel = violation.checker === "linearizability" ? "linearizable" : run.model;
   const model = verdict.consistency ?? isolationOf(verdict)?.level ?? checkedModel;
-  const ofModel = model in modelMeanings ? `${model}. ${modelMeanings[model]}` : `the rules of the model "${model}".`;
-  const promise = promises.has(violation.class) ? `${promises.get(violation.class)}.` : ofModel;
+  const modelPromise =
+    model in modelMeanings ? `${model}. ${modelMeanings[model]}` : `the rules of the model "${model}".`;
+  const promise = promiseByClass.has(violation.class) ? `${promiseByClass.get(violation.class)}.` : modelPromise;
   return [`The promise that was tested: ${promise}`, ...stillHolding(verdict)].join(" ");
 }
 
@@ -90,25 +92,30 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
 export function spanOf(run: Run, violation: Violation): Span {
   const { operations, timeNs } = violation;
   const culprit = violation.culprit ?? operations.at(-1);
-  const last = culprit === undefined || violation.class === "unavailable" ? null : operationOf(run, culprit);
+  const culpritOperation =
+    culprit === undefined || violation.class === "unavailable" ? null : operationOf(run, culprit);
 
-  // The checker `acknowledged` gives the time of the missing write, but the fault that loses the write comes later.
-  if (violation.checker === "acknowledged") return { fromNs: last?.callNs ?? 0, toNs: run.endNs };
+  // The checker `acknowledged` finds lost writes, and gives the time of the write. The fault that lost the write came
+  // later, so the span lasts until the end of the run.
+  if (violation.checker === "acknowledged") return { fromNs: culpritOperation?.callNs ?? 0, toNs: run.endNs };
 
-  const toNs = timeNs ?? last?.endNs ?? run.endNs;
-  return { fromNs: Math.min(last?.callNs ?? toNs, toNs), toNs };
+  const toNs = timeNs ?? culpritOperation?.endNs ?? run.endNs;
+  return { fromNs: Math.min(culpritOperation?.callNs ?? toNs, toNs), toNs };
 }
 
 /** The last fault that had ended before a violation, and the last three that acted during it, each with a sentence. */
 export function faultsAround(run: Run, violation: Violation): readonly { fault: FaultSpan; message: string }[] {
   const { fromNs, toNs } = spanOf(run, violation);
   const ended = faultsDuring(run.faults, -Infinity, fromNs).filter((fault) => fault.toNs < fromNs);
-  const last = ended.toSorted((a, b) => a.toNs - b.toNs).slice(-1);
+  const lastEnded = ended.toSorted((a, b) => a.toNs - b.toNs).slice(-1);
 
-  return [...last, ...faultsDuring(run.faults, fromNs, toNs).slice(-3)].map((fault) => {
+  return [...lastEnded, ...faultsDuring(run.faults, fromNs, toNs).slice(-3)].map((fault) => {
     const name = `${fault.record.title} (${targetText(fault.record.targets)})`;
-    const before = `Last fault before it: ${name}, which had ended ${duration(fromNs - fault.toNs)} earlier.`;
-    return { fault, message: last.includes(fault) ? before : `Meanwhile: ${name}, since ${seconds(fault.fromNs)}.` };
+    const endedMessage = `Last fault before it: ${name}, which had ended ${duration(fromNs - fault.toNs)} earlier.`;
+    return {
+      fault,
+      message: lastEnded.includes(fault) ? endedMessage : `Meanwhile: ${name}, since ${seconds(fault.fromNs)}.`,
+    };
   });
 }
 
@@ -117,7 +124,8 @@ const minOutageNs = 1e9;
 const lastComma = /, (?!.*,)/;
 
 /**
- * Finds the time around a violation of the class `unavailable` in which no request like its own succeeded.
+ * Finds the outage behind a violation of the class `unavailable`: the time around it in which no operation with the
+ * same function as one of the violation's succeeded.
  * Returns null for other violations, and if that time is short.
  */
 export function outageOf(run: Run, violation: Violation): { fromNs: number; message: string } | null {
@@ -125,7 +133,8 @@ export function outageOf(run: Run, violation: Violation): { fromNs: number; mess
   const { operations, payload } = run;
   const atNs = spanOf(run, violation).toNs;
 
-  // Other groups may still serve, and some functions succeed without the system.
+  // Only successes that resemble the violation's operations end the outage. Some functions succeed without the system,
+  // so the function must match. If there are several replica groups, the others may still serve, so a key must match.
   const hasGroups = !isRecorded(payload.plan) && payload.plan.replication < payload.plan.nodes;
   const keys = new Set(violation.operations.flatMap((row) => keysOf(operations, row)));
   const functions = new Set(violation.operations.map((row) => operationOf(run, row).function));

@@ -14,9 +14,10 @@ export interface FaultSpan extends Span {
   readonly nodes: ReadonlySet<string>;
 }
 
+/** Whether Minos saw the fault take effect at its target. */
 export const isConfirmed = ({ state }: FaultRecord): boolean => state === "confirmed" || state === "still on";
 
-/** A fault's title where there is little room: `isolate-leader, stall`. */
+/** A fault's title for places with little room. The title of a partition loses its leading word "partition". */
 export const shortFaultTitle = ({ kind, title }: FaultRecord): string =>
   kind === "partition" ? title.replace(`${kind} `, "") : title;
 
@@ -28,6 +29,7 @@ const nodesOfTarget = (target: string): readonly string[] => target.split(">");
  * the result is only that node. Otherwise it is every node that the targets name.
  */
 export function singledOut(targets: readonly string[]): ReadonlySet<string> {
+  // A target that is a single node becomes a list of one name, and a link a list of two.
   const links = targets.map(nodesOfTarget);
   const named = new Set(links.flat());
   if (links.every((link) => link.length === 1)) return named;
@@ -63,7 +65,7 @@ export function faultSpans(faults: readonly FaultRecord[], endNs: number): reado
   });
 }
 
-/** Stretches of time under at least one fault that was carried out, without overlaps. */
+/** The spans of time in which at least one fault acted, merged so that none overlap. Skipped faults do not count. */
 export function mergedSpans(faults: readonly FaultSpan[]): readonly Span[] {
   const merged: { fromNs: number; toNs: number }[] = [];
   for (const { fromNs, toNs, record } of faults.toSorted((a, b) => a.fromNs - b.fromNs)) {

@@ -70,6 +70,7 @@ function niceStep(span: number, wanted: number): number {
 /** The ticks of a time axis. Labels have enough digits to differ from their neighbours. */
 export function timeTicks(fromNs: number, toNs: number, wanted: number): readonly { ns: number; text: string }[] {
   const step = Math.max(niceStep(toNs - fromNs, wanted), clock.scale);
+  // A step of 0.01 s needs two decimals. The 1e-9 guards against rounding errors of `log10`.
   const digits = Math.max(0, Math.min(9, -Math.floor(Math.log10(step / 1e9) + 1e-9)));
   const ticks = [];
   for (let index = Math.ceil(fromNs / step); index * step <= toNs; index++)
@@ -78,7 +79,8 @@ export function timeTicks(fromNs: number, toNs: number, wanted: number): readonl
 }
 
 /**
- * The letters for an index from 0: A, B, … Z, AA. Transactions get letters, as clients, keys and values are numbers.
+ * The letters for an index from 0: A, B, … Z, AA. Pictures name transactions by letters, because numbers already stand
+ * for clients, keys and values.
  */
 export function letter(position: number): string {
   return (position < 26 ? "" : letter(Math.floor(position / 26) - 1)) + String.fromCharCode(65 + (position % 26));

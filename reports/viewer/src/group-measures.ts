@@ -12,6 +12,7 @@ export interface Pivot {
   readonly rows: readonly (readonly [string, ReadonlyMap<string, PayloadMeasure>])[];
 }
 
+/** Arranges measures as a table. `rowOf` names the row of a measure, or returns null to leave the measure out. */
 function pivot(measures: readonly PayloadMeasure[], rowOf: (measure: PayloadMeasure) => string | null): Pivot {
   const rows = new Map<string, Map<string, PayloadMeasure>>();
   const columns = new Map<string, PayloadMeasure>();
@@ -34,6 +35,7 @@ export function groupMeasures(strength: readonly PayloadMeasure[]) {
 
 /** Says on which side of its required bound a measure lies. The text is empty if nothing is required. */
 export function describeStanding({ bound, enough }: PayloadMeasure): string {
+  // `not-asked` means that the requirement does not apply to this run.
   if (bound === null || bound.kind === "not-asked") return "";
   if (bound.kind === "at-least") return enough ? "✓ above" : "▼ below";
   return enough ? "✓ below" : "▲ above";

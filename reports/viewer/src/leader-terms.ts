@@ -6,7 +6,7 @@ import type { Span } from "./faults.js";
 export interface LeaderTerm extends Span {
   readonly group: number;
   readonly node: string;
-  /** The ballot that the node reported when the term began. */
+  /** The ballot (Paxos' name for Raft's term number) that the node reported when it began to lead. */
   readonly ballot: string;
 }
 

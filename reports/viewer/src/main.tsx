@@ -59,7 +59,7 @@ interface PageSection {
   readonly Component: FunctionComponent<RunViewProperties>;
 }
 
-/** The sections that this run has something to show in, in their order on the page. */
+/** The sections that have something to show for this run, in their order on the page. */
 function sectionsOf(run: Run): readonly PageSection[] {
   const { plan, verdict, diagram } = run.payload;
   const hasViolation = verdict.violations.length > 0;
@@ -75,7 +75,7 @@ function sectionsOf(run: Run): readonly PageSection[] {
     sections.push({ id, title, Component });
   };
 
-  // Whatever explains the verdict comes before the timeline.
+  // The sections that explain the verdict come before the timeline. If they do not explain it, they come after.
   if (hasViolation) add("why", "Why", Why);
   if (hasViolation && diagram !== null) add("messages", "Messages", Messages);
   if (!hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
@@ -155,7 +155,7 @@ async function loadRun(): Promise<Run> {
   const element = document.querySelector(`#${payloadElement}`);
   if (element === null) throw new Error("this page carries no run: it is the empty viewer");
   const data = fromBase64(element.textContent ?? "");
-  // Free the largest string of the page.
+  // The element holds the largest string of the page. Removing it lets the browser free that memory.
   element.remove();
   const sections = readSections(data).map(async ({ length, bytes }) =>
     checkLength(length, new Uint8Array(await inflated(bytes).arrayBuffer())),

@@ -14,17 +14,14 @@ interface PointerHandlers {
 
 /** Moves of fewer pixels than this are a click. */
 const clickSlackPx = 4;
-/**
- * The wheel zooms only if the pointer has moved since the page last scrolled.
- * Otherwise a chart that slides under the pointer would stop the scrolling. Browsers also send move
- * events while scrolling, with unchanged screen coordinates.
- */
+// The wheel zooms only if the pointer has moved since the page last scrolled. Otherwise a chart that slides under the
+// pointer would stop the scrolling. These two times decide that.
 let lastPageScrollMs = 0;
 let lastPointerMoveMs = 0;
 
 /** Records when the page scrolls and when the pointer really moves. Call this once, when the page loads. */
 export function watchPageScroll(): void {
-  let last = { x: Number.NaN, y: Number.NaN };
+  let lastPosition = { x: Number.NaN, y: Number.NaN };
   const onScroll = (): void => {
     lastPageScrollMs = performance.now();
   };
@@ -32,8 +29,9 @@ export function watchPageScroll(): void {
   addEventListener(
     "pointermove",
     ({ screenX: x, screenY: y }) => {
-      if (x !== last.x || y !== last.y) lastPointerMoveMs = performance.now();
-      last = { x, y };
+      // Browsers also send move events while the page scrolls, but with unchanged screen coordinates.
+      if (x !== lastPosition.x || y !== lastPosition.y) lastPointerMoveMs = performance.now();
+      lastPosition = { x, y };
     },
     { passive: true, capture: true },
   );
@@ -67,7 +65,7 @@ function pointIn(element: HTMLElement, event: MouseEvent): Point {
 
 /** A wheel reports pixels, lines or pages. These are the pixels of each unit, by `WheelEvent.deltaMode`. */
 const pixelsPerWheelUnit = [1, 16, 400];
-/** One event of the wheel zooms no further than this many pixels would. */
+/** A single wheel event counts as at most this many pixels, so that it cannot zoom too far. */
 const maxWheelPx = 240;
 
 function handleWheel(event: WheelEvent, element: HTMLElement, viewModel: ViewModel): void {
@@ -97,6 +95,7 @@ export function navigate(element: HTMLElement, viewModel: ViewModel, handlers: P
   const scale = () => timeScale(viewModel.view, element.clientWidth);
   /** The last position of each pointer that is down, by its id. Two pointers make a pinch. */
   const pressed = new Map<number, Point>();
+  /** How far the pointer has moved since it went down. This tells a click from a drag. */
   let travelledPx = 0;
 
   const hover = (now: Point): void => {

@@ -13,7 +13,7 @@ import type { RunViewProperties } from "./view.js";
 export const outcomeSigns = ["✓", "✕", "?", "…"] as const;
 
 function OutcomeSign({ outcome }: { readonly outcome: number }) {
-  // An open operation is as indeterminate as one that ended with `info`, and has the same colour.
+  // An operation that never ended (`open`) is as indeterminate as one that ended with `info`, and gets its colour.
   const label = outcomes[Math.min(outcome, outcomeInfo)];
   return (
     <span class={`outcome outcome-${label}`}>
@@ -23,10 +23,10 @@ function OutcomeSign({ outcome }: { readonly outcome: number }) {
 }
 
 interface Properties extends RunViewProperties {
-  /** The operations to show, in order of call. */
+  /** The indices of the operations to show, in order of call. */
   readonly rows: readonly number[];
   readonly caption: string;
-  /** The number of each operation that belongs to the violation. These rows are highlighted. */
+  /** Maps each operation of the violation to its number in the pictures. These operations are highlighted. */
   readonly marked?: ReadonlyMap<number, number>;
   readonly selected?: number | null;
   readonly showKey?: boolean;
@@ -46,11 +46,11 @@ export function OperationsTable(properties: Properties) {
   const spanNs = Math.max(1000, ...described.map(({ endNs }) => (endNs ?? 0) - fromNs));
   const bar = ({ callNs, endNs, outcome, function: name, number }: DescribedRow) => {
     const left = ((callNs - fromNs) / spanNs) * 100;
-    const isOpen = outcome >= outcomeInfo;
-    const width = isOpen ? 100 - left : (((endNs ?? callNs) - callNs) / spanNs) * 100;
+    const isIndeterminate = outcome >= outcomeInfo;
+    const width = isIndeterminate ? 100 - left : (((endNs ?? callNs) - callNs) / spanNs) * 100;
 
     const classes = ["bar", name === "get" ? "bar-get" : "bar-put"];
-    if (isOpen) classes.push("bar-open");
+    if (isIndeterminate) classes.push("bar-open");
     if (outcome === outcomeFail) classes.push("bar-fail");
     if (number !== undefined) classes.push("bar-core");
     return (
@@ -102,7 +102,8 @@ export function OperationsTable(properties: Properties) {
 }
 
 /**
- * Adds to `rows` the operations just before and after the last of them that share a key with it. The result is sorted.
+ * Adds neighbours to the operations in `rows`. The neighbours share a key with the latest of those operations: up to
+ * `before` of them were called before it, and up to `after` after it. The result is sorted.
  */
 export function withNeighbours(
   { operations }: Run,
@@ -112,9 +113,9 @@ export function withNeighbours(
 ): readonly number[] {
   const last = Math.max(...rows);
   const found = new Set(rows);
-  const collect = (step: 1 | -1, max: number): void => {
+  const collect = (direction: 1 | -1, max: number): void => {
     const targetSize = found.size + max;
-    for (let row = last + step; row >= 0 && row < operations.count && found.size < targetSize; row += step)
+    for (let row = last + direction; row >= 0 && row < operations.count && found.size < targetSize; row += direction)
       if (keysOf(operations, last).some((key) => isOnKey(operations, row, key))) found.add(row);
   };
   collect(-1, before);

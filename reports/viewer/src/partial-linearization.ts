@@ -26,14 +26,15 @@ export interface OrderRow {
   readonly open: boolean;
 }
 
-/** The value after an operation is shown only for registers, where that operation alone decides it. */
+/** The value after an operation is shown only if all functions are a register's, because then it is easy to derive. */
 const registerFunctions = new Set(["get", "read", "put", "write", "cas"]);
 
-/** The last `max` steps of an order, and the operations that cannot be placed. */
+/** The rows for the last `max` operations of the order, followed by those for the operations that cannot be placed. */
 export function orderRows(run: Run, partial: PartialLinearization, max: number): readonly OrderRow[] {
   const { operations } = run;
   const { notPlaced } = partial;
   const order = partial.order.slice(-max);
+  // `partial.before` counts the earlier operations of the order that the checker has left out of its result.
   const hiddenSteps = partial.before + partial.order.length - order.length;
   const placed = order.filter((operation) => operation < operations.count);
   const unplaced = notPlaced.filter(({ operation }) => operation < operations.count);
@@ -87,7 +88,7 @@ export interface Guarantee {
   readonly holds: true | false | "unknown";
   /** Set if the guarantee was checked only together with others, which the note names. */
   readonly note: string | null;
-  /** Operations that show by themselves that the guarantee is broken. */
+  /** The indices of operations that are enough to show that the guarantee is broken. */
   readonly witness: readonly number[];
 }
 

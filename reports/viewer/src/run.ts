@@ -21,6 +21,7 @@ export interface KeyRow extends Omit<KeyResult, "linearization"> {
 export interface Run {
   readonly payload: Payload;
   readonly operations: Operations;
+  /** The verdict of each key, for the table of keys. */
   readonly keyRows: readonly KeyRow[];
   /** The end of the time axis, which is always above zero. */
   readonly endNs: number;
@@ -29,7 +30,7 @@ export interface Run {
   readonly cores: readonly ReadonlyMap<number, number>[];
 }
 
-/** Whether Minos saw inside the nodes. Otherwise the page has no leaders and no disks to show. */
+/** Whether Minos could ask the nodes for their status. Otherwise the page has no leaders and no disks to show. */
 export const hasStatus = ({ payload }: Pick<Run, "payload">): boolean => payload.subject?.hasStatus !== false;
 
 /** Whether the run was simulated. */
@@ -78,7 +79,7 @@ export const selectedCore = (run: Run, view: { readonly violation: number }) => 
 /** The rows of a violation's core: in order of call, or in the order of the cycle for transactions. */
 export function coreOf(violation: Violation): readonly number[] {
   if (violation.counterexample !== undefined) return violation.counterexample.transactions.map(({ index }) => index);
-  // The order of requests that got no answer explains nothing.
+  // A violation of the class `unavailable` has no core, because the order of unanswered requests explains nothing.
   const { operations, related = [], writes = [] } = violation;
   return violation.class === "unavailable"
     ? []

@@ -10,14 +10,17 @@ type RowPredicate = (row: number) => boolean;
 /** Matches a number as a whole (17 is not in 170), and other text as a substring. */
 function textMatcher(word: string): (text: string | null) => boolean {
   if (/^-?\d+(\.\d+)?$/.test(word)) {
-    const whole = new RegExp(`(?<![\\d.-])${word.replaceAll(".", "\\.")}(?![\\d.])`);
-    return (text) => text !== null && whole.test(text);
+    const wholeNumber = new RegExp(`(?<![\\d.-])${word.replaceAll(".", "\\.")}(?![\\d.])`);
+    return (text) => text !== null && wholeNumber.test(text);
   }
   const lower = word.toLowerCase();
   return (text) => text !== null && text.toLowerCase().includes(lower);
 }
 
-/** A predicate for a column of indices into `entries`. Each entry is tested once, so a row costs only a lookup. */
+/**
+ * A predicate for a column whose values are indices into `entries`. It accepts a row if `fits` accepts the row's entry.
+ * Each entry is tested once in advance, so a row costs only a lookup.
+ */
 function byDictionary(
   entries: readonly string[],
   column: { readonly [row: number]: number },
@@ -34,6 +37,7 @@ function byKey({ operations }: Run, fits: (key: string) => boolean): RowPredicat
 
 function predicateOf(run: Run, term: string): RowPredicate {
   const { operations } = run;
+  // Splits `key:k3` into the field `key` and the rest `k3`. Both are empty for a bare term.
   const [, field = "", rest = ""] = /^(\w+):(.*)$/.exec(term) ?? [];
   const matchesValue = textMatcher(rest === "" ? term : rest);
   const inValue: RowPredicate = (row) => matchesValue(operations.input(row)) || matchesValue(operations.output(row));

@@ -2,7 +2,7 @@
 // seconds, so on a linear axis the operations would be invisible. This axis has a "stop" at each call and each answer,
 // and gives each gap between two stops a width by the logarithm of its length. Within a gap, time is linear.
 
-interface Timed {
+interface Interval {
   readonly callNs: number;
   /** Infinity if the outcome is indeterminate. */
   readonly endNs: number;
@@ -22,7 +22,7 @@ const shortenedFactor = 12;
 const minLabelledGapPx = 50;
 
 /** Builds an axis that reaches from the x `left` to the x `right`. */
-export function shortAxis(intervals: readonly Timed[], left: number, right: number): ShortAxis {
+export function shortAxis(intervals: readonly Interval[], left: number, right: number): ShortAxis {
   const times = [
     ...new Set(intervals.flatMap(({ callNs, endNs }) => (Number.isFinite(endNs) ? [callNs, endNs] : [callNs]))),
   ].sort((a, b) => a - b);
@@ -53,6 +53,7 @@ export function shortAxis(intervals: readonly Timed[], left: number, right: numb
 
 /** Evaluates the piecewise linear function through `points`, which are sorted. Outside them, it stays constant. */
 export function interpolated(points: readonly (readonly [from: number, to: number])[], value: number): number {
+  // Beyond the last point, `after` is -1. Then `at` gives the last point, and `before` is undefined.
   const after = points.findIndex(([from]) => from >= value);
   const next = points.at(after);
   const before = points[after - 1];

@@ -6,7 +6,7 @@ import type { ViewModel } from "./view.js";
 /** An operation that takes a smaller share of the view is too narrow to be seen. */
 const minVisibleShare = 0.002;
 
-/** Selects an operation. If it is out of view or too narrow, the view moves to it. */
+/** Selects the operation with the index `row`. If it is out of view or too narrow, the view moves to it. */
 export function showOperation(viewModel: ViewModel, run: Run, row: number): void {
   const { callNs, endNs } = operationOf(run, row);
   const tookNs = (endNs ?? callNs) - callNs;
@@ -16,6 +16,7 @@ export function showOperation(viewModel: ViewModel, run: Run, row: number): void
   const spanNs = toNs - fromNs;
   const isVisible = callNs >= fromNs && callNs <= toNs && tookNs / spanNs >= minVisibleShare;
   if (!isVisible) {
+    // Zoom in until the operation fills a twentieth of the view, but to no less than 4 ms. Never zoom out.
     const newSpanNs = Math.min(spanNs, Math.max(tookNs * 20, 4e6));
     viewModel.show(callNs - newSpanNs * 0.45, callNs + newSpanNs * 0.55);
   }

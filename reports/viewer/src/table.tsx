@@ -31,7 +31,7 @@ interface TableProperties<Row> {
   readonly details?: { readonly name: string; readonly cell: (row: Row) => ComponentChildren };
   /** The index of the column by which the table is sorted at first. */
   readonly sortedBy?: number;
-  /** Shows only so many rows at first. `noun` names a row in the button "Show all 120 keys". */
+  /** Shows only `rows` rows at first. `noun` says what a row is, such as "key" for the button "Show all 120 keys". */
   readonly limit?: { readonly rows: number; readonly noun: string };
 }
 
@@ -96,7 +96,7 @@ interface HeaderProperties<Row> {
 const sortSigns = { none: "", ascending: "▴", descending: "▾" } as const;
 
 function ColumnHeader<Row>({ column, index, sorting, onSort }: HeaderProperties<Row>) {
-  // A header takes over only those classes of its cells that decide the column's layout.
+  // Of the CSS classes of a column's cells, the header gets only the two that affect layout: `number` and `bar-column`.
   const isNumeric = column.cssClass?.startsWith("number") === true;
   const barClass = column.cssClass === "bar-column" ? column.cssClass : undefined;
   const cssClass = isNumeric ? "number" : barClass;

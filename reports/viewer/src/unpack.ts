@@ -6,7 +6,7 @@ import { messageOf } from "../../../common/message-of.js";
 export function fromBase64(text: string): Uint8Array {
   const binary = atob(text);
   const bytes = new Uint8Array(binary.length);
-  // `Uint8Array.from` takes seconds for the data of a long run.
+  // A plain loop is used, because `Uint8Array.from` takes seconds for the data of a long run.
   for (let index = 0; index < bytes.length; index++) bytes[index] = binary.charCodeAt(index);
   return bytes;
 }

@@ -7,9 +7,10 @@ import type { Run } from "./run.js";
 import { areTransactions } from "../../encoding/columns.js";
 
 const laneKinds = ["process", "key", "node"] as const;
+/** What each horizontal lane of the timeline stands for: a client's thread (`process`), a key, or a node. */
 export type LaneKind = (typeof laneKinds)[number];
 
-/** A transaction has several keys, so it fits into no lane of one key. */
+/** The kinds of lane that the reader can choose. Transactions have no `key` lanes, as each has several keys. */
 export function laneKindsOf({ operations }: Run): readonly LaneKind[] {
   return laneKinds.filter((kind) => kind !== "key" || !areTransactions(operations));
 }
@@ -23,7 +24,7 @@ export interface View extends Span {
   readonly query: string;
   /** The index of the violation whose operations are numbered. */
   readonly violation: number;
-  /** The row of the selected operation, whose details are open. */
+  /** The index of the selected operation, whose details are open, or null if none is selected. */
   readonly pinned: number | null;
   /** The time under the pointer, in whichever chart the pointer is. */
   readonly hoverNs: number | null;
@@ -35,7 +36,7 @@ export interface RunViewProperties {
   readonly viewModel: ViewModel;
 }
 
-/** The limit of the zoom. Times have a resolution of a microsecond. */
+/** The shortest span to which the reader can zoom. A shorter one would be useless, as times are whole microseconds. */
 const minSpanNs = 20_000;
 
 /** The whole run, with a little room on both sides. */
@@ -109,8 +110,8 @@ export class ViewModel {
   /** Multiplies the span by `factor`, so a factor below 1 zooms in. The time `atNs` stays where it is on the screen. */
   zoom(factor: number, atNs = (this.#view.fromNs + this.#view.toNs) / 2): void {
     const { fromNs, toNs } = this.#view;
-    const allowed = Math.max(factor, minSpanNs / (toNs - fromNs));
-    this.show(atNs - (atNs - fromNs) * allowed, atNs + (toNs - atNs) * allowed);
+    const limitedFactor = Math.max(factor, minSpanNs / (toNs - fromNs));
+    this.show(atNs - (atNs - fromNs) * limitedFactor, atNs + (toNs - atNs) * limitedFactor);
   }
 
   pan(byNs: number): void {

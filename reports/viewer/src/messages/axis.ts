@@ -22,37 +22,40 @@ export interface MessageAxis {
 const shortGapNs = 20_000;
 /** A gap is labelled if its scale is this much coarser than the finest one. */
 const shortenedFactor = 60;
+/** A gap with a smaller height than this has no room for a label. */
 const shortenedMinPx = 16;
 
+/** Builds the axis from `fromNs` to `toNs`. All gaps are stretched alike until it is at least `minHeight` high. */
 export function messageAxis(
   fromNs: number,
   toNs: number,
   requestedStops: readonly Stop[],
   minHeight: number,
 ): MessageAxis {
-  const rooms = new Map<number, number>([
+  const roomByTime = new Map<number, number>([
     [fromNs, 12],
     [toNs, 0],
   ]);
   for (const { ns, room } of requestedStops)
-    if (ns >= fromNs && ns <= toNs) rooms.set(ns, Math.max(room, rooms.get(ns) ?? 0));
+    if (ns >= fromNs && ns <= toNs) roomByTime.set(ns, Math.max(room, roomByTime.get(ns) ?? 0));
 
-  const times = [...rooms.keys()].sort((a, b) => a - b);
+  const times = [...roomByTime.keys()].sort((a, b) => a - b);
   const gaps = times.slice(1).map((ns, index) => ns - (times[index] ?? 0));
   const minHeights = gaps.map((gap, index) =>
-    Math.max(rooms.get(times[index] ?? 0) ?? 0, 4 + 3 * Math.log2(1 + gap / shortGapNs)),
+    Math.max(roomByTime.get(times[index] ?? 0) ?? 0, 4 + 3 * Math.log2(1 + gap / shortGapNs)),
   );
 
-  const needed = minHeights.reduce((sum, room) => sum + room, 0);
-  const stretch = Math.max(1, minHeight / Math.max(needed, 1));
-  const height = needed * stretch;
+  const neededHeight = minHeights.reduce((sum, room) => sum + room, 0);
+  const stretchFactor = Math.max(1, minHeight / Math.max(neededHeight, 1));
+  const height = neededHeight * stretchFactor;
   let y = 0;
   const stops = times.map((ns, index) => {
-    if (index > 0) y += (minHeights[index - 1] ?? 0) * stretch;
+    if (index > 0) y += (minHeights[index - 1] ?? 0) * stretchFactor;
     return { ns, y: y };
   });
 
-  const nsPerPx = gaps.map((gap, index) => gap / Math.max(1, (minHeights[index] ?? 1) * stretch));
+  // Find the gaps that are compressed so much that the diagram labels them with their real length.
+  const nsPerPx = gaps.map((gap, index) => gap / Math.max(1, (minHeights[index] ?? 1) * stretchFactor));
   const finestNsPerPx = Math.max(
     shortGapNs / 20,
     Math.min(...nsPerPx.filter((rate) => rate > 0), Number.POSITIVE_INFINITY),
@@ -69,7 +72,7 @@ export function messageAxis(
   return { height, stops, shortened, y: (ns) => interpolated(timeToY, ns), ns: (y) => interpolated(yToTime, y) };
 }
 
-/** Picks at most `max` times, evenly by index. */
+/** Picks at most `max` of the times, at even distances in the list. */
 export function sampled(times: readonly number[], max: number): readonly number[] {
   if (times.length <= max) return times;
   return Array.from({ length: max }, (_, index) => times[Math.floor((index * times.length) / max)] ?? 0);
@@ -77,6 +80,7 @@ export function sampled(times: readonly number[], max: number): readonly number[
 
 /** Estimates a sentence's height in pixels. The axis needs it before anything is rendered. */
 export function captionHeight(text: string, widthPx: number): number {
+  // A letter is about 6.9 pixels wide, a line is 18 pixels high, and 12 pixels separate two sentences.
   const perLine = Math.max(12, Math.floor(widthPx / 6.9));
   return Math.ceil(text.length / perLine) * 18 + 12;
 }

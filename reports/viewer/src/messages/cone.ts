@@ -1,6 +1,7 @@
 // The cone of an event is everything that can have caused it, or everything that it can have affected: its past or its
-// future under Lamport's happened-before relation, like a light cone in physics. Influence travels forward along a
-// lane, and between lanes only through messages that arrive. So one boundary time for each lane describes a cone.
+// future under Lamport's happened-before relation, like a light cone in physics. A lane is the line of one node or
+// client. Influence travels forward along a lane, and between lanes only through messages that arrive. So one boundary
+// time for each lane describes a cone.
 import type { DrawnMessage, Item, Moment, Shapes } from "./shapes.js";
 
 export type ConeDirection = "causes" | "effects";
@@ -17,7 +18,8 @@ export function coneOf(
   const boundary = new Map([[origin.lane, origin.timeNs]]);
   const arrived = [...messages, ...requests].filter(({ receivedNs }) => receivedNs !== null);
 
-  // A message arrives after it was sent, so one pass in this order is enough.
+  // A message arrives after it was sent. So one pass is enough: from the latest arrival backwards for causes, and from
+  // the earliest sending forwards for effects.
   if (direction === "causes") {
     const beforeAll = Number.NEGATIVE_INFINITY;
     for (const { began, ended } of arrived.toSorted((a, b) => b.ended.timeNs - a.ended.timeNs))

@@ -1,4 +1,5 @@
-// The controls and texts around the diagram of messages. `messages.tsx` holds their state.
+// The controls and texts around the diagram of messages. `messages.tsx` holds their state. The "causal trace" is the
+// list of numbered sentences, or steps, that explain a violation (`reports/trace/causal-trace.ts`).
 import { Button, PlainButton } from "../components.js";
 import type { MessageAxis } from "./axis.js";
 import type { ConeDirection } from "./cone.js";
@@ -20,6 +21,7 @@ interface TopicCheckboxesProperties {
 export function TopicCheckboxes({ choices, shown, onChange }: TopicCheckboxesProperties) {
   const toggle = (topic: Topic): void => {
     const next = new Set(shown);
+    // `delete` returns false if the topic was not in the set.
     if (!next.delete(topic)) next.add(topic);
     onChange(next);
   };
@@ -44,6 +46,7 @@ interface StepListProperties {
   readonly right: number;
   /** Called with the number of the step that the reader points at, and with null when the reader leaves it. */
   readonly onPoint: (number: number | null) => void;
+  /** Called with the time of the step that the reader clicks. */
   readonly onChoose: (timeNs: number) => void;
 }
 

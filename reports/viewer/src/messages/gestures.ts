@@ -12,7 +12,10 @@ export interface Gestures {
   drag(fromY: number, toY: number): void;
 }
 
-/** The mouse drags. The wheel zooms with Ctrl or Shift, because alone it scrolls the page. */
+/**
+ * Listens on the element in `holder`. The mouse drags the diagram. The wheel zooms only with Ctrl or Shift, because
+ * without them it must scroll the page.
+ */
 export function useGestures(holder: { readonly current: HTMLDivElement | null }, gestures: Gestures): void {
   // The listeners below are added only once, and reach the latest callbacks through this ref.
   const latest = useRef(gestures);
@@ -33,6 +36,7 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
         latest.current.zoom(delta > 0 ? 1.25 : 0.8, heightOf(event));
       },
       pointerdown(event) {
+        // The sentences beside the diagram are buttons, and a press on one must not begin a drag.
         const isOnSentence = event.target instanceof Element && event.target.closest("button") !== null;
         if (event.button === 0 && event.pointerType === "mouse" && !isOnSentence) lastY = heightOf(event);
       },

@@ -1,13 +1,13 @@
 // Chooses which shapes the diagram of messages draws for a span of time and a set of topics. A span may hold thousands
-// of messages, which nobody could read. Those of the causal trace come first, and the remaining room goes to the shapes
-// that are nearest to it in time.
+// of messages, which nobody could read. The messages of the causal trace, the numbered steps that explain a violation,
+// come first. The remaining room goes to the shapes that are nearest to those steps in time.
 import { nearest } from "../../../order.js";
 import type { Step } from "../../../trace/steps.js";
 import type { Diagram } from "../../../trace/diagram.js";
 import { captionHeight } from "./axis.js";
 import type { Item, Shapes } from "./shapes.js";
 
-/** What a message serves. Disk writes and log lines count as topics too, because checkboxes hide them likewise. */
+/** The purpose of a message. Disk writes and log lines count as topics too, because they also have a checkbox. */
 export type Topic = "agreement" | "requests" | "election" | "liveness" | "disk" | "log";
 
 export interface TopicChoice {
@@ -37,6 +37,7 @@ const maxMarks = 400;
 const maxRequests = 16;
 
 export interface InView extends Shapes {
+  /** The topics whose checkboxes are ticked. */
   readonly shown: ReadonlySet<Topic>;
   readonly fromNs: number;
   readonly toNs: number;
@@ -59,18 +60,18 @@ export function inView(
   shown: ReadonlySet<Topic>,
   fromNs: number,
   toNs: number,
-  /** If there are too many shapes, those near this time are kept. If it is null, those near the causal trace are. */
+  /** If there are too many shapes, those nearest to this time are kept. With null, those nearest to a step are kept. */
   focusNs: number | null = null,
 ): InView {
-  const within = (ns: number | null): boolean => ns !== null && ns >= fromNs && ns <= toNs;
+  const isInSpan = (ns: number | null): boolean => ns !== null && ns >= fromNs && ns <= toNs;
   const steps = (diagram.causalTrace?.steps ?? [])
     .map((step, index) => ({ step, number: index + 1 }))
-    .filter(({ step }) => within(step.timeNs));
+    .filter(({ step }) => isInSpan(step.timeNs));
 
   const focusTimes = focusNs === null ? steps.map(({ step }) => step.timeNs) : [focusNs];
   const candidates = shapes.messages.filter(
     ({ sentNs, receivedNs, topic, step }) =>
-      (within(sentNs) || within(receivedNs)) && (step !== null || shown.has(topicOf(topic))),
+      (isInSpan(sentNs) || isInSpan(receivedNs)) && (step !== null || shown.has(topicOf(topic))),
   );
   const distance = ({ began, ended }: Item): number =>
     Math.min(
@@ -78,18 +79,19 @@ export function inView(
       Number.MAX_SAFE_INTEGER,
     );
 
-  // A distance of -1 puts a shape before all others.
+  // A distance of -1 makes `nearest` keep a shape before all others. The messages of a step get it, and so do all
+  // marks except log lines.
   const messages = nearest(candidates, maxMessages, (message) => (message.step === null ? distance(message) : -1));
   const writes = shown.has("disk")
     ? shapes.writes.filter(({ timeNs, toNs: to }) => timeNs <= toNs && (to ?? timeNs) >= fromNs).slice(0, maxMarks)
     : [];
   const marks = nearest(
-    shapes.marks.filter(({ timeNs, what }) => within(timeNs) && (what !== "log" || shown.has("log"))),
+    shapes.marks.filter(({ timeNs, what }) => isInSpan(timeNs) && (what !== "log" || shown.has("log"))),
     maxMarks,
     (mark) => (mark.what === "log" ? distance(mark) : -1),
   );
   const requests = nearest(
-    shapes.requests.filter(({ sentNs, receivedNs }) => within(sentNs) || within(receivedNs)),
+    shapes.requests.filter(({ sentNs, receivedNs }) => isInSpan(sentNs) || isInSpan(receivedNs)),
     maxRequests,
     distance,
   );
@@ -98,7 +100,7 @@ export function inView(
     ...messages.flatMap(({ sentNs, receivedNs }) => [sentNs, receivedNs]),
     ...marks.map(({ timeNs }) => timeNs),
     ...writes.flatMap(({ timeNs, toNs: to }) => [timeNs, to]),
-  ].filter((ns): ns is number => ns !== null && within(ns));
+  ].filter((ns): ns is number => ns !== null && isInSpan(ns));
   return {
     shown,
     fromNs,

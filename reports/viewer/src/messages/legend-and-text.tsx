@@ -34,7 +34,7 @@ export function AsText({ diagram, view }: { readonly diagram: Diagram; readonly 
   );
 }
 
-/** What the signs on the lanes mean. */
+/** Explains the signs on the lanes, the vertical lines of the nodes. */
 export function Legend() {
   const legend = [
     ["leader", "leads"],

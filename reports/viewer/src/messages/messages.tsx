@@ -1,6 +1,7 @@
-// The section "Messages": a space-time diagram of a simulated run or of Maelstrom programs, with the sentences of the
-// causal trace beside it. The diagram has its own span of time, apart from the other charts, because microseconds
-// matter here. Its data passes through these steps:
+// The section "Messages": a space-time diagram of a simulated run or of Maelstrom programs. Beside it stands the causal
+// trace, the numbered sentences ("steps") that explain the violation. The diagram does not share the span of time of
+// the other charts, because microseconds matter here. The reader can limit it to the "cone" of an event, its possible
+// causes or effects. The data passes through these stages:
 //
 //   events ─► shapes (`shapes.ts`) ─► those in a cone (`cone.ts`) ─► those in view (`in-view.ts`) ─► `picture.tsx`
 import { useMemo, useState } from "preact/hooks";
@@ -28,7 +29,7 @@ const minWideWindowPx = 940;
 const minHeight = 460;
 /** A click on a sentence shows this much time before and after its step. */
 const stepMarginNs = 1.5e6;
-/** The axis gets stops at sampled events until it has this many. */
+/** A stop is a moment with a tick on the axis (`axis.ts`). Sampled events become stops until there are this many. */
 const targetStopCount = 26;
 
 export function Messages({ run }: { readonly run: Run }) {
@@ -50,7 +51,10 @@ export function Messages({ run }: { readonly run: Run }) {
   );
 }
 
-/** The nodes of the causal trace's groups, or null if these are all nodes or there is no causal trace. */
+/**
+ * The nodes of the replica groups that the causal trace mentions. Returns null if there is nothing to hide, because
+ * these are all nodes, or because there is no causal trace.
+ */
 function nodesOfCausalTrace(run: Run, { causalTrace, nodes }: Diagram): readonly string[] | null {
   const named = new Set(causalTrace?.steps.map(({ node }) => node));
   const groups = run.payload.groups.map((group) => group.nodes.map(({ node }) => node));
@@ -60,7 +64,7 @@ function nodesOfCausalTrace(run: Run, { causalTrace, nodes }: Diagram): readonly
     : nodes.filter((node) => involved.has(node));
 }
 
-/** The diagram's span of time, with its axis and the ways to move it. */
+/** The functions that move the diagram's span of time. Each passes the new span to `setSpan`. */
 function spanControls(diagram: Diagram, { fromNs, toNs }: Span, axis: MessageAxis, setSpan: (span: Span) => void) {
   const wholeTrace = { fromNs: diagram.events[0]?.time_ns ?? 0, toNs: diagram.events.at(-1)?.time_ns ?? 0 };
   const show = (from: number, to: number): void => setSpan(clampSpan(wholeTrace, from, to));
@@ -92,6 +96,7 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
   const [selectedKey, setSelectedKey] = useState<string | null>(null);
   // The selection follows the pointer until a click or a key pins it.
   const [isPinned, setIsPinned] = useState(false);
+  // The number of the step whose sentence the reader points at.
   const [activeStep, setActiveStep] = useState<number | null>(null);
   const [holder, width] = useWidth();
   const { fromNs, toNs } = span;
@@ -251,6 +256,7 @@ function lanesOf({ causalTrace }: Diagram, nodes: readonly string[], left: numbe
 /** The stops of the axis: the causal trace's steps with room for their sentences, and sampled events. */
 function stopsOf(view: InView, isNarrow: boolean): readonly Stop[] {
   const stops: Stop[] = [];
+  // Steps at the same time share one stop, which needs the room of all their sentences.
   for (const { step } of view.steps) {
     const room = isNarrow ? 30 : captionHeight(step.text, captionWidth - 50);
     const sameTimeIndex = stops.findIndex(({ ns }) => ns === step.timeNs);

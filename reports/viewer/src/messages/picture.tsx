@@ -1,5 +1,6 @@
-// Draws the space-time diagram. Each node and each client of the causal trace has a lane, time runs down,
-// and messages are slanted lines. The causal trace is bold and numbered; the rest is faint.
+// Draws the space-time diagram. Each node and each client that takes part has a vertical line, its lane. Time runs
+// down, and messages are slanted lines between lanes. The messages of the causal trace, the numbered steps that explain
+// the violation, are bold. All others are faint.
 import type { Step } from "../../../trace/steps.js";
 import { targetText, type FaultSpan } from "../faults.js";
 import { duration } from "../format.js";
@@ -56,7 +57,7 @@ export function Picture(properties: PictureProperties) {
   const bottom = headHeight + axis.height;
   const laneOf = new Map(lanes.map((lane) => [lane.name, lane]));
   const x = (name: string): number => laneOf.get(name)?.x ?? left;
-  const rowOf = (message: DrawnMessage): number =>
+  const labelRowOf = (message: DrawnMessage): number =>
     Math.max(0, properties.requests.filter(({ sentNs }) => sentNs === message.sentNs).indexOf(message));
   const pick = (key: string) => ({
     "data-key": key,
@@ -70,7 +71,7 @@ export function Picture(properties: PictureProperties) {
   return (
     <svg width={right} height={bottom + footHeight} aria-hidden="true">
       <Faults {...properties} y={y} bottom={bottom} />
-      <Shortened {...properties} />
+      <ShortenedGaps {...properties} />
       <Ticks {...properties} y={y} />
       {properties.steps.map(({ step, number }) => (
         <line
@@ -93,7 +94,7 @@ export function Picture(properties: PictureProperties) {
       ))}
       <NodeStates {...properties} {...projection} />
       {[...properties.messages, ...properties.requests].map((message) => (
-        <Message key={message.key} {...properties} {...projection} message={message} row={rowOf(message)} />
+        <Message key={message.key} {...properties} {...projection} message={message} row={labelRowOf(message)} />
       ))}
       <Writes {...properties} {...projection} />
       <Marks {...properties} {...projection} />
@@ -204,7 +205,7 @@ interface Projection {
 
 interface MessageProperties extends Projection, Pick<PictureProperties, "active" | "toNs"> {
   readonly message: DrawnMessage;
-  /** Requests of one moment share a line, so their labels go below each other. */
+  /** The line of the message's label, from 0. Requests sent at the same moment get their labels below each other. */
   readonly row: number;
 }
 
@@ -228,7 +229,7 @@ function Message({ message, x, y, pick, active, toNs, row }: MessageProperties) 
   let note = "";
   if (fate === "held by a cut" && !isLost) note = ` (held ${duration(receivedNs - sentNs)})`;
   else if (overtaken) note = " (overtaken)";
-  // If a request does not fit on its arrow, its JSON fields are dropped. The causal trace has them.
+  // If a request's name does not fit on its arrow, its JSON fields are dropped. The sentences beside still have them.
   const name = kind.length * letterPx > Math.abs(x2 - x1) ? kind.replace(/ \{".*/, "") : kind;
   const label = name + note;
   const hasLabel = topic === "clients" || ((isBold || overtaken) && (receivedNs ?? 0) <= toNs);
@@ -249,14 +250,15 @@ function Message({ message, x, y, pick, active, toNs, row }: MessageProperties) 
 
 /** Point events on the lanes. A label is left out if it would overlap the previous one on its side of the lane. */
 function Marks({ marks, x, y, pick }: PictureProperties & Projection) {
-  const lastY = new Map<string, number>();
+  const lastLabelY = new Map<string, number>();
   return marks.map((mark) => {
     const laneX = x(mark.node);
     const top = y(mark.timeNs);
+    // Numbers of decided entries stand right of the lane, and promised ballots left of it.
     const side = mark.what === "decided" ? "decided" : "promised";
-    const name = `${mark.node} ${side}`;
-    const hasRoom = top - (lastY.get(name) ?? Number.NEGATIVE_INFINITY) >= labelGapPx;
-    if (hasRoom) lastY.set(name, top);
+    const laneSide = `${mark.node} ${side}`;
+    const hasRoom = top - (lastLabelY.get(laneSide) ?? Number.NEGATIVE_INFINITY) >= labelGapPx;
+    if (hasRoom) lastLabelY.set(laneSide, top);
     const isSign = mark.what === "crash" || mark.what === "wrong" || mark.what === "start";
 
     return (
@@ -308,7 +310,7 @@ function Faults(properties: PictureProperties & { y(ns: number): number; readonl
 }
 
 /** Labels each strongly compressed gap of the axis with its real length. */
-function Shortened({ axis, left }: PictureProperties) {
+function ShortenedGaps({ axis, left }: PictureProperties) {
   return axis.shortened.map(({ fromY, toY, gapNs }) => {
     const middle = headHeight + (fromY + toY) / 2;
     return (
@@ -319,13 +321,13 @@ function Shortened({ axis, left }: PictureProperties) {
   });
 }
 
-/** Labels the stops with their times in milliseconds. */
+/** Labels the stops of the axis with their times in milliseconds. A label too close to the previous one is left out. */
 function Ticks({ axis, left, right, y }: PictureProperties & { y(ns: number): number }) {
-  let last = Number.NEGATIVE_INFINITY;
+  let lastLabelY = Number.NEGATIVE_INFINITY;
   return axis.stops.map(({ ns }) => {
     const top = y(ns);
-    if (top - last < 15) return null;
-    last = top;
+    if (top - lastLabelY < 15) return null;
+    lastLabelY = top;
     return (
       <g key={ns}>
         <line x1={left - 6} x2={right} y1={top} y2={top} stroke="var(--grid)" />

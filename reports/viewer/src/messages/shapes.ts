@@ -39,7 +39,7 @@ export interface DrawnMessage extends Item {
   readonly fate: string;
   /** Whether a later message on the same link arrived before this one. */
   readonly overtaken: boolean;
-  /** The number of the message's step in the causal trace, from 1, or null if it has none. */
+  /** The number, from 1, of the sentence in the violation's explanation that mentions this message, or null. */
   readonly step: number | null;
 }
 
@@ -71,10 +71,12 @@ export interface DrawnMark extends Item {
 }
 
 export interface Shapes {
+  /** The messages between nodes. */
   readonly messages: readonly DrawnMessage[];
   readonly stretches: readonly LaneStretch[];
   readonly writes: readonly DrawnWrite[];
   readonly marks: readonly DrawnMark[];
+  /** The requests of the clients that take part in the violation, and the answers to them. */
   readonly requests: readonly DrawnMessage[];
 }
 
@@ -92,6 +94,7 @@ export function shapesOf({ events, causalTrace, nodes }: Diagram): Shapes {
   };
 }
 
+/** Completes a message with the fields of `Item` that follow from the others: time, title, beginning and end. */
 function drawnMessage(message: Omit<DrawnMessage, Exclude<keyof Item, "key" | "text">>): DrawnMessage {
   const { from, to, sentNs, receivedNs } = message;
   const began = { lane: from, timeNs: sentNs };
@@ -114,7 +117,8 @@ function messagesOf(
   const arrivals = new Map<number, number>();
   for (const event of events) if (event.what === "receive") arrivals.set(event.id, event.time_ns);
 
-  // The events are read backwards, so that this map can hold each link's earliest arrival of a later message.
+  // A message was overtaken if one that was sent later on its link arrived earlier. The events are read backwards, so
+  // that this map can hold, for each link, the earliest arrival among the messages that were sent later.
   const earliestLaterArrival = new Map<string, number>();
   const drawn: DrawnMessage[] = [];
   for (const event of events.toReversed()) {
@@ -136,6 +140,7 @@ function messagesOf(
 function statusOf(state: TracedState | null): LaneStretch["status"] {
   if (state === null) return "unknown";
   if (state.role !== "leader") return "follower";
+  // A node with the role of a leader has won its election only once it enters the phase `accept`.
   return state.phase === "accept" ? "leader" : "candidate";
 }
 
@@ -144,23 +149,23 @@ function stretchesOf(node: string, events: readonly TraceEvent[]): readonly Lane
   const stretches: { node: string; fromNs: number; toNs: number; status: LaneStretch["status"]; ballot: string }[] = [];
   let state: TracedState | null = null;
 
-  const begin = (fromNs: number, status: LaneStretch["status"], ballot: string): void => {
+  const beginStretch = (fromNs: number, status: LaneStretch["status"], ballot: string): void => {
     const last = stretches.at(-1);
     if (last?.status === status && last.ballot === ballot) return;
     if (last !== undefined) last.toNs = fromNs;
     stretches.push({ node, fromNs, toNs: endNs, status, ballot });
   };
 
-  begin(events[0]?.time_ns ?? 0, "unknown", "");
+  beginStretch(events[0]?.time_ns ?? 0, "unknown", "");
   for (const event of events) {
     if (event.node !== node) continue;
     if (event.what === "state") {
       ({ state } = event);
-      begin(event.time_ns, statusOf(state), state.promised);
-    } else if (event.what === "crash") begin(event.time_ns, "down", "");
-    else if (event.what === "pause") begin(event.time_ns, "paused", state?.promised ?? "");
-    else if (event.what === "resume") begin(event.time_ns, statusOf(state), state?.promised ?? "");
-    else if (event.what === "start") begin(event.time_ns, "unknown", "");
+      beginStretch(event.time_ns, statusOf(state), state.promised);
+    } else if (event.what === "crash") beginStretch(event.time_ns, "down", "");
+    else if (event.what === "pause") beginStretch(event.time_ns, "paused", state?.promised ?? "");
+    else if (event.what === "resume") beginStretch(event.time_ns, statusOf(state), state?.promised ?? "");
+    else if (event.what === "start") beginStretch(event.time_ns, "unknown", "");
   }
   return stretches;
 }
@@ -174,7 +179,8 @@ function pointOn(node: string, timeNs: number) {
 function writesOf(node: string, events: readonly TraceEvent[]): readonly DrawnWrite[] {
   const drawn: DrawnWrite[] = [];
   let pending: TraceEventOf<"write"> | null = null;
-  const close = (toNs: number | null, end: DrawnWrite["end"]): void => {
+  // Adds the shape of the write that is under way, if there is one.
+  const endPendingWrite = (toNs: number | null, end: DrawnWrite["end"]): void => {
     if (pending === null) return;
     const { time_ns: timeNs, changes } = pending;
     const result = end === "durable" && toNs !== null ? `durable after ${duration(toNs - timeNs)}` : end;
@@ -186,12 +192,12 @@ function writesOf(node: string, events: readonly TraceEvent[]): readonly DrawnWr
   for (const event of events) {
     if (event.node !== node) continue;
     if (event.what === "write") {
-      close(null, "under way");
+      endPendingWrite(null, "under way");
       pending = event;
-    } else if (event.what === "durable") close(event.time_ns, "durable");
-    else if (event.what === "crash") close(event.time_ns, event.batch ?? "lost");
+    } else if (event.what === "durable") endPendingWrite(event.time_ns, "durable");
+    else if (event.what === "crash") endPendingWrite(event.time_ns, event.batch ?? "lost");
   }
-  close(null, "under way");
+  endPendingWrite(null, "under way");
   return drawn;
 }
 
@@ -229,9 +235,9 @@ function marksOf(node: string, events: readonly TraceEvent[]): readonly DrawnMar
   return marks;
 }
 
-/** Requests and answers between the lanes of these clients and those of their nodes. */
+/** The arrows of requests and answers between the clients with these threads and their nodes. */
 function requestsOf(events: readonly TraceEvent[], threads: ReadonlySet<number>): readonly DrawnMessage[] {
-  // The arrow of a request or an answer begins as one that never arrives, and its arrival completes it.
+  // Each arrow is first stored without an arrival, under its direction and id. The arrival event then completes it.
   const drawn = new Map<string, DrawnMessage>();
   const requestIds = new Set(
     events.flatMap((event) => (event.what === "ask" && event.command.request !== null ? [event.command.id] : [])),
@@ -244,18 +250,22 @@ function requestsOf(events: readonly TraceEvent[], threads: ReadonlySet<number>)
     if (node === null || !threads.has(thread) || id === null || !requestIds.has(id)) continue;
 
     const isRequest = event.what === "ask" || event.what === "asked";
-    const name = `${isRequest ? "to node" : "to client"} ${id}`;
-    const sent = drawn.get(name);
+    const directionAndId = `${isRequest ? "to node" : "to client"} ${id}`;
+    const sent = drawn.get(directionAndId);
     if (event.what === "asked" || event.what === "answered") {
-      if (sent?.receivedNs === null) drawn.set(name, drawnMessage({ ...sent, receivedNs: ns }));
+      if (sent?.receivedNs === null) drawn.set(directionAndId, drawnMessage({ ...sent, receivedNs: ns }));
       continue;
     }
-    // Copies of a request share its id. Keep the arrow of one that has arrived.
+    // A request that is sent again has the same id, and replaces the earlier arrow. If that arrow has arrived, it is
+    // first moved to its own unique key, so that it stays.
     if (sent?.receivedNs != null) drawn.set(sent.key, sent);
     const from = isRequest ? clientLane(thread) : node;
     const to = isRequest ? node : clientLane(thread);
     const common = { kind: text, text, topic: "clients", fate: "sent", overtaken: false, step: null };
-    drawn.set(name, drawnMessage({ key: `r${name} ${ns}`, from, to, sentNs: ns, receivedNs: null, ...common }));
+    drawn.set(
+      directionAndId,
+      drawnMessage({ key: `r${directionAndId} ${ns}`, from, to, sentNs: ns, receivedNs: null, ...common }),
+    );
   }
   return [...drawn.values()];
 }

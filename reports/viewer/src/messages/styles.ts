@@ -8,7 +8,10 @@ interface Style {
   readonly "stroke-dasharray"?: string;
 }
 
-/** The line of each topic. `agreement`, and any topic that is not listed, is a solid line. */
+/**
+ * The line for each topic, which is the purpose of a message. `agreement`, and any topic that is not listed, is a solid
+ * line. The colours are borrowed from the operations, hence names such as `--cas`.
+ */
 const messageStyles: Readonly<Record<string, Style>> = {
   requests: { stroke: "var(--cas)", "stroke-dasharray": "5 3" },
   election: { stroke: "var(--other)", "stroke-dasharray": "2 3" },

@@ -35,7 +35,10 @@ export function drawNodes(picture: NodesPicture): void {
   if (momentNs >= scale.fromNs && momentNs <= scale.toNs) context.fillRect(Math.round(scale.x(momentNs)), 0, 2, height);
 }
 
-/** Draws a column for each sample, at least a pixel wide so that short peaks stay visible. */
+/**
+ * Draws a column for each sample, at least a pixel wide so that short peaks stay visible.
+ * `highest` is the value that fills the strip's height.
+ */
 function drawStrip(picture: NodesPicture, series: Series, top: number, highest: number): void {
   const { context, scale, run, metric, colours } = picture;
   const values = valuesOf(series, metric);
@@ -72,7 +75,7 @@ function hatch({ context, colours }: NodesPicture, left: number, right: number, 
   context.strokeStyle = colours.fail;
   context.lineWidth = 1;
   context.beginPath();
-  // Align the lines to the page, so that those of neighbouring samples join.
+  // The lines begin at multiples of 6 pixels on the canvas, so that those of neighbouring samples join.
   for (let x = Math.floor((left - height) / 6) * 6; x < right; x += 6) {
     context.moveTo(x, top + height);
     context.lineTo(x + height, top);

@@ -16,9 +16,10 @@ export interface LogEntry {
 
 /** Minos' events are included up to this long after the last line. */
 const trailingNs = 2e9;
-/** Only the entries nearest to the violation are kept. */
+/** The log has at most this many entries: those nearest to the violation, or else to the end of the run. */
 const maxEntries = 300;
 
+/** The words for each stage of a fault. To heal a fault is to end it. */
 const stageTexts: Readonly<Record<string, string>> = {
   requested: "asked for",
   "confirmed-on": "confirmed: it acts",
@@ -27,7 +28,7 @@ const stageTexts: Readonly<Record<string, string>> = {
   void: "skipped",
 };
 
-/** The log lines of all nodes, and Minos' events in the same span, except its lag marks. */
+/** The log lines of all nodes, and Minos' events of the same time. The result is empty if no line has a time. */
 export function logEntries(run: Run): readonly LogEntry[] {
   const { faults, marks, verdict, logs } = run.payload;
   const lines = logs.flatMap(({ node, lines: texts, timesNs }) =>
@@ -38,23 +39,23 @@ export function logEntries(run: Run): readonly LogEntry[] {
   );
   if (lines.length === 0) return [];
 
-  const cause = verdict.violations.find(({ timeNs }) => timeNs !== null);
-  const causeNs = cause?.timeNs ?? null;
-  const times = [...lines.map(({ timeNs }) => timeNs), ...(causeNs === null ? [] : [causeNs])];
+  const firstViolation = verdict.violations.find(({ timeNs }) => timeNs !== null);
+  const violationNs = firstViolation?.timeNs ?? null;
+  const times = [...lines.map(({ timeNs }) => timeNs), ...(violationNs === null ? [] : [violationNs])];
   const fromNs = Math.min(...times);
   const toNs = Math.max(...times) + trailingNs;
 
   const minosEntries = [
     ...faults.flatMap(faultEntries),
-    ...marks.filter(({ what }) => !measurements.includes(what)).map(markEntry),
+    ...marks.filter(({ what }) => !loadMarkKinds.includes(what)).map(markEntry),
     ...verdict.violations.flatMap((violation): readonly LogEntry[] => {
       const { timeNs, class: name } = violation;
       if (timeNs === null) return [];
-      return [{ timeNs, who: "Minos", text: name, cssClass: violation === cause ? "cause" : "ours" }];
+      return [{ timeNs, who: "Minos", text: name, cssClass: violation === firstViolation ? "cause" : "ours" }];
     }),
   ].filter(({ timeNs }) => timeNs >= fromNs && timeNs <= toNs);
 
-  const focusNs = causeNs ?? run.endNs;
+  const focusNs = violationNs ?? run.endNs;
   const kept = nearest([...lines, ...minosEntries], maxEntries, ({ timeNs }) => Math.abs(timeNs - focusNs));
   return kept.toSorted((a, b) => a.timeNs - b.timeNs);
 }
@@ -69,8 +70,8 @@ function faultEntries(fault: FaultRecord): readonly LogEntry[] {
   }));
 }
 
-/** The measurements of the machine's load are too frequent for a log. */
-const measurements: readonly MarkRecord["what"][] = ["lag", "runner-load", "node-starved"];
+/** The marks (small events on the timeline) that measure the machine's load. They are too frequent for a log. */
+const loadMarkKinds: readonly MarkRecord["what"][] = ["lag", "runner-load", "node-starved"];
 
 function markEntry(mark: MarkRecord): LogEntry {
   return { timeNs: mark.timeNs, who: "Minos", text: describeMark(mark), cssClass: "ours" };
@@ -99,7 +100,7 @@ const valueText = (value: unknown): string => (typeof value === "string" ? value
 /** The time fields of a JSON log line are left out, because the time is already shown beside the line. */
 const timeFields = new Set(["time", "ts", "timestamp", "@timestamp"]);
 /** The fields that may hold the message of a JSON log line. The first that holds a string is taken. */
-const nameFields = ["event", "msg", "message"] as const;
+const messageFields = ["event", "msg", "message"] as const;
 
 /** Formats a JSON log line as `listening node=n1 pid=8`. Other lines stay unchanged. */
 export function lineText(line: string): string {
@@ -111,7 +112,7 @@ export function lineText(line: string): string {
     return line;
   }
 
-  const name = nameFields.find((field) => typeof fields[field] === "string");
+  const name = messageFields.find((field) => typeof fields[field] === "string");
   if (name === undefined) return line;
   const others = Object.entries(fields).filter(([field]) => field !== name && !timeFields.has(field));
   return [valueText(fields[name]), ...others.map(([field, value]) => `${field}=${valueText(value)}`)].join(" ");

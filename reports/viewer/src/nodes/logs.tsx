@@ -24,11 +24,12 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
       </p>
     );
 
-  const causeIndex = entries.findIndex(({ cssClass }) => cssClass === "cause");
-  const middle = causeIndex === -1 ? entries.length - 1 : causeIndex;
+  // The entry of the first violation has the class `cause`.
+  const violationIndex = entries.findIndex(({ cssClass }) => cssClass === "cause");
+  const middle = violationIndex === -1 ? entries.length - 1 : violationIndex;
   const first = showsAll ? 0 : Math.max(0, middle - shownBefore);
   const end = showsAll ? entries.length : middle + shownAfter + 1;
-  const causeNs = entries[causeIndex]?.timeNs ?? null;
+  const violationNs = entries[violationIndex]?.timeNs ?? null;
   const shown = entries.slice(first, end);
 
   return (
@@ -36,13 +37,14 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
       {entries.length > 0 && (
         <details open>
           <summary>
-            {causeNs === null ? "The last log lines" : "Log lines around the violation"}, with what Minos saw
+            {violationNs === null ? "The last log lines" : "Log lines around the violation"}, with what Minos saw
           </summary>
           {shown.length < entries.length && (
             <p>
               <Button onClick={() => setShowsAll(true)}>Show all {plural(entries.length, "line")}</Button>
             </p>
           )}
+          {/* The column of names is as wide as the longest name, at about 0.62 em for each letter. */}
           <ol
             class="log-lines"
             style={{ "--name-width": `${0.62 * Math.max(0, ...logs.map(({ node }) => node.length))}em` }}
@@ -50,7 +52,9 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
             {shown.map(({ timeNs, who, text, cssClass }, index) => (
               <li key={first + index} class={cssClass === "cause" ? "at-cause" : cssClass}>
                 <PlainButton onClick={() => onMoment(timeNs)}>{seconds(timeNs)}</PlainButton>
-                <span class="since">{causeNs === null || cssClass === "cause" ? "" : sinceText(timeNs - causeNs)}</span>
+                <span class="since">
+                  {violationNs === null || cssClass === "cause" ? "" : signedDuration(timeNs - violationNs)}
+                </span>
                 <span class="who">{who}</span>
                 <span class="value">{text}</span>
               </li>
@@ -72,4 +76,4 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
   );
 }
 
-const sinceText = (ns: number): string => (ns < 0 ? `−${duration(-ns)}` : `+${duration(ns)}`);
+const signedDuration = (ns: number): string => (ns < 0 ? `−${duration(-ns)}` : `+${duration(ns)}`);

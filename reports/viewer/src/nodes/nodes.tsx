@@ -90,7 +90,7 @@ export function Nodes({ run, viewModel }: RunViewProperties) {
   );
 }
 
-/** Lists why nodes were silent. A node may be down, or its answers may be unreadable. */
+/** Lists why nodes did not answer Minos' status polls. A node may be down, or its answers may be unreadable. */
 function Silences({ nodeSeries }: { readonly nodeSeries: readonly Series[] }) {
   const silent = nodeSeries.filter(({ silences }) => silences.length > 0);
   if (silent.length === 0) return null;

@@ -1,5 +1,5 @@
 // Decodes the time series of the nodes (`reports/nodes.ts`). It also derives how far each node is behind: the most log
-// entries that any node of its group had decided at that time, less the node's own.
+// entries that any node of its replica group had decided (committed) at that time, minus the node's own number.
 import { countWhile } from "../../../../common/count-while.js";
 import type { GroupRecord, LeaderRecord } from "../../../payload.js";
 import type { NodeSeries } from "../../../nodes.js";
@@ -49,7 +49,7 @@ export function readSeries(nodeSeries: readonly NodeSeries[]): readonly Series[]
   });
 
   return timed.map((series) => {
-    const peers = timed.filter(({ group }) => group === series.group).map(highestOf);
+    const peers = timed.filter(({ group }) => group === series.group).map(runningMaximumOf);
     const behind = series.decided?.map((decided, index) => {
       if (decided === null) return null;
       const ns = series.timesNs[index] ?? 0;
@@ -59,8 +59,8 @@ export function readSeries(nodeSeries: readonly NodeSeries[]): readonly Series[]
   });
 }
 
-/** The running maximum of a node's decided entries, which also covers its silences. */
-function highestOf({ timesNs, decided }: Pick<Series, "timesNs" | "decided">) {
+/** For each sample, the most entries that the node had decided so far. A missed sample repeats the previous value. */
+function runningMaximumOf({ timesNs, decided }: Pick<Series, "timesNs" | "decided">) {
   let max = 0;
   const highest = (decided ?? []).map((value) => {
     max = Math.max(max, value ?? 0);

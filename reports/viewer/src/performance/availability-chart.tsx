@@ -1,5 +1,5 @@
-// The chart of availability, with a strip for each node and each group. A strip is cut into narrow slices of time. The
-// lower, blue part of a slice is the share of the requests called then that were answered with `ok`.
+// The chart of availability, with a strip for each node and each replica group. A strip is cut into narrow slices of
+// time. The lower, blue part of a slice shows the share of the requests called in it that were answered with `ok`.
 import { useMemo } from "preact/hooks";
 import { drawBackground, drawViolationLines, nameStrip, type Chart } from "../canvas.js";
 import { count, duration, measure } from "../format.js";

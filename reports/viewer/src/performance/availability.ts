@@ -19,6 +19,7 @@ export function nodeSetsOf({ nodes }: Operations, groups: readonly GroupRecord[]
   const indexOf = (name: string): number => nodes.indexOf(name);
   const ungrouped = new Set(nodes);
   const grouped = groups.flatMap(({ group, nodes: lanes }): readonly NodeSet[] => {
+    // `delete` is true only the first time, so a node that is in several groups appears only under the first.
     const members = lanes.map(({ node }) => node).filter((name) => ungrouped.delete(name));
     if (members.length === 0) return [];
     const singleNodes = members.map((name) => ({ name, nodes: new Set([indexOf(name)]), isGroup: false }));
@@ -37,7 +38,10 @@ export interface AvailabilitySlices {
   readonly answered: readonly Uint32Array[];
 }
 
-/** Counts operations in slices of a span. They count at their call, so that an outage appears when it happened. */
+/**
+ * Counts the operations in each slice of a span, only those on `key` unless that is null. An operation counts at its
+ * call, so that an outage appears when it happened, and not when the requests timed out.
+ */
 export function availabilitySlices(
   operations: Operations,
   fromNs: number,
@@ -46,9 +50,9 @@ export function availabilitySlices(
   key: number | null,
 ): AvailabilitySlices {
   const widthNs = Math.max((toNs - fromNs) / sliceCount, 1e3);
-  const columns = (): readonly Uint32Array[] => operations.nodes.map(() => new Uint32Array(sliceCount));
-  const asked = columns();
-  const answered = columns();
+  const zeroCountsByNode = (): readonly Uint32Array[] => operations.nodes.map(() => new Uint32Array(sliceCount));
+  const asked = zeroCountsByNode();
+  const answered = zeroCountsByNode();
 
   for (let row = calledBefore(operations, fromNs); row < operations.count; row++) {
     const callNs = operations.callNs[row] ?? 0;
@@ -74,7 +78,7 @@ export interface Availability {
   readonly answered: number;
   /** The longest time from a call to the next answer to any call. Infinity if none followed, and null without calls. */
   readonly longestWaitNs: number | null;
-  /** The median latency of the answered operations, counted from their intended start. */
+  /** The median latency of the answered operations, counted from the time for which Minos had scheduled each call. */
   readonly medianNs: number | null;
   readonly p99Ns: number | null;
 }
@@ -82,19 +86,19 @@ export interface Availability {
 /** The availability of these nodes over the whole run. */
 export function availabilityOf(operations: Operations, nodes: ReadonlySet<number>): Availability {
   const isOfNodes = (row: number): boolean => nodes.has(operations.node[row] ?? -1);
-  const ends = sortedOfAnswered(operations, ({ endNs }, row) => endNs[row] ?? 0, isOfNodes);
+  const answerTimesNs = sortedOfAnswered(operations, ({ endNs }, row) => endNs[row] ?? 0, isOfNodes);
   const latencies = sortedOfAnswered(operations, latencyNs, isOfNodes);
-  const answered = ends.length;
+  const answered = answerTimesNs.length;
 
   let asked = 0;
   let longestWaitNs: number | null = null;
-  let nextAnswer = 0;
+  let nextAnswerIndex = 0;
   for (let row = 0; row < operations.count; row++) {
     if (!isOfNodes(row)) continue;
     asked++;
     const callNs = operations.callNs[row] ?? 0;
-    while (nextAnswer < answered && (ends[nextAnswer] ?? 0) < callNs) nextAnswer++;
-    longestWaitNs = Math.max(longestWaitNs ?? 0, (ends[nextAnswer] ?? Number.POSITIVE_INFINITY) - callNs);
+    while (nextAnswerIndex < answered && (answerTimesNs[nextAnswerIndex] ?? 0) < callNs) nextAnswerIndex++;
+    longestWaitNs = Math.max(longestWaitNs ?? 0, (answerTimesNs[nextAnswerIndex] ?? Number.POSITIVE_INFINITY) - callNs);
   }
 
   const medianNs = quantile(latencies, 0.5);

@@ -14,12 +14,12 @@ export interface Buckets {
   /** The middle of each bucket, in seconds. */
   readonly seconds: readonly number[];
   readonly widthNs: number;
-  /** The median latency in milliseconds, or null if nothing was answered. The next three lists are alike. */
+  /** The median latency in milliseconds, or null if nothing was answered. `p95`, `p99` and `max` have the same form. */
   readonly p50: readonly (number | null)[];
   readonly p95: readonly (number | null)[];
   readonly p99: readonly (number | null)[];
   readonly max: readonly (number | null)[];
-  /** The operations per second that ended with `ok`. The next two lists count the other outcomes. */
+  /** The operations per second that ended with `ok`. `fail` and `info` count those outcomes in the same way. */
   readonly ok: readonly number[];
   readonly fail: readonly number[];
   readonly info: readonly number[];
@@ -27,7 +27,10 @@ export interface Buckets {
   readonly byFunction: readonly (readonly number[])[];
 }
 
-/** Latency from the intended start, so that a stall of the runner is not hidden. */
+/**
+ * An operation's latency, counted from the time for which Minos had scheduled its call. Counting from the actual call
+ * would hide the delays that held the call back (coordinated omission). NaN if the operation never ended.
+ */
 export function latencyNs(operations: Operations, row: number): number {
   return (operations.endNs[row] ?? Number.NaN) - (operations.callNs[row] ?? 0) + (operations.lagUs[row] ?? 0) * 1000;
 }
@@ -66,6 +69,7 @@ export function bucketsOf(
   for (let row = 0; row < operations.count; row++) {
     if ((operations.callNs[row] ?? 0) > toNs) break;
     const bucket = Math.floor((operations.endNs[row] ?? Number.NaN) / widthNs) - firstBucket;
+    // The bucket of an operation that never ended is NaN, which the negated comparison skips too.
     if (!(bucket >= 0 && bucket < bucketCount) || !isOnKey(operations, row, key)) continue;
     const outcome = operations.outcome[row];
     if (outcome === outcomeOk) {

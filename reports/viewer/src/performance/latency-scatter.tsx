@@ -14,9 +14,10 @@ import { timeScale, type RunViewProperties } from "../view.js";
 import { calledBefore } from "../timeline/rows.js";
 import { latencyNs } from "./buckets.js";
 
-const height = 220;
-const top = 8;
-const bottom = height - 20;
+const chartHeight = 220;
+const plotTop = 8;
+const plotBottom = chartHeight - 20;
+/** The side of the square cells in which markers are thinned out. */
 const cellPx = 5;
 /** A click selects an operation whose dot is within this distance. */
 const hitRadiusPx = 12;
@@ -49,14 +50,15 @@ function latencyScale({ operations }: Run): LatencyScale {
   const lowNs = 10 ** Math.floor(Math.log10(Math.max(1e3, Number.isFinite(low) ? low : 1e6)));
   const highNs = Math.max(10 ** Math.ceil(Math.log10(Math.max(high, 1e6))), lowNs * 10);
   const decades = Math.log10(highNs / lowNs);
-  const y = (ns: number): number => bottom - (Math.log10(Math.max(ns, lowNs) / lowNs) / decades) * (bottom - top);
+  const y = (ns: number): number =>
+    plotBottom - (Math.log10(Math.max(ns, lowNs) / lowNs) / decades) * (plotBottom - plotTop);
   return { lowNs, highNs, y };
 }
 
 function drawFrame(chart: Chart, latency: LatencyScale): void {
   const { context, scale, colours } = chart;
   clear(chart);
-  tintFaults(chart, top, bottom - top);
+  tintFaults(chart, plotTop, plotBottom - plotTop);
   drawViolationLines(chart);
 
   context.font = "11px system-ui, sans-serif";
@@ -84,9 +86,10 @@ function paintDots(chart: Chart, latency: LatencyScale, scratch: CanvasRendering
   const { context, width, scale, run, colours, view } = chart;
   const { operations } = run;
   // A pixel buffer ignores the context's scaling, so it is addressed in the device's pixels.
+  // The entry `a` of the transformation matrix is the horizontal scale.
   const ratio = context.getTransform().a;
   const deviceWidth = Math.max(1, Math.round(width * ratio));
-  const deviceHeight = Math.round(height * ratio);
+  const deviceHeight = Math.round(chartHeight * ratio);
   const pixelOfFunction = operations.functions.map((name) => pixelOf(colours[functionColour(name)], scratch));
 
   scratch.canvas.width = deviceWidth;
@@ -123,7 +126,7 @@ function paintDots(chart: Chart, latency: LatencyScale, scratch: CanvasRendering
   }
 
   scratch.putImageData(image, 0, 0);
-  context.drawImage(scratch.canvas, 0, 0, width, height);
+  context.drawImage(scratch.canvas, 0, 0, width, chartHeight);
   return markers;
 }
 
@@ -158,6 +161,7 @@ function operationAt(
   const scale = timeScale(viewModel.view, width);
   let best: number | null = null;
   let bestDistance = hitRadiusPx ** 2;
+  // A dot lies at its operation's end, so the call can be as much earlier as the highest latency.
   const from = calledBefore(operations, scale.ns(x) - latency.highNs);
   for (let row = from; row < operations.count && (operations.callNs[row] ?? 0) <= scale.ns(x + hitRadiusPx); row++) {
     if (!isOnKey(operations, row, viewModel.view.key)) continue;
@@ -175,6 +179,7 @@ function operationAt(
 export function Scatter({ run, viewModel }: RunViewProperties) {
   const cursor = useRef<HTMLDivElement>(null);
   const latency = useMemo(() => latencyScale(run), [run]);
+  // A canvas that is never shown, on which the dots are painted first.
   const scratch = useMemo(() => contextOf(document.createElement("canvas"), { willReadFrequently: true }), []);
 
   const draw = (chart: Chart): void => {
@@ -202,7 +207,7 @@ export function Scatter({ run, viewModel }: RunViewProperties) {
       viewModel={viewModel}
       cssClass="chart draggable"
       label={label}
-      height={height}
+      height={chartHeight}
       draw={draw}
       attach={attach}
     >

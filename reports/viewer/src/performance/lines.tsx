@@ -11,8 +11,9 @@ export interface Line {
   readonly label: string;
   readonly values: (buckets: Buckets) => readonly (number | null)[];
   readonly colour: ColourName;
-  /** Dashes distinguish lines without colour. */
+  /** The lengths of dashes and gaps, or none for a solid line. Lines thus differ by more than their colour. */
   readonly dash: readonly number[];
+  /** Whether the area below the line is tinted. */
   readonly fill?: boolean;
 }
 
@@ -23,7 +24,7 @@ interface Properties extends RunViewProperties {
   readonly title: string;
 }
 
-/** uPlot names its distributions in an enum that exists in its types only. */
+/** uPlot's code for a logarithmic scale. The enum exists only in its type declarations, so the number is used. */
 // oxlint-disable-next-line typescript/no-unsafe-enum-assignment
 const logarithmicDistribution = 3 as uPlot.Scale.Distr.Logarithmic;
 const height = 150;
@@ -66,6 +67,7 @@ function optionsOf({ run, viewModel, lines, logarithmic, unit }: Properties, wid
       },
     ],
     series: [
+      // uPlot's first series is the x axis, which needs no options.
       {},
       ...lines.map((line): uPlot.Series => {
         const stroke = colours[line.colour];
@@ -170,6 +172,7 @@ export function Lines(properties: Properties) {
     });
     viewModel.listen(({ hoverNs }, before) => {
       if (plot === null || hoverNs === before.hoverNs) return;
+      // A negative position hides uPlot's cursor.
       plot.setCursor({ left: hoverNs === null ? -10 : plot.valToPos(hoverNs / 1e9, "x"), top: 1 }, false);
     });
   }, []);

@@ -1,5 +1,5 @@
-// Measures how long clients waited after each heal. Only operations sent after the confirmed heal
-// count, because earlier ones do not show that the system takes new requests.
+// Measures how long clients waited for an answer after each heal, which is the end of a fault. Only operations sent
+// after Minos confirmed the heal count, because earlier ones do not show that the system takes new requests.
 import { outcomeOk, type Operations } from "../../../encoding/columns.js";
 import { faultsDuring, type FaultSpan } from "../faults.js";
 
@@ -28,6 +28,7 @@ export function recoveries(operations: Operations, faults: readonly FaultSpan[],
   });
 
   // For each node that ever answered, its earliest answer to an operation that the backward scan has passed.
+  // Infinity means that the scan has found none yet.
   const firstAnswerByNode = new Map<number, number>();
   for (let row = 0; row < operations.count; row++) {
     const node = operations.node[row] ?? -1;
@@ -40,14 +41,14 @@ export function recoveries(operations: Operations, faults: readonly FaultSpan[],
   let row = operations.count - 1;
   for (const { fault, healNs } of healed.toSorted((a, b) => b.healNs - a.healNs)) {
     for (; row >= 0 && (operations.callNs[row] ?? 0) >= healNs; row--) {
-      const known = firstAnswerByNode.get(operations.node[row] ?? -1);
-      if (known === undefined || operations.outcome[row] !== outcomeOk) continue;
-      firstAnswerByNode.set(operations.node[row] ?? -1, Math.min(known, operations.endNs[row] ?? Infinity));
+      const earliestSoFarNs = firstAnswerByNode.get(operations.node[row] ?? -1);
+      if (earliestSoFarNs === undefined || operations.outcome[row] !== outcomeOk) continue;
+      firstAnswerByNode.set(operations.node[row] ?? -1, Math.min(earliestSoFarNs, operations.endNs[row] ?? Infinity));
     }
 
-    const ends = [...firstAnswerByNode.values()];
-    const first = Math.min(...ends);
-    const last = Math.max(...ends);
+    const firstAnswersNs = [...firstAnswerByNode.values()];
+    const first = Math.min(...firstAnswersNs);
+    const last = Math.max(...firstAnswersNs);
     const others = faultsDuring(faults, healNs, Number.isFinite(last) ? last : endNs);
     recoveryByFault.set(fault, {
       fault,

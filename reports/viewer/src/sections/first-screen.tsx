@@ -35,7 +35,7 @@ interface SourcedProperties {
 }
 
 /** A statement about a violation, such as that it is a known bug, with its source. */
-function Sourced({ lead, message, source }: SourcedProperties) {
+function SourcedStatement({ lead, message, source }: SourcedProperties) {
   const link = (
     <a href={source} rel="noreferrer">
       Source
@@ -111,6 +111,7 @@ function judgedFact(run: Run): Fact | null {
   return { name: "keys judged", value: count(run.keyRows.length), detail, isAlarming: invalidKeys + unknownKeys > 0 };
 }
 
+/** The tile "test strength": whether the run met its requirements, such as a minimum number of operations. */
 function strengthFact({ payload: { plan, verdict } }: Run): Fact {
   const name = "test strength";
   const missed = verdict.strength.filter(({ enough }) => !enough).length;
@@ -118,6 +119,7 @@ function strengthFact({ payload: { plan, verdict } }: Run): Fact {
   if (isRecorded(plan))
     return { name, value: "not judged", detail: plural(verdict.strength.length, "measure"), isAlarming };
 
+  // `not-asked` marks a requirement that does not apply to this run.
   const required = verdict.strength.filter(({ bound }) => bound !== null && bound.kind !== "not-asked").length;
   const detail = `${required - missed} of ${plural(required, "requirement")} met`;
   return { name, value: isAlarming ? "too weak" : "sufficient", detail, isAlarming };
@@ -175,6 +177,7 @@ function UnknownReasons({ run }: { readonly run: Run }) {
   const { unknown, warnings } = run.payload.verdict;
   const [first, ...others] = unknown;
   const advice = first?.advice === undefined ? [] : { code: "advice", message: first.advice };
+  // Each `[]` stands for a missing item, and vanishes in `flat`.
   const reasons = [first ?? [], advice, others, warnings.map((message) => ({ code: "warning", message }))].flat();
   if (reasons.length === 0) return null;
   return (
@@ -188,7 +191,7 @@ function UnknownReasons({ run }: { readonly run: Run }) {
   );
 }
 
-/** The context of a violation: the promise, the last faults, the number of violations, and caveats. */
+/** The context of a violation: the guarantee that it breaks, the last faults, the number of violations, and caveats. */
 function ViolationContext({ run, viewModel, violation }: RunViewProperties & { readonly violation: Violation }) {
   const { verdict } = run.payload;
   const show = ({ fromNs, toNs }: Span): void => {
@@ -237,6 +240,7 @@ export function FirstScreen({ run, viewModel }: RunViewProperties) {
   const { verdict, plan, rerun } = run.payload;
   const [firstViolation] = verdict.violations;
   const [firstKind, ...otherKinds] = kindsOf(verdict);
+  // The map keeps one entry for each title, so that a known bug is named once however many violations match it.
   const knownBugs = new Map(verdict.violations.map(({ known }) => [known?.title, known]));
   const notTested = notTestedSentences(verdict);
 
@@ -265,10 +269,10 @@ export function FirstScreen({ run, viewModel }: RunViewProperties) {
             {firstViolation === undefined ? meaningOf(verdict) : firstViolation.message}
           </p>
           {firstViolation?.documented !== undefined && (
-            <Sourced lead="The system documents this." {...firstViolation.documented} />
+            <SourcedStatement lead="The system documents this." {...firstViolation.documented} />
           )}
           {[...knownBugs.values()].map(
-            (known) => known && <Sourced lead="Known bug:" message={known.title} source={known.link} />,
+            (known) => known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />,
           )}
           {firstViolation ? (
             <ViolationContext run={run} viewModel={viewModel} violation={firstViolation} />

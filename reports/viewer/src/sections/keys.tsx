@@ -1,5 +1,6 @@
-// The section "Keys". The checker judges each key on its own, and this table shows each key's verdict, the engine that
-// found it, and how long that took. A valid key expands to its linearization, the order that explains every answer.
+// The section "Keys". The checker judges each key on its own. This table shows each key's verdict, the engine (the
+// algorithm) that found it, and how long that took. A valid key expands to its linearization, the order that explains
+// every answer.
 import { asWritten } from "../../../../history/canonical.js";
 import { useMemo, useState } from "preact/hooks";
 import type { JsonValue } from "../../../../history/index.js";

@@ -12,11 +12,12 @@ import { Table } from "../table.js";
 import { Button, PlainButton, State } from "../components.js";
 import type { RunViewProperties } from "../view.js";
 
+/** The table shows this many of the last operations of an order, until the reader asks for more. */
 const initiallyShown = 8;
 
 interface Properties extends RunViewProperties {
   readonly explanation: Explanation;
-  /** For each row of the violation's core, its number in the picture above. */
+  /** Maps the index of each operation of the violation to its number in the picture above. */
   readonly numbers: ReadonlyMap<number, number>;
 }
 
@@ -57,13 +58,13 @@ interface OrderProperties extends Omit<Properties, "explanation"> {
 function Order({ run, viewModel, partial, numbers }: OrderProperties) {
   const [maxRows, setMaxRows] = useState(initiallyShown);
   const rows = useMemo(() => orderRows(run, partial, maxRows), [run, partial, maxRows]);
-  const placed = rows.filter(({ position }) => position !== null).length;
+  const placedCount = rows.filter(({ position }) => position !== null).length;
   // The current step is counted from the last row, so that it stays where it is when earlier rows are shown.
   const [stepsBack, setStepsBack] = useState(0);
   const step = rows.length - stepsBack;
   const current = rows[step - 1];
-  const canShowMore = partial.order.length > placed;
-  const hidden = partial.before + partial.order.length - placed;
+  const canShowMore = partial.order.length > placedCount;
+  const hiddenCount = partial.before + partial.order.length - placedCount;
 
   const cssClassOf = (row: OrderRow): string => {
     const number = rows.indexOf(row) + 1;
@@ -88,9 +89,9 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
           {current !== undefined && <StepText run={run} row={current} />}
         </p>
       </div>
-      {hidden > 0 && (
+      {hiddenCount > 0 && (
         <PlainButton disabled={!canShowMore} onClick={() => setMaxRows(partial.order.length)}>
-          {plural(hidden, "step")} before these
+          {plural(hiddenCount, "step")} before these
         </PlainButton>
       )}
       <Table
@@ -122,7 +123,7 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
             cssClass: "moments",
             cell: (row) => {
               const index = rows.indexOf(row);
-              return <IntervalBar row={row} before={rows[index - 1]} last={index + 1 >= placed} />;
+              return <IntervalBar row={row} before={rows[index - 1]} last={index + 1 >= placedCount} />;
             },
           },
         ]}
@@ -147,7 +148,11 @@ function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
   );
 }
 
-/** An operation's interval and its linearization point. Lines join the points of all rows into a staircase. */
+/**
+ * An operation's interval and its linearization point. Lines join the points of all rows into a staircase: `rise` comes
+ * down from the row `before`, `run` leads sideways to this row's point, and `fall` goes on down, except in the
+ * `last` row.
+ */
 function IntervalBar({ row, before, last }: { row: OrderRow; before: OrderRow | undefined; last: boolean }) {
   const from = before?.point ?? row.point;
   return (
@@ -168,7 +173,7 @@ function IntervalBar({ row, before, last }: { row: OrderRow; before: OrderRow | 
   );
 }
 
-const states = { true: "holds", false: "broken", unknown: "not known" } as const;
+const holdsLabels = { true: "holds", false: "broken", unknown: "not known" } as const;
 
 /** A table of the weaker consistency guarantees, and whether the key's operations satisfy each. */
 export function Guarantees({ run, explanation }: Pick<Properties, "run" | "explanation">) {
@@ -180,7 +185,7 @@ export function Guarantees({ run, explanation }: Pick<Properties, "run" | "expla
       <Table
         rows={guaranteesOf(explanation)}
         columns={[
-          { name: "state", cell: ({ holds }) => <State valid={holds} text={states[`${holds}`]} /> },
+          { name: "state", cell: ({ holds }) => <State valid={holds} text={holdsLabels[`${holds}`]} /> },
           { name: "promise", isHead: true, cell: ({ name }) => name },
           {
             name: "meaning",

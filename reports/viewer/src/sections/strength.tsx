@@ -12,7 +12,8 @@ import { groupMeasures, describeStanding, type Pivot } from "../group-measures.j
 import { notTestedSentences } from "./not-tested.js";
 
 /**
- * A table with a row for each fault or node, and a column for each measure. `head` and `name` label the first column.
+ * A table with a row for each fault or node, and a column for each measure. `head` is the heading of the first column,
+ * and `name` gives that column's text for a row.
  */
 function PivotTable({ table, head, name }: Readonly<{ table: Pivot; head: string; name: (row: string) => string }>) {
   return (
@@ -27,6 +28,7 @@ function PivotTable({ table, head, name }: Readonly<{ table: Pivot; head: string
           cell: ([, cells]: Pivot["rows"][number]) => {
             const cell = cells.get(column.id);
             if (cell === undefined) return <span class="muted">–</span>;
+            // The unit is left out if the column's heading already names it.
             return measure(cell.value, column.name.includes(cell.unit) ? "" : cell.unit);
           },
         })),
@@ -114,7 +116,7 @@ function Errors({ errors }: { readonly errors: readonly ErrorCount[] }) {
   );
 }
 
-/** The tables that checkers bring, such as that of the crash points. */
+/** The extra tables that some checkers return with their results. */
 function CheckerTables({ checkers }: { readonly checkers: readonly Pick<CheckerResult, "table">[] }) {
   return checkers
     .flatMap(({ table }) => table ?? [])

@@ -18,6 +18,7 @@ import { nameOf } from "../../../verdict-labels.js";
 import { Anomaly, LevelSets } from "../transactions/isolation.js";
 import { badgeOf, coreOf } from "../run.js";
 
+/** The section shows this many violations until the reader asks for all. */
 const initiallyShown = 20;
 
 /** A drawing as wide as its parent. */
@@ -50,7 +51,9 @@ function CoreExplanation({
   const edges = useMemo(() => edgesOf(run, core), [run, core]);
   const nearby = useMemo(() => withNeighbours(run, coreOf(violation), 8, 6), [run, violation]);
   const numbers = new Map(core.map(({ operation, number }) => [operation, number]));
+  // The culprit is the operation whose answer is impossible. If the checker names none, the last one is highlighted.
   const culprit = violation.culprit ?? violation.operations.at(-1);
+  // A checker that has proved that no valid order exists gives its proof (`certificate`) or a culprit.
   const isAboutOrder = (violation.certificate ?? violation.culprit) !== undefined;
   const onKey = violation.key === null ? "" : ` on key ${shortKey(violation)}`;
 
@@ -101,7 +104,7 @@ function CoreExplanation({
   );
 }
 
-/** One violation. Only the first is open at the start, and the first screen already shows its message. */
+/** One violation. Only the first is expanded at the start. Its message is omitted, because the first screen has it. */
 function ViolationDetails({ run, viewModel, violation, index }: ViolationProperties & { readonly index: number }) {
   const { counterexample, sideBySide } = violation;
   // A counterexample is a cycle of transactions, which has its own picture.

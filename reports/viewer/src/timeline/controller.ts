@@ -22,7 +22,10 @@ function findElement<Kind extends HTMLElement>(plot: HTMLElement, selector: stri
   return found;
 }
 
-/** What the pointer is on: an operation in the lanes, or a hotspot of the head. `x` and `y` place the tooltip. */
+/**
+ * What the pointer is on: an operation in the lanes, or a hotspot, which is an area of the head with a tooltip.
+ * `x` and `y` place the tooltip.
+ */
 export type HoverTarget =
   | { readonly kind: "operation"; readonly operation: number; readonly x: number; readonly y: number }
   | { readonly kind: "spot"; readonly spot: Hotspot; readonly x: number; readonly y: number };
@@ -39,14 +42,17 @@ export class TimelineController {
   readonly #run: Run;
   readonly #viewModel: ViewModel;
   readonly #scroller: HTMLElement;
-  /** An element as high as all lanes together, which gives the scroller its range. The canvas is only a window high. */
+  /**
+   * An element as high as all lanes together, which gives the scroller its range. The canvas inside it is only as high
+   * as the visible part.
+   */
   readonly #spacer: HTMLElement;
   readonly #onHover: (target: HoverTarget | null) => void;
   readonly #overview: Overview;
   readonly #overviewStrip: CanvasRenderingContext2D;
   readonly #head: CanvasRenderingContext2D;
   readonly #lanes: CanvasRenderingContext2D;
-  /** A layer for the cursor and the selection, so that they do not redraw the operations. */
+  /** A separate layer for the cursor and the selection, so that moving them does not redraw the operations. */
   readonly #overlay: CanvasRenderingContext2D;
   readonly #redraw: () => void;
   readonly #redrawOverlay = oncePerFrame(() => this.#drawOverlay());
@@ -85,7 +91,7 @@ export class TimelineController {
     return { run: this.#run, view, layout: this.#layout, matches: this.#matches, width: this.#width };
   }
 
-  /** Highlights the rows that the search has found. */
+  /** Highlights the operations with these indices, which the search has found. Null removes the highlights. */
   setMatches(found: Int32Array | null): void {
     this.#matches = found === null || found.length === 0 ? null : new Uint8Array(this.#run.operations.count);
     if (this.#matches !== null) for (const row of found ?? []) this.#matches[row] = 1;

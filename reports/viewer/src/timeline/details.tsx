@@ -67,7 +67,7 @@ export function Details({ run, viewModel, operation }: RunViewProperties & { rea
   // Each fact is a name and a value. A fact whose value is null is not shown.
   const facts: readonly (readonly [name: string, value: string | null])[] = [
     ["operation", asked],
-    // The request of a transaction is shown with long lists shortened, so its answer is shown in full.
+    // `asked` shows a transaction's reads with long lists shortened. So this line has its complete output.
     ["answer", areTransactions(operations) && outcome === outcomeOk ? operations.output(operation) : answered],
     ["outcome", outcomes[outcome] ?? null],
     ["key", key],

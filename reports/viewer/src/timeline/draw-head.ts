@@ -29,6 +29,7 @@ const phaseHeight = 17;
 const faultHeight = 34;
 const faultBarHeight = 17;
 const marksHeight = 16;
+/** The height of the thin row that shows the role of one node of a replica group. */
 const memberHeight = 12;
 const groupGap = 7;
 const smallFont = "10px system-ui, sans-serif";
@@ -112,7 +113,7 @@ function drawFittedText(
   const room = right - left - 8;
   if (room < 14) return;
   let length = text.length;
-  // Cut to the share that fits, then letter by letter: letters differ in width.
+  // Letters differ in width. So the text is first cut in proportion to the room, and then letter by letter.
   const width = context.measureText(text).width;
   if (width > room) length = Math.min(length - 1, Math.ceil((room / width) * length));
   const shortened = (): string => (length === text.length ? text : `${text.slice(0, length)}…`);
@@ -136,7 +137,10 @@ function drawPhases(chart: Chart, top: number, spots: Hotspot[]): void {
   }
 }
 
-/** Draws a fault. The bar is thin while its start or end is not yet confirmed. */
+/**
+ * Draws a fault, and adds its tooltip to `spots`. The bar is full from the confirmed start until the end is requested,
+ * and thin before and after. A fault that was skipped or never confirmed is a dashed outline.
+ */
 function drawFault(chart: Chart, fault: PlacedFault, top: number, spots: Hotspot[]): void {
   const { context, scale, colours } = chart;
   const { record, fromNs, toNs } = fault;
@@ -148,8 +152,9 @@ function drawFault(chart: Chart, fault: PlacedFault, top: number, spots: Hotspot
   context.fillStyle = colours.fault;
   context.fillRect(box.left, bottom - 2, box.right - box.left, 2);
   if (confirmed) {
-    const certain = visibleRange(scale, record.confirmedOnNs ?? fromNs, record.healRequestedNs ?? toNs);
-    if (certain !== null) context.fillRect(certain.left, top, certain.right - certain.left, bottom - top);
+    const confirmedRange = visibleRange(scale, record.confirmedOnNs ?? fromNs, record.healRequestedNs ?? toNs);
+    if (confirmedRange !== null)
+      context.fillRect(confirmedRange.left, top, confirmedRange.right - confirmedRange.left, bottom - top);
     context.fillStyle = colours["fault-text"];
   } else {
     context.fillStyle = colours.panel;
@@ -234,7 +239,7 @@ function roleText(record: LeaderRecord): string {
   return record.leader === null ? "follows no leader" : `follows ${record.leader}`;
 }
 
-/** Draws a row for each member: a bar as leader, a line as follower, nothing while silent. */
+/** Draws a row for each node of a group: a bar while it leads, a line while it follows, a gap without an answer. */
 function drawGroup(chart: Chart, group: GroupRecord, top: number, spots: Hotspot[]): void {
   const { context, scale, colours, run } = chart;
   const isNarrow = scale.left < 100;

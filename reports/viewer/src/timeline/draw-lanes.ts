@@ -1,6 +1,6 @@
-// Draws the operations in the lanes of the timeline, as `rows.ts` has laid them out. A row with few operations in view
-// is "sparse", and shows each as a bar. A row with about one or more for each pixel is "dense". There, each pixel is
-// shaded by the share of its time in which an operation was under way, and ticks mark failures and indeterminate
+// Draws the operations of the timeline in the lanes and rows that `rows.ts` has laid out. A row with few operations in
+// view is "sparse", and shows each as a bar. A row with about one or more for each pixel is "dense". There, each pixel
+// is shaded by the share of its time in which an operation was under way, and ticks mark failures and indeterminate
 // outcomes. So the work depends on the size of the picture, and not on the length of the run.
 import { countWhile } from "../../../../common/count-while.js";
 import { outcomeFail, outcomeOk } from "../../../encoding/columns.js";
@@ -68,9 +68,9 @@ function drawLaneFrames(picture: LanesPicture): void {
 
 /** A row as the picture shows it. */
 interface ShownRow extends Row {
-  /** The operations in view are those from this index of the row's `operations`… */
+  /** The index, in the row's `operations`, of the first operation in view. */
   readonly from: number;
-  /** …up to, but not including, this index. */
+  /** The index after that of the last operation in view. */
   readonly to: number;
   readonly barTop: number;
   readonly barHeight: number;
@@ -107,31 +107,33 @@ interface Bar {
  */
 function gallopTo(from: number, to: number, target: number, valueAt: (index: number) => number): number {
   let step = 1;
-  let near = from;
-  while (near + step < to && valueAt(near + step) < target) {
-    near += step;
+  let lowerBound = from;
+  while (lowerBound + step < to && valueAt(lowerBound + step) < target) {
+    lowerBound += step;
     step *= 2;
   }
-  return near + countWhile(Math.min(to - near, step), (offset) => valueAt(near + offset) < target);
+  return lowerBound + countWhile(Math.min(to - lowerBound, step), (offset) => valueAt(lowerBound + offset) < target);
 }
 
-/** Draws a dense row from its running sums, one column for each pixel. */
+/** Draws a dense row from its prefix sums (see `Row`), one column for each pixel. */
 function drawDense({ context, scale, colours }: LanesPicture, row: ShownRow): void {
   const { from, to, barTop, barHeight, call } = row;
   // Neighbouring pixels of one shade form a run, which is drawn as one rectangle. Each run takes two numbers: x, width.
   const runsByShade: number[][] = Array.from({ length: shadeCount }, () => []);
-  const fails: number[] = [];
-  const infos: number[] = [];
+  // The x of each pixel in which a failure, or an indeterminate operation, was called.
+  const failXs: number[] = [];
+  const infoXs: number[] = [];
   let index = from;
   let runShade = -1;
   let runLeft = 0;
 
   for (let x = Math.floor(scale.left); x <= scale.right; x++) {
+    // The operations from `index` up to `next` were called within this pixel. A pixel without any has the shade -1.
     const next = x === Math.ceil(scale.right) ? to : gallopTo(index, to, scale.ns(x + 1), call);
     const busyShare = ((row.busyNs[next] ?? 0) - (row.busyNs[index] ?? 0)) / scale.nsPerPx;
     const shade = next === index ? -1 : Math.min(shadeCount - 1, Math.floor(busyShare * shadeCount));
-    if ((row.fails[next] ?? 0) > (row.fails[index] ?? 0)) fails.push(x);
-    if ((row.infos[next] ?? 0) > (row.infos[index] ?? 0)) infos.push(x);
+    if ((row.fails[next] ?? 0) > (row.fails[index] ?? 0)) failXs.push(x);
+    if ((row.infos[next] ?? 0) > (row.infos[index] ?? 0)) infoXs.push(x);
     if (shade !== runShade) {
       if (runShade >= 0) runsByShade[runShade]?.push(runLeft, x - runLeft);
       runShade = shade;
@@ -150,9 +152,9 @@ function drawDense({ context, scale, colours }: LanesPicture, row: ShownRow): vo
   context.globalAlpha = 1;
 
   context.fillStyle = colours.fail;
-  for (const x of fails) context.fillRect(x, barTop, 1.5, Math.max(3, barHeight * 0.45));
+  for (const x of failXs) context.fillRect(x, barTop, 1.5, Math.max(3, barHeight * 0.45));
   context.fillStyle = colours.info;
-  for (const x of infos) context.fillRect(x, barTop + barHeight * 0.35, 2, barHeight * 0.65);
+  for (const x of infoXs) context.fillRect(x, barTop + barHeight * 0.35, 2, barHeight * 0.65);
 }
 
 /** Draws a sparse row. Answered operations are batched by colour. */
@@ -174,16 +176,16 @@ function drawSparse(picture: LanesPicture, row: ShownRow): void {
     const width = Math.max(right - left - (right - left > 3 ? 0.8 : 0), 1.2);
     const isOk = operations.outcome[operation] === outcomeOk;
     if (isOk) {
-      const code = operations.function[operation] ?? 0;
-      const boxes = byFunction.get(code);
-      if (boxes === undefined) byFunction.set(code, [left, width]);
+      const functionIndex = operations.function[operation] ?? 0;
+      const boxes = byFunction.get(functionIndex);
+      if (boxes === undefined) byFunction.set(functionIndex, [left, width]);
       else boxes.push(left, width);
     } else notOk.push({ operation, left, width });
     if (isLabelled) bars.push({ operation, left, width });
   }
 
-  for (const [code, boxes] of byFunction) {
-    const colour = functionColour(operations.functions[code] ?? "");
+  for (const [functionIndex, boxes] of byFunction) {
+    const colour = functionColour(operations.functions[functionIndex] ?? "");
     context.fillStyle = colours[colour];
     // Reads are slimmer than writes, so they differ by more than colour.
     const inset = colour === "get" ? barHeight * 0.2 : 0;
@@ -215,7 +217,7 @@ function drawNotOk(picture: LanesPicture, { operation, left, width }: Bar, { bar
   context.fillRect(left, barTop + barHeight - 1, width, 1);
 }
 
-/** Draws each label inside its bar, or beside it if only that has room. */
+/** Draws each label inside its bar, or to the right of the bar if the whole label fits only there. */
 function drawLabels(picture: LanesPicture, bars: readonly Bar[], { barTop, barHeight }: ShownRow): void {
   const { context, colours, run, scale, view } = picture;
   context.font = barFont;
@@ -224,6 +226,7 @@ function drawLabels(picture: LanesPicture, bars: readonly Bar[], { barTop, barHe
     const end = Math.min(left + width, scale.right);
     const text = labelOf(run, operation).slice(0, 80);
     const lettersInside = Math.floor((end - start - 8) / letterPx);
+    // An operation of the violation has a numbered disc after its bar, so its label begins further right.
     const besideFrom = end + (selectedCore(run, view).has(operation) ? 22 : 3);
     const lettersBeside = Math.floor(((bars[index + 1]?.left ?? scale.right) - besideFrom - 4) / letterPx);
 
@@ -239,10 +242,11 @@ function drawLabels(picture: LanesPicture, bars: readonly Bar[], { barTop, barHe
   }
 }
 
-/** Draws a line from the first indeterminate outcome to the end, since it may take effect until then. */
+/** Draws a dashed line from a row's first indeterminate operation to the end of the run, as it may act until then. */
 function drawIndeterminateTail(picture: LanesPicture, row: ShownRow): void {
   const { context, scale, run, colours } = picture;
   const { operations } = run;
+  // `infos[index + 1]` stays 0 until the operation at `index` is indeterminate, so this finds the first such one.
   const operation = row.operations[countWhile(row.operations.length, (index) => row.infos[index + 1] === 0)];
   if (operation === undefined) return;
   const fromX = Math.max(scale.x(occupiedUntil(operations, operation, run.endNs)), scale.left);
@@ -260,7 +264,7 @@ function drawIndeterminateTail(picture: LanesPicture, row: ShownRow): void {
 }
 
 /**
- * Outlines a search match, or a numbered operation of the violation.
+ * Outlines a search match, or an operation of the violation. The latter has a `number`, which is drawn in a disc.
  * `lastBadgeX` holds the x of the last number in each row, so that numbers do not overlap.
  */
 function drawMarked(
@@ -286,8 +290,8 @@ function drawMarked(
   if (number === null) return;
 
   const radius = Math.min(8, row.height / 2 + 1);
-  const before = lastBadgeX.get(row.top) ?? Number.NEGATIVE_INFINITY;
-  const beside = Math.max(left + width + radius + 3, scale.left + radius, before + 2 * radius + 1);
+  const previousBadgeX = lastBadgeX.get(row.top) ?? Number.NEGATIVE_INFINITY;
+  const beside = Math.max(left + width + radius + 3, scale.left + radius, previousBadgeX + 2 * radius + 1);
   const x = Math.min(beside, scale.right - radius);
   lastBadgeX.set(row.top, x);
 

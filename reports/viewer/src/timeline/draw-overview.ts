@@ -28,7 +28,8 @@ export function overviewOf({ operations, endNs }: Run): Overview {
     if (operations.outcome[row] !== outcomeOk) notOk[bucket] = (notOk[bucket] ?? 0) + 1;
   }
 
-  // A burst, such as the final reads, may be cut off at the top rather than flatten all the rest.
+  // The scale follows the 97th percentile, and not the maximum. A burst, such as the final reads, is then cut off at
+  // the top, and does not flatten all other columns.
   const highest = Math.max(1, (calls.toSorted()[Math.floor(bucketCount * 0.97)] ?? 1) * 1.15);
   return { calls, notOk, highest };
 }
@@ -73,6 +74,7 @@ export function drawOverview(chart: Chart, overview: Overview): void {
     context.fill();
   }
 
+  // Dim what lies outside the view, and frame the view unless it covers the whole run.
   const left = Math.max(scale.x(view.fromNs), scale.left);
   const right = Math.min(scale.x(view.toNs), scale.right);
   context.fillStyle = colours.page;

@@ -10,11 +10,11 @@ import { pngOf } from "./picture.js";
 import { operationsInView } from "./rows.js";
 
 interface Properties extends RunViewProperties {
-  /** The rows that the search has found, or null without a search. */
+  /** The indices of the operations that the search has found, or null without a search. */
   readonly found: Int32Array | null;
 }
 
-/** Offers a file for download. The page creates it without a network. */
+/** Makes the browser save `content` as a file. No network is involved. */
 function download(name: string, content: Blob): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(content);

@@ -12,14 +12,14 @@ import { isolationOf } from "../../../verdict-labels.js";
 
 export type ExportKind = "these" | "their keys";
 
-/** A page should not have to build a file larger than this; the run's folder has all of it. */
+/** An export with more operations is refused, because it is too large for a browser. The run's folder has them all. */
 const maxOperations = 1_000_000;
 
 export type HistoryFile =
   | { readonly ok: true; readonly text: string; readonly operations: number }
   | { readonly ok: false; readonly problem: string };
 
-/** All operations on the same keys up to a time; on all keys if the history is not keyed. */
+/** The operations called up to `toNs` on the keys of the `chosen` ones. If keys are not independent, on all keys. */
 function prefixOnSameKeys(run: Run, chosen: readonly number[], toNs: number): readonly number[] {
   const { operations } = run;
   const keys = new Set(chosen.map((row) => operations.key[row] ?? 0));
@@ -100,9 +100,10 @@ function headerOf({ payload }: Run): HistoryEvent {
   };
 }
 
-/** Exports the rows `chosen`. `toNs` is the end of the view. */
+/** Exports the operations with the indices `chosen`. `toNs` is the end of the time in view. */
 export function historyFile(run: Run, chosen: readonly number[], kind: ExportKind, toNs: number): HistoryFile {
-  // Some formats do not order their clients. The export would invent an order in real time.
+  // Some formats of transactions have no times, and do not say how the clients' transactions interleave. An exported
+  // file would claim an order in real time that was never observed, so the export is refused.
   if (areTransactions(run.operations) && pageClock(run.payload.plan).unit !== "times")
     return { ok: false, problem: "these transactions have no times: take the original file" };
 
@@ -114,13 +115,13 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
     const untilNs = kind === "these" ? Number.POSITIVE_INFINITY : toNs;
     const events = rows.flatMap((row) => eventsOf(run, row, untilNs));
     const { scale, origin } = pageClock(run.payload.plan);
-    let last = Number.NEGATIVE_INFINITY;
+    let lastTime = Number.NEGATIVE_INFINITY;
     const lines = events
       .toSorted((a, b) => a.position - b.position)
       .map(({ timeNs: ns, event }) => {
-        // Keep rounded times strictly increasing, so that events keep their order.
-        last = Math.max(Math.round(origin + ns / scale), last + (scale === 1 ? 1 : 0));
-        return `${JSON.stringify({ ...event, time: last })}\n`;
+        // Rounding may give two events the same time. If times are nanoseconds, the later event gets one more.
+        lastTime = Math.max(Math.round(origin + ns / scale), lastTime + (scale === 1 ? 1 : 0));
+        return `${JSON.stringify({ ...event, time: lastTime })}\n`;
       });
     return { ok: true, text: [`${JSON.stringify(headerOf(run))}\n`, ...lines].join(""), operations: rows.length };
   } catch (error) {

@@ -1,4 +1,5 @@
-// Exports the timeline as a picture: a title, the head, and all lanes, even those out of view.
+// Exports the timeline as a picture: a title, the head with the time axis and the faults, and the lanes of operations,
+// including those that are scrolled out of view.
 import { verdictTitles } from "../../../verdict-labels.js";
 import { chartOf, clear, contextOf } from "../canvas.js";
 import { seconds } from "../format.js";

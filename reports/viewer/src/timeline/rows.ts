@@ -6,6 +6,8 @@
 //   key "b"   ███  █████  ██         row 2
 //
 // Each row has prefix sums over its operations, so a pixel that covers thousands of them costs only two searches.
+//
+// The word "row" has a second meaning in the viewer: a variable `row` that is a number is the index of an operation.
 import { countWhile } from "../../../../common/count-while.js";
 import { isOnKey, outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../encoding/columns.js";
 import { byName } from "../../../order.js";
@@ -47,7 +49,7 @@ export interface Layout {
 /** A lane gets at most this many rows. Further overlapping operations are drawn on top of each other in the last. */
 const maxRowsPerLane = 48;
 
-/** When an operation stops taking up its row. */
+/** When the bar of an operation ends: at the operation's end, or at `endNs`, the end of the run, if it never ended. */
 export function occupiedUntil(operations: Operations, row: number, endNs: number): number {
   const end = operations.endNs[row] ?? Number.NaN;
   return Number.isNaN(end) ? endNs : end;
@@ -72,6 +74,7 @@ export function operationsInView(
   return found;
 }
 
+/** A row while operations are still being assigned to it. */
 class RowBuilder {
   readonly operations: number[] = [];
   freeFromNs = Number.NEGATIVE_INFINITY;
@@ -99,7 +102,7 @@ function sortedLanes(operations: Operations, kind: LaneKind): readonly number[] 
   return [...new Set(laneColumn(operations, kind))].sort((a, b) => byName(name(a), name(b)));
 }
 
-/** The height of a row, and the padding of a lane, in pixels. The more lanes there are, the lower their rows. */
+/** The height of a row, and the padding of a lane, in pixels. The more lanes there are, the thinner their rows. */
 function heights(kind: LaneKind, lanes: number): { readonly row: number; readonly pad: number } {
   if (kind !== "process") return { row: lanes <= 40 ? 11 : 8, pad: 7 };
   if (lanes <= 20) return { row: 22, pad: 0 };
@@ -130,7 +133,7 @@ function detailOf(operations: Operations, kind: LaneKind, builders: readonly Row
   return String(builders.reduce((sum, row) => sum + row.operations.length, 0));
 }
 
-/** The node of a lane when all its operations went to one. */
+/** The index of the node to which all operations of a lane went, or -1 if there is no single one. */
 function nodeOf(operations: Operations, builders: readonly RowBuilder[]): number {
   const first = builders[0]?.operations[0];
   if (first === undefined) return -1;
@@ -140,7 +143,7 @@ function nodeOf(operations: Operations, builders: readonly RowBuilder[]): number
   return node;
 }
 
-/** Lays out all operations, or those of one key. */
+/** Lays out all operations, or only those on `key` unless that is null. `endNs` is the end of the run. */
 export function layOut(operations: Operations, kind: LaneKind, key: number | null, endNs: number): Layout {
   const laneOf = laneColumn(operations, kind);
   const order = sortedLanes(operations, kind);

@@ -17,7 +17,8 @@ import { calledBefore } from "./rows.js";
 import { Legend, Toolbar, useSearch } from "./toolbar.js";
 
 /**
- * Selects the next or the previous operation in the selected one's row. Without a selection, it selects a first one.
+ * Selects the next or the previous operation in the selected one's row of the timeline. If nothing is selected, it
+ * selects the first operation in view of the top row.
  */
 function selectNeighbour(run: Run, viewModel: ViewModel, controller: TimelineController, direction: 1 | -1): void {
   const { pinned, fromNs } = viewModel.view;
@@ -38,8 +39,8 @@ function selectNeighbour(run: Run, viewModel: ViewModel, controller: TimelineCon
 function showNextFault({ faults }: Run, viewModel: ViewModel, direction: 1 | -1): void {
   const middle = (viewModel.view.fromNs + viewModel.view.toNs) / 2;
   const distance = ({ fromNs, toNs }: FaultSpan): number => ((fromNs + toNs) / 2 - middle) * direction;
-  const ahead = (span: FaultSpan): boolean => distance(span) > 1;
-  const next = direction === 1 ? faults.find(ahead) : faults.findLast(ahead);
+  const isAhead = (span: FaultSpan): boolean => distance(span) > 1;
+  const next = direction === 1 ? faults.find(isAhead) : faults.findLast(isAhead);
   if (next !== undefined) viewModel.showAround(next.fromNs, next.toNs);
 }
 

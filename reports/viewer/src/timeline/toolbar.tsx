@@ -1,5 +1,5 @@
-// The controls above the timeline (the kind of lanes, the key filter, the search and the zoom), and the legend below
-// it.
+// The controls above the timeline: the kind of lanes, the key filter, the search and the zoom. The legend below the
+// timeline is here too.
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { showOperation, showViolation } from "../show-in-timeline.js";
@@ -15,7 +15,7 @@ import { laneKindsOf, useView, type RunViewProperties, type ViewModel } from "..
 /** The search starts when typing has paused for this long. */
 const searchDelayMs = 160;
 
-/** A hook that returns the rows that match the view's query, or null without a query. */
+/** A hook that returns the indices of the operations that match the search box, or null if the box is empty. */
 export function useSearch({ run, viewModel }: RunViewProperties): Int32Array | null {
   const query = useView(viewModel, (view) => view.query);
   const [found, setFound] = useState<Int32Array | null>(null);
@@ -36,7 +36,7 @@ export function useSearch({ run, viewModel }: RunViewProperties): Int32Array | n
 }
 
 interface Properties extends RunViewProperties {
-  /** The rows that the search has found, or null without a search. */
+  /** The indices of the operations that the search has found, or null without a search. */
   readonly found: Int32Array | null;
 }
 
@@ -50,6 +50,7 @@ function SearchBox({ run, viewModel, found }: Properties) {
     if (found === null || found.length === 0) return;
     const from = pinned ?? -1;
     const next = direction === 1 ? found.find((row) => row > from) : found.findLast((row) => row < from);
+    // After the last match, the search wraps around to the first, and the other way round.
     showOperation(viewModel, run, next ?? found.at(direction === 1 ? 0 : -1) ?? 0);
   };
 
@@ -153,7 +154,10 @@ export function Toolbar({ run, viewModel, found, children }: Properties & { read
   );
 }
 
-/** The signs that `draw-head.ts` draws for marks, each with a test for its marks and with its meaning. */
+/**
+ * The signs that `draw-head.ts` draws for marks, which are small events such as the exit of a node. Each entry has the
+ * sign, a predicate for the marks that get it, and its meaning.
+ */
 const markSigns: readonly (readonly [string, (mark: MarkRecord) => boolean, string])[] = [
   ["◆", ({ what }) => what === "leader-change", "another leader"],
   ["▽", ({ node, what, expected }) => node !== null && what === "exited" && expected, "node stopped by a fault"],

@@ -1,6 +1,6 @@
 // Draws a cycle of transactions that `layout.ts` has laid out, for the report and for exported pictures. Each
-// transaction is a box with a letter and its steps, and each dependency is an arrow with a sentence that gives its
-// reason.
+// transaction is a box with a letter and its steps (its reads and writes). Each dependency is an arrow, with a sentence
+// that gives its reason.
 import type { Dependency, ShownTransaction } from "../../../../checker/index.js";
 import { fitted, mono, textWidth, textShape, type Ink, type Shape } from "../../../picture/shapes.js";
 import { duration, letter, seconds } from "../format.js";
@@ -11,6 +11,7 @@ import type { Arrow, Box, CycleLayout, Paragraph, StepRow } from "./layout.js";
 /** Where and when an operation ran, on the page's clock. */
 type NodeAndTimes = Pick<NamedOperation, "node" | "callNs" | "endNs">;
 
+/** The names of the colours that the arrows take in turn. The names say nothing about the arrows. */
 const arrowInks = ["bad", "put", "good", "unsure"] as const;
 
 /** An arrow shares its colour with the two steps that it joins. An arrow between whole transactions is grey. */
@@ -73,10 +74,12 @@ function drawBoxHeader(
 
 function drawArrow({ edge, x, turnX, fromY, toY, label }: Arrow): Shape[] {
   const ink = inkOf(edge);
-  // The radius of the corners. Arrows on the right lead down and those on the left lead up, so one sign serves x and y.
+  // `bend` is the radius of the corners, with a sign. Arrows on the right lead down and those on the left lead up, so
+  // the same sign gives both the horizontal and the vertical direction.
   const bend = Math.sign(turnX - x) * 9;
   const line = `M${x},${fromY} H${turnX - bend} q${bend},0 ${bend},${bend} V${toY - bend} q0,${bend} ${-bend},${bend} H${x + bend}`;
 
+  // A label to the left of its arrow is right-aligned.
   const isLeft = label.x + label.width < Math.min(x, turnX) && bend < 0;
   const textX = isLeft ? label.x + label.width : label.x;
   const middle = textX + (isLeft ? -50 : 50);

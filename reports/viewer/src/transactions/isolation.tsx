@@ -27,7 +27,8 @@ function CyclePicture({ run, viewModel, example }: Properties) {
   const layout = useMemo(() => layOutCycle(example, width, maxBoxes), [example, width, maxBoxes]);
 
   const show = (operation: number): void => {
-    // An anomaly that the checked level allows is not among the violations. Then only its transaction is shown.
+    // An anomaly that the checked level allows is not among the violations. The index is then -1, so `showViolation`
+    // does nothing, and only the transaction is shown.
     const index = run.payload.verdict.violations.findIndex(({ counterexample }) => counterexample === example);
     showViolation(run, viewModel, index);
     showOperation(viewModel, run, operation);

@@ -27,7 +27,7 @@ export const initialBoxCount = 8;
 
 const gapPx = 26;
 const boxWidthPx = 340;
-/** In a narrower picture, the reasons stand between the boxes. */
+/** In a narrower picture, the arrows' labels have no room at the sides, and stand between the boxes. */
 const minWidePx = 760;
 
 export interface Area {
@@ -83,13 +83,15 @@ function paragraph(text: string, placement: Placement): Paragraph {
   return { ...placement, lines, height: lines.length * linePx };
 }
 
+/** The label of an arrow: a sentence that says why one transaction comes before another, and room for a heading. */
 function reasonOf(
   { transactions }: Counterexample,
   { from, kind, reason }: Dependency,
   placement: Placement,
 ): Paragraph {
   const { process, index } = transactions[from] ?? {};
-  // The clock may contradict an order that follows from reads, so the labels name their source.
+  // An order that follows from the values that were read may contradict the clock. So the sentences for `rw` and `ww`
+  // begin with what the order is based on.
   const subjects = {
     rw: `Judging by the result, client ${process}`,
     ww: `In the key's order, client ${process}`,
@@ -109,26 +111,29 @@ function annotateStep(
 ): Pick<StepRow, "note" | "edge"> {
   const leaving = edges.find(({ from, fromStep }) => from === position && fromStep === step);
   const arriving = edges.find(({ to, toStep }) => to === position && toStep === step);
-  const written = (writer: number, write: number | null): string =>
+  // The value that the transaction at the position `writer` wrote in its step with the index `write`.
+  const writtenValueText = (writer: number, write: number | null): string =>
     valueText(transactions[writer]?.steps[write ?? -1]?.[2] ?? null);
 
   const notes = [
-    ...(arriving?.kind === "wr" ? [`sees ${written(arriving.from, arriving.fromStep)}`] : []),
-    ...(leaving?.kind === "rw" ? [`misses ${written(leaving.to, leaving.toStep)}`] : []),
+    ...(arriving?.kind === "wr" ? [`sees ${writtenValueText(arriving.from, arriving.fromStep)}`] : []),
+    ...(leaving?.kind === "rw" ? [`misses ${writtenValueText(leaving.to, leaving.toStep)}`] : []),
   ];
-  const touching = leaving ?? arriving;
-  if (touching !== undefined) return { note: notes.join(", "), edge: touching };
+  const edgeAtStep = leaving ?? arriving;
+  if (edgeAtStep !== undefined) return { note: notes.join(", "), edge: edgeAtStep };
 
-  // A read of a list may be the evidence for an edge between two appends.
+  // A read of a list proves the order of two appends (a `ww` edge) if it shows the first element before the second,
+  // or without the second.
   const [action, key, answer] = transactions[position]?.steps[step] ?? [];
   const elements = action === "r" && Array.isArray(answer) ? answer.map(valueText) : [];
   for (const edge of edges.filter((dependency) => dependency.kind === "ww" && dependency.key === key)) {
-    const first = written(edge.from, edge.fromStep);
-    const second = written(edge.to, edge.toStep);
+    const first = writtenValueText(edge.from, edge.fromStep);
+    const second = writtenValueText(edge.to, edge.toStep);
     if (elements.find((element) => element === first || element === second) === first)
       return { note: `${first} ${elements.includes(second) ? "before" : "without"} ${second}`, edge };
   }
 
+  // No arrow concerns this step. If it is a read, the note names the transaction that wrote its value.
   const writer = transactions.findIndex(({ steps }) =>
     steps.some(([stepAction, stepKey, value]) => stepAction === "w" && stepKey === key && value === answer),
   );
@@ -166,7 +171,10 @@ function boxOf(example: Counterexample, transaction: ShownTransaction, placement
   return { ...placement, transaction, rows, footer, height: y - placement.y + (footer === "" ? 6 : linePx + 6) };
 }
 
-/** Sessions and real time order whole transactions, so their arrows meet the head of a box. */
+/**
+ * The y at which an arrow meets a box: the middle of a step. `step` is null for the dependencies `process` and
+ * `realtime`, which order whole transactions, and their arrows meet the box's header.
+ */
 function anchorY(box: Box | undefined, step: number | null): number {
   const row = box?.rows[step ?? -1];
   return row === undefined ? (box?.y ?? 0) + linePx : row.y + row.height / 2;
@@ -187,7 +195,8 @@ function arrowsOf(
   return edges.map((edge, index) => {
     const side = edge.from < edge.to ? "right" : "left";
     const x = side === "right" ? margin + width : margin;
-    // Neighbours may overlap in height or share a step, so their tracks and ends differ.
+    // Two consecutive arrows may overlap in height, or meet the same step. So their vertical parts alternate between
+    // two distances from the boxes, and an arrow leaves 5 pixels below a step's middle and arrives 5 pixels above it.
     const turnX = side === "right" ? x + trackOffset * (index % 2 === 0 ? 1 : 0.7) : x - trackOffset;
     const fromY = anchorY(boxes[edge.from] ?? boxes.at(-1), edge.fromStep) + 5;
     const toY = anchorY(boxes[edge.to] ?? boxes.at(-1), edge.toStep) - 5;
@@ -211,7 +220,7 @@ function cycleLength({ edges }: Counterexample): number {
   return edges.every(({ to }) => edges.some(({ from }) => from === to)) ? edges.length : 0;
 }
 
-/** Lays out the first `max` transactions in a picture that is `width` pixels wide. */
+/** Lays out the first `maxBoxes` transactions, and one box for all others, in a picture that is `width` pixels wide. */
 export function layOutCycle(example: Counterexample, width: number, maxBoxes: number): CycleLayout {
   const isWide = width >= minWidePx;
   const boxWidth = Math.min(boxWidthPx, width - 52);
@@ -224,21 +233,22 @@ export function layOutCycle(example: Counterexample, width: number, maxBoxes: nu
   let y = 2;
 
   /** Moves `y` below an area that has just been placed. */
-  const stack = <Placed extends Area>(area: Placed): Placed => {
+  const advanceBelow = <Placed extends Area>(area: Placed): Placed => {
     y = bottomOf(area) + (isWide ? gapPx : paddingPx);
     return area;
   };
   for (const [position, transaction] of example.transactions.slice(0, maxBoxes + 1).entries()) {
+    // The transactions after the cycle are not part of it. They only read the lists that prove the order of its writes.
     if (position === cycleSize && cycleSize > 0) {
-      captions.push(stack(paragraph("Evidence for the order of the writes:", { ...column, y })));
+      captions.push(advanceBelow(paragraph("Evidence for the order of the writes:", { ...column, y })));
       if (isWide) y -= linePx;
     }
     const footer = plural(example.transactions.length - maxBoxes, "more transaction");
     const folded = { ...column, y, transaction: null, rows: [], footer, height: 30 };
-    boxes.push(stack(position < maxBoxes ? boxOf(example, transaction, { ...column, y }) : folded));
+    boxes.push(advanceBelow(position < maxBoxes ? boxOf(example, transaction, { ...column, y }) : folded));
     for (const edge of isWide ? [] : edges)
       if (Math.min(edge.from, maxBoxes) === position)
-        inlineLabels.set(edge, stack(reasonOf(example, edge, { ...column, y })));
+        inlineLabels.set(edge, advanceBelow(reasonOf(example, edge, { ...column, y })));
   }
 
   const arrows = arrowsOf(example, edges, boxes, inlineLabels);

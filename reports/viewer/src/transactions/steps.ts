@@ -26,6 +26,7 @@ const isTruncated = (text: string): boolean => text.endsWith(")");
 function stepsIn(text: string | null): readonly MicroOperation[] {
   if (text === null) return [];
   try {
+    // A truncated list is cut back to the last boundary between two steps, and then closed.
     const steps: unknown = JSON.parse(isTruncated(text) ? `${text.slice(0, text.lastIndexOf('],["'))}]]` : text);
     return Array.isArray(steps) ? steps.filter(isStep) : [];
   } catch {
@@ -42,7 +43,10 @@ export function transactionText(operations: Operations, row: number): string {
   return [...texts, ...(isTruncated(input) ? ["…"] : [])].join("; ") || transactionFunction;
 }
 
-/** Gives transactions the keys of their steps. Other histories stay as they are. */
+/**
+ * Adds the column `stepKeys` to a history of transactions, and replaces `keys` by the keys that their steps use.
+ * Any other history is returned as it is.
+ */
 export function withStepKeys(operations: Operations): Operations {
   if (operations.functions.join() !== transactionFunction) return operations;
   const keys = new Dictionary();
