@@ -43,7 +43,8 @@ export function linearizable(model: string | AnyModel): Checker {
   const { functions, initial } = models.declarationOf(resolvedModel);
   const options: ModelOption[] = ["consistency", "writeAnswer"];
   if (functions?.includes("cas")) options.push("failedCas");
-  // One run always passes the same list of operations to `checkPrefix`, so that list identifies the run's progress.
+  // `checkPrefix` is called again and again while a run goes on, and continues where its last call stopped. A run
+  // passes the same growing list of operations each time, so that list is the key under which its progress is kept.
   const growingHistories = new WeakMap<object, GrowingHistory>();
 
   return withModel(functions === undefined ? undefined : resolvedModel.name, {
@@ -53,7 +54,8 @@ export function linearizable(model: string | AnyModel): Checker {
     traits: {
       initial,
       options,
-      // The search has already required a write, by asking the model what changes its state.
+      // The search itself answers unknown if no operation changed the model's state. So the rule of `withModel`, that
+      // some write must have taken effect, is not needed here, and any successful operation satisfies it.
       provesWrite: () => true,
     },
     checkPrefix(run) {
@@ -78,8 +80,8 @@ export function linearizable(model: string | AnyModel): Checker {
 }
 
 /**
- * A valid result gains measures of how much the history could have shown. A violation gains the weaker models that
- * hold.
+ * Searches for a linearization of each key. A valid result also gets measures of how likely a wrong answer would have
+ * been caught (strength/corruptions.ts). A violation also gets the weaker consistency models that the history keeps.
  */
 function searchAndMeasure(run: Recorded, model: AnyModel): CheckerResult {
   const result = search(run, model);
@@ -94,7 +96,7 @@ function search(run: Recorded, model: AnyModel): LinearizabilityResult {
     initial,
     attemptsOf: (operation) => attemptsOf(events, operation),
     leaderChangesNs: leaderChanges(others).map(({ time }) => time),
-    // The final reads wait for the system to settle.
+    // The final reads begin only when the system has recovered from all faults, so their start marks that moment.
     settledNs: isUnsettled ? null : startOfPhase(others, "final-read"),
     logOnKey: logs === null || isUnsettled ? undefined : (key) => logs.onKey(key),
     budget,
@@ -111,7 +113,7 @@ function findFailedButSeen(
   model: AnyModel,
   searchResults: readonly CheckerResult[],
 ): readonly CheckerResult[] {
-  // This check would misread operations that the model has rejected.
+  // If the search found malformed operations or crashed, this check could misread them too, so it is skipped.
   const reasons = searchResults.flatMap(({ unknown }) => unknown);
   const isRejected = reasons.some(({ code }) => code === "malformed" || code === "checker-threw");
   if (isRejected || !failedButSeenModels.includes(model)) return [];
@@ -121,7 +123,7 @@ function findFailedButSeen(
   return resultsOf(checker, run).map((result) => withoutRepeats(result, knownViolations));
 }
 
-/** The checker skips the keys that have a linearization, because no failed write can show on those. */
+/** Makes the checker for reads of failed writes. It skips each key with a linearization, which has no such read. */
 function failedButSeenChecker(keyResults: readonly KeyResult[]): Checker {
   return {
     name: "failed-but-seen",
@@ -178,7 +180,8 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
     check(run) {
       const results = resultsOf({ name, check }, run);
 
-      // Only lists keep every write visible, and only the final reads of a settled system must show them all.
+      // Durability is checked only for lists, because a list shows all earlier appends and a register only the last
+      // write. If the system had not recovered by the final reads, an append that they miss may still exist.
       const mustShowAllAppends = model === "list-append" && run.isUnsettled !== true;
       const isIsolated = results.every(({ valid }) => valid === true);
       const durabilityResults = mustShowAllAppends && isIsolated ? resultsOf(durability, run) : [];

@@ -1,6 +1,7 @@
 // `checkTransactions`, the library's entry for transactions that a user has recorded: it judges them at an isolation
-// level. This file turns each accepted form of a history into the typed columns that checker/transactions/ works on,
-// and lets the event loop run between two levels.
+// level. This file turns each accepted form of a history into a `TransactionHistory`, the form that
+// checker/transactions/ works on. That form stores each field of the transactions in a typed array, called a *column*.
+// The isolation levels are judged one after another, and the event loop runs in between.
 import { setImmediate } from "node:timers/promises";
 import {
   canonical,
@@ -61,7 +62,7 @@ export interface TransactionProgress {
   readonly levels: number;
   /** Levels known to hold or to be broken. */
   readonly levelsDecided: number;
-  /** Steps of searches so far. */
+  /** How many states the searches have visited so far. */
   readonly configurations: number;
 }
 
@@ -140,12 +141,16 @@ export async function checkTransactions(
   }
 }
 
-/** Warns of fields that were not judged. A violation becomes unknown if such a field could explain it. */
+/**
+ * Adds a warning for each field of the user's records that Minos does not know, and so has not judged. If such a field
+ * may change what a record means, a violation could be a misreading, so the result becomes unknown.
+ */
 function accountForUnjudgedFields(
   result: TransactionResult,
   transactions: GivenTransactions,
   options: TransactionOptions,
 ): TransactionResult {
+  // `unjudgedIn` knows the fields of operations. `steps` is none of those, but has been judged, so it is hidden here.
   const records = isRecorded(transactions)
     ? transactions.map((transaction) => ({ ...transaction, function: "txn", steps: undefined }))
     : transactions;
@@ -157,7 +162,7 @@ function accountForUnjudgedFields(
   return withWarnings(result, unjudged.warnings);
 }
 
-/** Throws MalformedHistory, and an Error for an unknown model. */
+/** Converts a history in any accepted form to columns. Throws MalformedHistory, and an Error for an unknown model. */
 function toColumns(transactions: GivenTransactions, options: CheckTransactionsOptions): TransactionHistory {
   const { model } = options;
   if (model !== undefined && !transactionModels.includes(model))
@@ -177,6 +182,7 @@ function toColumns(transactions: GivenTransactions, options: CheckTransactionsOp
   const operations = operationsIn(history);
   const initial = options.initial ?? initialOf(history);
   requireJson(initial, "the initial value");
+  // A file that has a second reading is refused, because this function can return only one history.
   if ("ambiguity" in transactions && transactions.ambiguity.other !== undefined)
     throw new MalformedHistory(transactions.ambiguity.problem);
 
@@ -184,7 +190,10 @@ function toColumns(transactions: GivenTransactions, options: CheckTransactionsOp
   return transactionsOf(operations, { time, initial, model, placeOf });
 }
 
-/** The model and the initial value are built into the columns, so they cannot be changed afterwards. */
+/**
+ * Throws MalformedHistory if the options name another model or initial value than the columns were read with. Both are
+ * built into the columns, so they cannot be changed afterwards.
+ */
 function requireSameOptionsAsReader(columns: TransactionHistory, { model, initial }: CheckTransactionsOptions): void {
   if (initial !== undefined && canonical(initial) !== canonical(columns.initial))
     throw new MalformedHistory("the history was read with another initial value; give `initial` to its reader");
@@ -223,7 +232,11 @@ function toOperations(transactions: readonly RecordedTransaction[], hasTimes: bo
   });
 }
 
-/** Only `steps` is judged. If another field holds further reads or writes, ignoring them could falsify the verdict. */
+/**
+ * Throws MalformedHistory if one of a transaction's other `fields` holds reads or writes that `steps` lacks. Only
+ * `steps` is judged, so ignoring them could falsify the verdict. `position` is the transaction's index, for the
+ * message.
+ */
 function rejectStrayStepsIn(fields: object, steps: readonly MicroOperation[], position: number): void {
   for (const [name, value] of Object.entries(fields) as [string, unknown][]) {
     if (!Array.isArray(value) || !Array.isArray(steps) || notJsonIn([value, steps]) !== null) continue;

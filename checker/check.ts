@@ -141,7 +141,7 @@ export function* checkInSlices(
   requireKnownOptions(options, ["consistency", "initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
   const judged = yield* checkOneReading(history, model, options, deadline);
 
-  // A document already names the fields that are not judged in its own warnings.
+  // A document, which a reader has made from a file, already warns of the fields that are not judged.
   const { warnings, ambiguity } = isDocument(history)
     ? { warnings: [], ambiguity: history.ambiguity }
     : findUnjudgedFields(judged.valid === "unknown" ? [] : history, model);
@@ -151,7 +151,8 @@ export function* checkInSlices(
   const otherReading = ambiguity.other?.();
   let readingsAgree: boolean;
   if (otherReading === undefined) {
-    // No model has the other meaning, so it can only cast doubt on a violation.
+    // No model can judge the second reading, so there is no result to compare with. A valid result stands, but a
+    // violation may come from misreading the file, and does not.
     readingsAgree = result.valid !== false;
   } else if (otherReading instanceof Error) {
     readingsAgree = false;
@@ -165,7 +166,7 @@ export function* checkInSlices(
 
 /** Finds the fields of a user's records that Minos does not judge, although they may change what a record means. */
 function findUnjudgedFields(history: readonly object[], model: string | AnyModel) {
-  // A user's model may judge everything that is in an input or an output.
+  // A user's model may judge every field of an input or an output, so those are hidden from the search for fields.
   const isUserModel = typeof model !== "string" && modelNamed(model.name) !== model;
   return unjudgedIn(isUserModel ? history.map((record) => ({ ...record, input: null, output: null })) : history);
 }
@@ -224,19 +225,20 @@ function* checkOneReading(
       const step = keyByKey.next();
       if (step.done === true) return step.value;
 
-      const [keyResult, keys] = step.value;
+      const [keyResult, keyCount] = step.value;
       keyResults.push(keyResult);
       progress.operationsJudged += keyResult.keys[0]?.operations ?? 0;
       progress.violations += keyResult.violations.length;
-      options.onProgress?.({ keys, keysJudged: keyResults.length, operations: operations.length, ...progress });
+      const totals = { keys: keyCount, keysJudged: keyResults.length, operations: operations.length };
+      options.onProgress?.({ ...totals, ...progress });
 
       // After the last key, the next step only returns the result, so there is no reason to pause or to abort.
-      if (keyResults.length === keys) continue;
+      if (keyResults.length === keyCount) continue;
       if (performance.now() - beganMs > sliceMs) return "unfinished";
       signal?.throwIfAborted();
     }
   };
-  // If the deadline stops a slice, the violations of the keys before it still stand.
+  // If the deadline stops a slice, the keys that are left are unknown, and the violations found so far still count.
   const resultAfterTimeout = () => joined([...keyResults, unknownResult(deadline.missedBy("the check"))]);
 
   for (;;) {

@@ -38,6 +38,9 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   const budget = new Budget(options.budget);
 
   let verify: ReturnType<typeof linearizationCheck> | null = null;
+  /**
+   * Judges one key. `prepared` holds the arrays that the fast path for a single key has built, and is otherwise null.
+   */
   const decideKey = (key: KeySequence, prepared: OneKey | null): Decision => {
     try {
       const { engine, answer } = judgeOperations(
@@ -50,6 +53,8 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
         prepared,
       );
       if (answer.valid) {
+        // The engine gives positions in the key's list, and the verifier needs each operation's `index`. If
+        // `prepared.indices` is null, the two are equal and need no translation.
         const order = prepared?.indices === null ? answer.order : indicesOf(answer.order, key.operations, prepared);
         verify ??= linearizationCheck(resolvedModel, initial);
         verify(key, order);
@@ -72,7 +77,7 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   for (const key of smallestFirst(splitByKey(operations, resolvedModel.partition))) {
     const keyDecision = decideKey(key, null);
     if (keyDecision.valid === false) return keyDecision;
-    // A valid key does not replace an unknown one.
+    // Once a key is unknown, the whole answer stays unknown, even if later keys are valid.
     if (decision.valid === true || keyDecision.valid === "unknown") decision = keyDecision;
   }
   return decision;

@@ -29,7 +29,8 @@ export function downgradeIfExcused(result: CheckerResult, circumstances: Circums
   if (isClientBroken && result.violations.some((violation) => wrongValueClasses.has(violation.class)))
     return downgrade(result, "no-observation", "a broken client may have garbled a value");
 
-  // All other excuses apply only to missed time bounds. No delay excuses a wrong answer.
+  // The remaining excuses explain only why a system was slow, as in "did not recover in time". A result about wrong
+  // answers keeps its violations.
   if (result.isBoundByTime !== true) return result;
 
   const outsideCause = outsideCauseIn(run.history.others);
@@ -38,7 +39,7 @@ export function downgradeIfExcused(result: CheckerResult, circumstances: Circums
   if (isStarved(strength))
     return downgrade(result, "runner-starved", "the machine had too little time to blame a group for taking long");
 
-  // Starving nodes are an excuse only if they starved before each of the violations.
+  // A node *starves* if it waits long for a processor. That is an excuse only if it happened before each violation.
   const starvations = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
   const [firstStarvation = null] = starvations;
   if (firstStarvation !== null && !starvations.includes(null))

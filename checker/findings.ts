@@ -13,15 +13,18 @@ import type { Observed } from "./common/judge-input.js";
 import { arrayOrEmpty, fieldOf, firstOfEach, stringIn } from "./common/values.js";
 import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
 
-/** The findings keep this many violations, and this many reasons, of each checker. The run's verdict.json has all. */
+/** The findings keep this many violations, and as many reasons for "unknown", of each checker. verdict.json has all. */
 const maxKeptPerChecker = 20;
 
 /** What the checkers of a stored history need to know about its run. */
 type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted" | "interruptedByClient">;
 
-/** The findings to store. They hold no measured durations, so a simulated run with the same seed repeats them. */
+/**
+ * Makes the findings that a run stores. They hold no durations from the wall clock, so that a simulated run with the
+ * same seed writes exactly the same history.
+ */
 export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, run: Circumstances): JsonValue {
-  // The diagnosis adds reasons that belong to no checker. They are stored as the result of one more checker.
+  // strength/diagnosis.ts adds reasons that belong to no checker. They are stored as the result of one more checker.
   const checkerMessages = new Set(verdict.checkers.flatMap(({ unknown }) => unknown.map(({ message }) => message)));
   const diagnosedReasons = verdict.unknown.filter(({ message }) => !checkerMessages.has(message));
   const results = [...verdict.checkers];
@@ -45,7 +48,9 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
   return JSON.parse(JSON.stringify(findings)) as JsonValue;
 }
 
-/** The first violation with each fingerprint, without its proof and explanation. */
+/**
+ * Keeps the first violation with each fingerprint, without its proof and explanation. Its checker is stored as `by`.
+ */
 function abridgeViolations(violations: readonly Violation[]) {
   const distinct = firstOfEach(violations, ({ fingerprint }) => fingerprint).slice(0, maxKeptPerChecker);
   return distinct.map(({ class: name, checker, message, key, operations, timeNs, fingerprint }) => {
@@ -115,7 +120,10 @@ export function withRecorded(
 const ofSameChecker = (results: readonly CheckerResult[], { checker }: CheckerResult): readonly CheckerResult[] =>
   results.filter((result) => result.checker === checker);
 
-/** Only the run knew whether the machine was to blame for a missed time bound, so its unknown result stands. */
+/**
+ * Whether a fresh result about a time bound must be dropped, because the run recorded "unknown" for the same checker.
+ * Only the run could see that a busy machine was to blame (downgrade.ts), so its result is the better one.
+ */
 function wasExcusedByRun(freshResult: CheckerResult, recorded: readonly CheckerResult[]): boolean {
   if (freshResult.isBoundByTime !== true) return false;
 
@@ -130,9 +138,10 @@ function isSuperseded(
   recorded: readonly CheckerResult[],
 ): boolean {
   const freshResults = ofSameChecker(fresh, recordedResult);
+  // A recorded violation is replaced only if the checker has found a violation again.
   if (recordedResult.valid === false) return freshResults.some(({ valid }) => valid === false);
 
   const hasRunAgain = freshResults.length >= ofSameChecker(recorded, recordedResult).length;
-  // The new check had a budget of its own, so it does not matter that the run's budget was too small.
+  // A recorded "unknown" is kept, unless its only reason was the checker's budget: the new check had its own budget.
   return hasRunAgain && recordedResult.unknown.every(({ code }) => code === "budget");
 }

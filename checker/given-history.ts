@@ -58,6 +58,7 @@ export type RecordedOperation<Functions extends FunctionTable<Functions> = AnyFu
 /** The accepted forms of a history. Operations read from a file count as recorded operations. */
 export type GivenHistory = HistoryDocument | readonly HistoryEvent[] | readonly RecordedOperation[];
 
+/** Whether the history is a document, which `readHistory` makes from a file, and not a plain list. */
 export function isDocument(history: GivenHistory): history is HistoryDocument {
   return !Array.isArray(history);
 }
@@ -113,13 +114,14 @@ export function operationsIn(history: GivenHistory, model?: AnyModel): readonly 
     throw new MalformedHistory(`event ${history.findIndex((item) => !("type" in item))}: \`type\` is missing`);
   }
 
-  // Only the functions of a built-in model are known to need a value.
+  // Minos knows which functions need an input or an output only for built-in models, so it checks only those.
   const isBuiltIn = model !== undefined && modelNamed(model.name) === model;
   const validator = new RecordValidator(isBuiltIn);
   const operations =
     events.length > 0
       ? operationsOf(events.map((event, index) => validator.toEvent(event, index)))
       : recorded.map((operation, index) => validator.toOperation(operation, index));
+  // A model with its own `partition` does not split the history by `key`, so a missing key does no harm there.
   if (model !== undefined && model.partition === undefined) validator.requireKeysOnAllOrNone();
 
   if (!isBuiltIn || model.register) return operations;
@@ -127,8 +129,8 @@ export function operationsIn(history: GivenHistory, model?: AnyModel): readonly 
 }
 
 /**
- * Clients report "there is nothing" in several ways. A dequeue that "fails" on an empty queue has in truth got an
- * answer, and a counter or a set that reads as null before its first add is 0 or empty.
+ * Gives the answer "there is nothing" one form. A dequeue that "fails" on an empty queue becomes a successful dequeue
+ * of null. A counter or a set that reads as null before its first add is taken to be 0 or the empty set.
  */
 function normaliseEmptyAnswer(operation: Operation, model: string): Operation {
   const { function: name, outcome, output } = operation;
@@ -154,7 +156,10 @@ const readFunctions: readonly unknown[] = ["get", "dequeue", "contains"];
 const isOutcome = (value: unknown): boolean => outcomes.some((outcome) => outcome === value);
 const quoteNames = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
 
-/** Names the required fields that an operation lacks, and the unknown ones that may be meant. Null if it lacks none. */
+/**
+ * Names the required fields that an operation lacks, or returns null if it lacks none. The text also names `extras`,
+ * the fields that Minos does not know, because one of them may be a missing field under another name.
+ */
 function describeMissingFields(fields: Fields, outcome: string, extras: readonly ExtraField[]): string | null {
   const mayBeOmitted = (name: string): boolean => name === "returnNs" && outcome === "info";
   const missing: string[] = requiredFields.filter((name) => fields[name] === undefined && !mayBeOmitted(name));
@@ -167,7 +172,8 @@ function describeMissingFields(fields: Fields, outcome: string, extras: readonly
 }
 
 /**
- * Describes an unknown field that contradicts the outcome, or that seems to hold the input or the output. Else null.
+ * Describes an unknown field (one of `extras`) that contradicts the outcome, or that seems to hold the input or the
+ * output, such as `result`. Returns null if there is no such field.
  */
 function describeMisleadingField(fields: Fields, outcome: string, extras: readonly ExtraField[]): string | null {
   if (outcome === "fail") return unclearDequeue(fields, knownFields);
@@ -190,11 +196,13 @@ function describeMisleadingField(fields: Fields, outcome: string, extras: readon
 class RecordValidator {
   /** What error messages call a record. */
   #recordNoun = "operation";
+  /** Whether any record so far has a key other than null. */
   #hasKeys = false;
   /** The index of the first record without the field `key`. */
   #firstWithoutKey: number | null = null;
   /** The name of the first unknown field that looks like a key. */
   #suspectedKeyField: string | null = null;
+  /** Watches the values of the unknown fields, to find one that behaves like a key. */
   readonly #keySuspects = new KeySuspects();
 
   constructor(private readonly isBuiltInModel: boolean) {}
@@ -263,8 +271,9 @@ class RecordValidator {
   }
 
   /**
-   * Call this after the last record. An operation whose key was forgotten would be judged apart from all others, and
-   * operations whose key has another name would all be judged as one object.
+   * Throws if only some records have a key, or if none has one and an unknown field looks like one. Call this after the
+   * last record. An operation whose key was forgotten would be judged apart from all others, and operations whose key
+   * has another name would all be judged as one object.
    */
   requireKeysOnAllOrNone(): void {
     if (this.#hasKeys && this.#firstWithoutKey !== null)

@@ -25,7 +25,7 @@ export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
       reasons.push(reasonWithEvidence("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
 
-  // A runner that was killed could not record why.
+  // If Minos itself was killed, it could not record a reason. The history then just lacks its `end` event.
   if (run.mode === "run" && !reachedEnd(run) && reasons.length === 0)
     reasons.push({ code: "interrupted", message: "the history ends in mid-run" });
   return reasons;

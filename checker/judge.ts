@@ -67,7 +67,7 @@ export interface JudgeInput extends Omit<Observed, "events">, Pick<Verdict, "not
   readonly recorded?: readonly CheckerResult[];
 }
 
-/** Only this many of the worst violations are told which faults and node events surrounded them. */
+/** Only this many of the worst violations get a description of the faults and node events around them. */
 const maxViolationsWithCircumstances = 20;
 
 /**
@@ -93,7 +93,7 @@ export function judge(input: JudgeInput): Verdict {
   const logs = decidedLogsOf(facts);
   const run: PackedRun = { ...facts, logs, isUnsettled: endsUnsettled(history) };
   const isRun = run.mode === "run";
-  // A run may have checkers that its user wrote, and none of them may change what the others see.
+  // A run may have checkers that its user wrote. Its data is frozen, so that none can change what the others see.
   if (isRun) freezeDeeply({ ...run, logs: null });
   const runChecker = (next: Checker): readonly CheckerResult[] => resultsOf(next, finishedRun(run));
 
@@ -107,11 +107,12 @@ export function judge(input: JudgeInput): Verdict {
   let strength: readonly Measure[] = [];
   const checkStrength = (): Result => {
     strength = [...measureStrength(run), ...safetyResults.flatMap(({ measures = [] }) => measures)];
-    // A run that ended early misses most requirements. The verdict names the cause of its end instead.
+    // A run that ended early misses most requirements. They are not listed, so that the verdict names why it ended.
     return resultOfReasons(endedEarly ? [] : missedRequirements(strength, run));
   };
   const strengthResults = runChecker({ name: "strength", check: checkStrength });
-  // Beside a violation or an early end, it does not matter which functions had no effect.
+  // Each function of the workload must have had an effect (strength/effects.ts), unless the run ended early or has a
+  // violation.
   const requiresEffects = !endedEarly && safetyResults.every(({ valid }) => valid !== false);
   const vacuityResults = runChecker({
     name: "vacuity",
@@ -187,8 +188,8 @@ function withMandatoryCheckers(
 }
 
 /**
- * No later event can undo a violation. So a checker that rejected a prefix of the history, and accepts the whole of
- * it, is wrong in one of the two answers. This adds an unknown result in that case.
+ * Adds an unknown result if a checker reported `liveViolation` during the run, and then accepted the whole history.
+ * No later event can undo a violation, so one of that checker's two answers is wrong.
  */
 function crossCheckWithLiveViolation(
   results: readonly CheckerResult[],
@@ -202,7 +203,10 @@ function crossCheckWithLiveViolation(
   return [...results, resultOf("prefix", [], undefined, [{ code: "checker-threw", message }])];
 }
 
-/** Collects every sign that the run did not test what it was meant to test. */
+/**
+ * Collects every sign that the run did not test what it was meant to test. `clientProblem` says how the client broke
+ * its contract, if it did. With `requiresEffects`, each function of the workload must have had an effect.
+ */
 function checkVacuity(run: PackedRun, clientProblem: UnknownReason | null, requiresEffects: boolean): Result {
   const { history } = run;
   const isRun = run.mode === "run";
@@ -220,7 +224,10 @@ function checkVacuity(run: PackedRun, clientProblem: UnknownReason | null, requi
   return withWarnings(resultOfReasons(reasons), ineffective?.warnings ?? []);
 }
 
-/** Says why work is missing. Only a run that reached its end is asked for each single fault, key and final read. */
+/**
+ * Says what the run has left undone. If it was cut short, or no operation succeeded, the reasons say only that. For a
+ * complete run, they name each single fault, key and final read that is missing.
+ */
 function whyIncomplete(run: PackedRun): readonly UnknownReason[] {
   const interruptions = interruptionsOf(run);
   if (!hasAnswer(run.history)) return [...interruptions, { code: "nothing-to-judge", message: nothingAnswered }];
@@ -250,7 +257,7 @@ function judgedConsistency(results: readonly CheckerResult[], promised: string |
   const consistency = isolationLevel ?? promised ?? "linearizable";
   if (consistency !== "linearizable") return consistency;
 
-  // "linearizable" is also the default of runs that never check it.
+  // "linearizable" is also the default of runs that never check it, so it is named only if its checker has run.
   return results.some(({ checker }) => checker === "linearizability") ? consistency : undefined;
 }
 

@@ -1,7 +1,8 @@
 // Chooses the checkers that judge a replicated system by more than the values that its clients saw.
 //
 // Each of them needs data that only some systems give: a bound for recovery, samples of each node's status, or the
-// nodes' decided logs. A run gets every checker whose data it has. The checkers themselves are in checkers/.
+// nodes' *decided logs*, which are the committed entries of a replicated log. A run gets every checker whose data it
+// has. The checkers themselves are in checkers/.
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
 import { checkAvailability } from "./checkers/availability.js";
@@ -56,7 +57,10 @@ function timeBoundChecker(name: string, check: () => CheckerResult): Checker {
   return { name, check: () => ({ ...check(), isBoundByTime: true }) };
 }
 
-/** If the system had not settled, a write that the logs lack may still exist, for example on a node that is down. */
+/**
+ * Checks that the decided logs hold every acknowledged write. If the system had not recovered by the end of the run, a
+ * missing write may still exist, for example on a node that is down. The result is then unknown, and no violation.
+ */
 function checkWritesAreLogged(run: PackedRun, logs: DecidedLogs): CheckerResult {
   const result = checkAcknowledged(run.history, logs);
   if (run.isUnsettled !== true) return result;

@@ -10,7 +10,10 @@ import type { TransactionOptions } from "./transactions/result.js";
 
 const nothingReadWarning = "no committed transaction has a read, so this verdict rests only on version numbers";
 
-/** Throws CertificateMismatch if the verifier refutes an answer, which is a bug in Minos. */
+/**
+ * Judges the transactions at the level of `options`. `warnings` come from the file's reader, and join the verdict.
+ * Throws CertificateMismatch if the verifier refutes an answer, which is a bug in Minos.
+ */
 export function transactionVerdict(
   history: TransactionHistory,
   options: TransactionOptions,
@@ -22,9 +25,11 @@ export function transactionVerdict(
     resultOf("isolation", [], undefined, [deadline.missedBy("the isolation checker")]);
   const { valid, violations, unknown } = result;
 
+  // The column `outcome` holds a small number for each transaction (see `outcomeCodes`).
   const countsByCode = [0, 0, 0];
   for (const code of history.outcome) countsByCode[code] = (countsByCode[code] ?? 0) + 1;
   const count = (outcome: Outcome): number => countsByCode[outcomeCodes[outcome]] ?? 0;
+  // The column `isWrite` has a 0 for each step that reads.
   const isValidWithoutReads = valid === true && !history.isWrite.includes(0);
 
   return {

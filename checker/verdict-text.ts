@@ -85,6 +85,7 @@ function warningsOfEvents(history: History): string[] {
 
 const maxNamedFaults = 5;
 
+/** Warns of the planned faults that had no effect, in a run that may be valid without them (see `toleratedMisses`). */
 function warningsOfMissedFaults({ faults }: PackedRun): string[] {
   const missed = toleratedMisses(faults).map(({ fault, kind }) => `${fault} (${kind})`);
   if (missed.length === 0) return [];

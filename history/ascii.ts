@@ -18,6 +18,7 @@ export const openVector = 0x5b;
 export const backslash = 0x5c;
 export const closeVector = 0x5d;
 export const caret = 0x5e;
+/** The letter "w". */
 export const w = 0x77;
 export const openMap = 0x7b;
 export const closeMap = 0x7d;

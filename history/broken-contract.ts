@@ -2,7 +2,7 @@
 //
 // A client's *contract* is to answer each operation with an outcome, within its time-out. The verdict must tell a
 // client that broke it from a system that failed. An operation has only one field for its error, so these texts serve
-// as codes of the history format. To reword one would change the verdicts of stored runs.
+// as codes of the history format. Do not reword them: the stored histories of earlier runs would get other verdicts.
 
 /** Prefixes of the errors for clients that broke their contract. */
 export const brokenContract = {
@@ -20,7 +20,10 @@ export function brokenContractIn(error: string): BrokenContract | null {
   return kinds.find((kind) => error.startsWith(brokenContract[kind])) ?? null;
 }
 
-/** Begins the error of an operation that was not sent, because the client's processes were starting or busy. */
+/**
+ * A client that is an external command runs as a pool of processes. This text begins the error of an operation that was
+ * not sent, because all of those processes were still starting or were busy.
+ */
 export const noProcess = "the client had no free process";
 
 /** Whether the operation may never have left the client, because its process had ended or was not ready. */

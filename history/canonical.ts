@@ -44,7 +44,7 @@ function printContainer(value: readonly JsonValue[] | Fields, print: (child: Jso
   if (Array.isArray(value) && value.every((item) => typeof item !== "object")) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map((item: JsonValue) => print(item)).join(",")}]`;
 
-  // No two fields have the same name.
+  // No two fields have the same name, so the comparison needs no case for equality.
   const fields = Object.entries(value as Fields).sort(([left], [right]) => (left < right ? -1 : 1));
   const printed = fields.map(([name, item]) => `${JSON.stringify(name)}:${print(item)}`);
   return `{${printed.join(",")}}`;

@@ -64,7 +64,8 @@ class Digest {
 
   #addObject(fields: { readonly [name: string]: JsonValue }): void {
     const names = Object.keys(fields);
-    // Most objects have one or two fields, and a call of `sort` would cost more than all the rest.
+    // The names must be in sorted order. Most objects have one or two fields, for which a call of `sort` would cost
+    // more than hashing them, so two names are just swapped if necessary.
     if (names.length > 2) names.sort();
     else if ((names[0] ?? "") > (names[1] ?? "")) names.reverse();
 

@@ -37,7 +37,10 @@ export const emptyReads = ["absent", "failed"] as const;
 export interface ReadOptions {
   /** Default `auto`: detected from the text. */
   readonly format?: HistoryFormat | SessionFormat | "auto";
-  /** Whether values are `[k v]`. Default: detected from the calls, or `unclear` if both fit. */
+  /**
+   * Whether each value of a Jepsen history is a pair `[key value]`, as with `jepsen.independent`. Default: detected
+   * from the calls. If both meanings fit, the document's `reading.keyed` is `unclear`.
+   */
   readonly keyed?: boolean;
   /**
    * The meaning of a cas that ends in `:fail` without an observed value.
@@ -48,7 +51,7 @@ export interface ReadOptions {
    */
   readonly failedCas?: "unknown-reason" | "mismatch";
   /**
-   * The meaning of a write's answer that differs from its call. Default: such a file is refused.
+   * What a write's completion means if its value differs from that of the call. Default: such a file is refused.
    * - `written`: the value that it wrote.
    * - `result`: the old value of a register, the new one of a counter, or whether a set changed.
    *   Of a lock or a queue: whether it succeeded, where nil, "" and numbers up to 0 say no.
@@ -127,9 +130,12 @@ export interface TransactionDocument extends TransactionsRead {
 export interface Ambiguity {
   /** What is unclear, and the options that settle it. A sentence without a full stop. */
   readonly problem: string;
-  /** The options that settle it. A user should give `options` if `when` is true, and `when` follows the word "if". */
+  /** The ways to settle it. Each makes the advice "give `options` if `when`", so `when` is a clause in words. */
   readonly choices: readonly { readonly when: string; readonly options: ReadOptions }[];
-  /** Reads the file in the second way. Absent if no model can judge that meaning. Only a violation is then in doubt. */
+  /**
+   * Reads the file in the second way. Absent if no model can judge that meaning. A valid verdict then stands, and a
+   * violation becomes unknown.
+   */
   readonly other?: () => HistoryDocument | MalformedHistory;
 }
 
@@ -143,16 +149,18 @@ export interface HistoryDocument {
   readonly model: string;
   readonly initial: JsonValue;
   readonly reading: Reading;
-  /** The events and operations, without an object for each. */
+  /** The events and operations in their compact form, which stores columns of numbers and no object for each. */
   readonly packed: History;
   /**
    * `events` and `operations` are unpacked at their first use, and take much memory. Spreading a document unpacks both.
    */
   readonly events: readonly HistoryEvent[];
   readonly operations: readonly Operation[];
+  /** The file's last line if a crash has cut it short, and otherwise null. */
   readonly torn: TornLine | null;
   /** Locates an event of `events` in the text. */
   readonly placeOf: (event: number) => TextPlace;
+  /** Present if the file can be read in two ways. */
   readonly ambiguity?: Ambiguity;
   /** Whether the file is the history.edn of a run of Minos whose verdict was unknown or a violation. */
   readonly isRunNotValid?: boolean;

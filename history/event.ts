@@ -20,7 +20,7 @@ export interface HeaderEvent {
   readonly model: string;
   /** The consistency model that the run required. */
   readonly consistency?: string;
-  /** The name of the system's own checker, without which the run cannot be valid. */
+  /** The name of a checker that the system under test brought to the run. Only with its result can the run be valid. */
   readonly systemChecker?: string;
   /** Initial value of every key. */
   readonly initial: JsonValue;
@@ -48,14 +48,16 @@ export interface InvokeEvent {
   readonly type: "invoke";
   readonly time: TimeNs;
   readonly process: number;
+  /** The client thread, which stays the same when an `info` gives the client a new process number. */
   readonly thread: number;
+  /** The node to which the request is sent. Null if that is unknown, or if the client chooses it. */
   readonly node: string | null;
   readonly function: string;
   readonly key: JsonValue;
   readonly input: JsonValue;
-  /** The scheduled start. Latency is measured from here, so that stalls are not hidden. */
+  /** When the call was due by the load's rate. Latency measured from here includes the wait for a free client. */
   readonly intended?: TimeNs;
-  /** `final-read` for the reads of the quiet phase. */
+  /** The phase in which the call was made. The checkers look only for `final-read`. */
   readonly phase?: Phase;
 }
 
@@ -68,9 +70,9 @@ export interface CompleteEvent {
   readonly key: JsonValue;
   readonly output: JsonValue;
   readonly error?: string;
-  /** Attempts made, at least 1 unless nothing was sent. */
+  /** How often the client sent the request. 0 if it was never sent. */
   readonly attempts?: number;
-  /** The system's own log index. The index is only for people, and never affects a verdict. */
+  /** The operation's index in the system's own replicated log. It is only for people, and never affects a verdict. */
   readonly systemIndex?: number;
 }
 
@@ -103,9 +105,9 @@ export type FaultStage = "requested" | "confirmed-on" | "heal-requested" | "conf
  */
 export type FaultSpec = {
   readonly kind: string;
-  /** Faults with the same series count as one disturbance. */
+  /** A name that related faults share, such as the repeated cuts of a flapping link. They count as one disturbance. */
   readonly series?: string;
-  /** Only a step of a sequence of overlapping faults has this offset from the first step. */
+  /** Only in a *step*, which is one of a scripted sequence of overlapping faults: its time after the first step. */
   readonly start_ms?: number;
 };
 
@@ -120,8 +122,8 @@ export interface FaultEvent {
   /** The fault as planned. */
   readonly spec: FaultSpec;
   /**
-   * The nodes that the fault hit, or the directions of links, written "n1>n2". A role such as "leader" is resolved
-   * here.
+   * The nodes that the fault hit, or the directions of links, written "n1>n2". Where the plan names a role, such as
+   * "leader", this names the node that had the role.
    */
   readonly targets: readonly string[];
   /** What was observed at the target. */

@@ -30,6 +30,7 @@ import {
   type ShapesOf,
 } from "./shape.js";
 
+/** The shape of the field `extra`, which holds any further measurements. */
 const extra = optional(recordOf(isPresent));
 
 const fileChangeShape = object<FileChange>({
@@ -39,7 +40,10 @@ const fileChangeShape = object<FileChange>({
   bytes: isInteger,
 });
 
-/** What a disk answers to a power cut: the fate of an unsynced marker file, and the files that the cut has changed. */
+/**
+ * What a disk reports after a power cut. `marker` is the fate of a file that Minos wrote and did not sync, to prove
+ * that the cut loses such data. `files` are the node's files that the cut has changed.
+ */
 export const cutResultShape = object({ marker: oneOf(["lost", "kept"]), files: listOf(fileChangeShape) });
 
 const powerCutShape = object<PowerCutRecord>({
@@ -96,7 +100,7 @@ export const nodeDetailShapes: ShapesOf<NodeDetails> = {
     group: isInteger,
     from: isString,
     to: isString,
-    // The ballots are only shown, and a description in JavaScript may well report them as numbers.
+    // Any value passes, because the ballots are only displayed, and a user's system module may report them as numbers.
     from_ballot: optional(isPresent),
     to_ballot: optional(isPresent),
   }),

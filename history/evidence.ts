@@ -67,7 +67,7 @@ export type NodeEvidence = {
   readonly files?: readonly FileChange[];
   /** The file that Minos has damaged while the node was stopped. */
   readonly damage?: FileDamage;
-  /** At the end of a damage: whether the node refused to serve from the damaged files. */
+  /** In the last event of a fault that damages a file: whether the node refused to serve from the damaged files. */
   readonly refused_damage?: boolean;
   /** Whether the node's clock stayed within the error that the system says it tolerates. */
   readonly clock_is_tolerated?: boolean;
@@ -119,7 +119,7 @@ export type FileDamage = {
   readonly path: string;
   /** What Minos did to the file, in words. */
   readonly change: string;
-  /** Whether the node had stopped starting before this damage, so that its next start says nothing about it. */
+  /** Whether the node already failed to start before this damage. Its next start then says nothing about this one. */
   readonly was_down: boolean;
 };
 
@@ -128,7 +128,7 @@ export type FileDamage = {
  * cannot show a missing fsync unless the node wrote a file before it, and read that file again afterwards.
  *
  * The disk may be on another machine, with another clock. So the record has ages and no times. Each age counts back
- * from the moment at which the record was asked for, and is null if there was no such write.
+ * from the moment at which the record was asked for. The age of a write is null if there was no such write.
  */
 export type PowerCutRecord = {
   /** The age of the cut. */
@@ -137,8 +137,8 @@ export type PowerCutRecord = {
   readonly written_ms_ago: number | null;
   /** The age of the last change of a file that the node read again after the cut. */
   readonly read_back_ms_ago: number | null;
-  /** The same age for the files that the cut left torn or with zeros. */
+  /** Like `read_back_ms_ago`, but only for the files that the cut left torn or filled with zeros. */
   readonly torn_read_back_ms_ago: number | null;
-  /** Whether the node created or renamed a file while the cut watched for unsynced names. */
+  /** Whether the node created or renamed a file while Minos was tracking which directory entries were not synced. */
   readonly had_new_names: boolean;
 };

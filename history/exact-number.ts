@@ -1,7 +1,10 @@
 // Gives each number one text, so that equal numbers are equal however a file writes them, and different numbers stay
 // different even if a double cannot tell them apart.
 
-/** A number with more zeros than this keeps its exponent, and a longer one is not converted. */
+/**
+ * Keeps a huge number from taking much time or memory. A text with more characters is not normalised, and a number
+ * with a larger exponent keeps the form `1e999` instead of being written out.
+ */
 const maxDigits = 400;
 
 /**
@@ -50,6 +53,7 @@ function normaliseDecimal(whole: string, fraction: string, power: number): strin
   if (digits === "") return "0";
   if (Math.abs(exponent) > maxDigits) return `${digits}e${exponent}`;
   if (exponent >= 0) return digits + "0".repeat(exponent);
+  // The exponent is negative, so its size is the number of digits behind the point. At least one must stand before it.
   const padded = digits.padStart(1 - exponent, "0");
   return `${padded.slice(0, exponent)}.${padded.slice(exponent)}`;
 }

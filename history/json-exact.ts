@@ -17,7 +17,7 @@ export interface Inexact {
 /** One token of valid JSON: a string, a number, a punctuation mark or a literal. */
 const jsonToken = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|[[\]{}:,]|true|false|null/g;
 
-/** Whether a decimal number maps to a double that no other number maps to. */
+/** Whether a double holds this decimal number so exactly that it prints as the same number again. */
 export function isExactNumber(text: string): boolean {
   return String(Number(text)) === text || doubleOf(exactNumber(text)) !== null;
 }
@@ -34,14 +34,15 @@ function isWithinDepth(value: unknown, maxDepth: number): boolean {
  * `depth` is the number of lists and objects that enclose the text.
  */
 export function inexactJson(text: string, value: unknown, depth = 0): Inexact | null {
-  // The fast path: a value that prints as its text, apart from spaces, was read exactly. Printing a deep value could
-  // overflow the stack.
+  // The fast path: if the value prints as its text, apart from spaces, it was read exactly. A deeply nested value is
+  // not printed, because that could overflow the stack. A short text cannot be nested deeply.
   const isShallow = text.length < maxJsonDepth || isWithinDepth(value, maxJsonDepth - depth);
   const printed = isShallow ? JSON.stringify(value) : "";
   if (printed === text || printed === text.replaceAll(" ", "")) return null;
 
   // For each open object, the names of its fields so far. An open list has null.
   const openContainers: (Set<string> | null)[] = [];
+  // The token before the current one. At a colon, that is the name of a field.
   let previous = "";
   let previousOffset = 0;
   for (const match of text.matchAll(jsonToken)) {

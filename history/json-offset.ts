@@ -6,6 +6,7 @@ const whitespace = /[ \t\r\n]*/y;
 /** A string, a number, `true`, `false` or `null`. */
 const scalar =
   /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
+/** A string, as in `scalar`. */
 const fieldName = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 
 /** The offset of the first unexpected token, or the text's length if it ends too early. */
@@ -15,6 +16,7 @@ export function jsonErrorOffset(text: string): number {
   /** What may come next. "comma" follows a complete value, where the end of its container may come too. */
   let expected: "value" | "value or ]" | "name" | "name or }" | "colon" | "comma" = "value";
   let offset = 0;
+  /** If the pattern matches at `offset`, moves past the match and returns true. */
   const consume = (pattern: RegExp): boolean => {
     pattern.lastIndex = offset;
     if (!pattern.test(text)) return false;
@@ -26,6 +28,7 @@ export function jsonErrorOffset(text: string): number {
     consume(whitespace);
     const character = text.charAt(offset);
     const container = stack.at(-1);
+    // The outermost value is complete, so whatever follows is the error.
     if (expected === "comma" && container === undefined) return offset;
 
     const closesContainer =

@@ -3,8 +3,8 @@
 // Unknown fields are kept, unless they contradict their event. A *torn* last line, which a crash has cut short, is
 // reported and dropped. Any other problem is an error with a line and a column.
 //
-// A line is read in one of two ways. The slow way parses and validates it, and makes a `LinePattern` of its shape. The
-// fast way only matches a later line against these patterns.
+// A line is read in one of two ways. The slow way parses and validates it, and makes a `LinePattern`, which remembers
+// the names and types of its fields. The fast way only matches a later line against these patterns.
 import { historyDocument, type HistoryDocument, type Reading, type ReadOptions, type TornLine } from "./document.js";
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import { checkEvent, checkHeader, type Timed } from "./event-shape.js";
@@ -26,13 +26,15 @@ export function formatEvent(event: HistoryEvent): string {
 }
 
 /**
- * To a queue's model, a dequeue that "failed" because the queue was empty has succeeded. Other events stay as they are.
+ * If `model` is a queue, turns a dequeue that "failed" because the queue was empty into a successful dequeue of null.
+ * Returns any other event as it is.
  */
 export function normaliseEmptyDequeue<Event extends HistoryEvent>(event: Event, model: string): Event {
   const isEmpty = event.type === "fail" && foundQueueEmpty(model, event.type, event);
   return isEmpty ? { ...event, type: "ok", output: null } : event;
 }
 
+/** Where the event with this index stands in the file. Each event has one line. */
 const placeOf = (event: number) => ({ line: event + 1, column: 1 });
 
 /** The number of patterns is limited, because each line that fits none has to be tried against all. */
@@ -71,7 +73,8 @@ export function readJsonLines(source: Source, options: ReadOptions = {}): Histor
     warnings: [...tornWarnings, ...unjudged.warnings],
   });
 
-  // The packed history lacks unknown fields. So a caller that asks for the events gets them from the file again.
+  // The compact `History` does not store fields that Minos does not know. So if a caller asks for `events`, the file is
+  // parsed a second time.
   let events: readonly HistoryEvent[] | null = null;
   const get = (): readonly HistoryEvent[] => {
     events ??= parseEvents(source, packed.events.length, model).with(0, header);
@@ -96,20 +99,26 @@ function parseEvents(source: Source, count: number, model: string): readonly His
   return events;
 }
 
+/** Reads a file part by part, and holds what it has found so far. */
 class Reader {
   readonly packed = new History();
   header: HeaderEvent | null = null;
   torn: TornLine | null = null;
-  /** Collects the fields that no checker judges. Null once a phase event shows that Minos itself wrote the file. */
+  /**
+   * Collects the fields that no checker judges, to warn of them. Set to null at the first phase event, because only
+   * Minos writes those, and its own files need no such warning.
+   */
   unjudged: Unjudged | null;
   /**
-   * The error for the first call or completion without a partner. Reading goes on, because a malformed line outranks
-   * it.
+   * The error for the first call or completion that cannot be paired. It is thrown only at the end, because a malformed
+   * line anywhere in the file is the more basic mistake, and is reported instead.
    */
   pairingError: MalformedHistory | null = null;
   /** The number of the last line that was read. */
   line = 0;
+  /** The time of the last event. */
   #lastNs = Number.MIN_SAFE_INTEGER;
+  /** A view of the part that is being read, through which patterns compare four bytes at once. */
   #view: DataView = new DataView(new ArrayBuffer(0));
   readonly #pairing = new Pairing(placeOf);
   readonly #patterns: LinePattern[] = [];
@@ -129,8 +138,8 @@ class Reader {
   }
 
   /**
-   * Returns where the next line begins. Null if the line fits no pattern, or has a problem that the slow way must
-   * report.
+   * The fast way. Reads the line at `start`, and returns where the next one begins. Returns null if the line fits no
+   * pattern, or has a problem that the slow way must report.
    */
   #readByPattern(bytes: Buffer, start: number): number | null {
     for (const pattern of this.#patterns) {
@@ -148,13 +157,13 @@ class Reader {
     return null;
   }
 
-  /** Returns where the next line begins. */
+  /** The slow way. Reads the line at `start`, and returns where the next one begins. Throws MalformedHistory. */
   #readByParsing(bytes: Buffer, start: number): number {
     const newline = bytes.indexOf("\n", start);
     const place = { line: this.line, text: bytes.toString("utf8", start, newline === -1 ? undefined : newline) };
     const { line, text } = place;
 
-    // No proper prefix of an object is valid JSON, so a last line that parses lacks only its newline.
+    // A last line without a newline is torn only if it does not parse, because an object that is cut short never does.
     if (newline === -1 && !isJsonText(text)) {
       this.torn = place;
     } else if (text.trim() === "") {
@@ -175,7 +184,8 @@ class Reader {
   }
 
   /**
-   * Keeps the pattern of a valid event, unless that does not even match its own line, for example because of spacing.
+   * Makes a pattern from a valid event, for later lines. The pattern is dropped if it does not even match the event's
+   * own line, for example because that has unusual spaces.
    */
   #learnPattern(event: Timed, bytes: Buffer, start: number): void {
     if (this.#patterns.length >= maxPatterns) return;
@@ -183,7 +193,10 @@ class Reader {
     if (pattern !== null && pattern.read(bytes, this.#view, start) !== null) this.#patterns.push(pattern);
   }
 
-  /** `mayHaveExtras` is false if the event is known to have no fields that Minos does not know. */
+  /**
+   * Pairs the event and adds it to the history. *Extras* are fields that Minos does not know. `mayHaveExtras` is false
+   * if the event certainly has none.
+   */
   #append(recorded: Timed, mayHaveExtras: boolean): void {
     const event = normaliseEmptyDequeue(recorded, this.options.model ?? this.header?.model ?? "");
     const fields = event as unknown as Fields;

@@ -22,8 +22,12 @@ const maxFastDepth = 8;
 /** The bytes of `null`, read as one little-endian word. */
 const nullWord = Buffer.from("null").readInt32LE(0);
 
-/** The text before a field's value, such as `"time":`, cut into words, because four bytes compare as fast as one. */
+/**
+ * The text before a field's value, such as `"time":`. It is cut into *words* of four bytes, each read as one integer,
+ * because comparing two integers is as fast as comparing two bytes.
+ */
 interface Label {
+  /** The length in bytes. */
   readonly length: number;
   readonly words: readonly number[];
   /** The last four bytes, which may overlap the words before them. */
@@ -36,10 +40,13 @@ function labelOf(name: string): Label {
   return { length: bytes.length, words, lastWord: bytes.readInt32LE(bytes.length - 4) };
 }
 
-/** One field of a pattern, and the values that are as valid in it as the one of the original line. */
+/**
+ * One field of a pattern. The *original line* is the validated line from which the pattern was made. The `accepts…`
+ * flags say which other values are certainly valid in this field too, and so need no validation.
+ */
 interface PatternField {
   readonly label: Label;
-  /** The index at which `read` stores the field's value. */
+  /** The index in `#values` at which `read` stores the field's value. */
   readonly slot: number;
   /** The value in the original line, which is always accepted. */
   readonly originalValue: unknown;
@@ -57,7 +64,10 @@ export class LinePattern {
   /** The values of the line that is being read, in the order of `knownEventFields` and then of `extras`. */
   readonly #values: unknown[] = knownNames.map(() => undefined);
 
-  /** The pattern of a valid call or completion. Null for other events, and for odd names of fields. */
+  /**
+   * The pattern of a valid call or completion. Null for other events, and if a field is named `__proto__`, which cannot
+   * be assigned, or has an empty name, which is shorter than one word.
+   */
   static of(event: Fields): LinePattern | null {
     const isOfClient = ["invoke", ...outcomes].includes(String(event["type"]));
     const hasOddName = Object.hasOwn(event, "__proto__") || "" in event;
@@ -83,6 +93,7 @@ export class LinePattern {
   read(bytes: Buffer, view: DataView, start: number): Fields | null {
     let offset = start;
     for (const field of this.#fields) {
+      // The first field follows the opening brace, and each other a comma.
       if (bytes[offset] !== (offset === start ? ascii.openMap : ascii.comma)) return null;
       offset++;
       if (bytes[offset] === ascii.space) offset++;
@@ -94,6 +105,7 @@ export class LinePattern {
       offset += length;
       if (bytes[offset] === ascii.space) offset++;
 
+      // Try the parsers from the fastest to the most general.
       const value =
         this.#parseScalar(bytes, offset) ?? this.#parseNested(bytes, offset, 0) ?? this.#parseAny(bytes, view, offset);
       const hasSameType =
@@ -111,7 +123,10 @@ export class LinePattern {
     return this.#toEvent();
   }
 
-  /** The object literal gives all events one hidden class in V8. Its order must be that of `knownEventFields`. */
+  /**
+   * Makes an event from `#values`. One object literal gives all events the same layout in V8, which keeps reading them
+   * fast. The order of its fields must be that of `knownEventFields`.
+   */
   #toEvent(): Fields {
     const values = this.#values;
     const event: Record<string, unknown> = {
@@ -152,7 +167,7 @@ export class LinePattern {
     this.end = offset;
     if (offset === start) return undefined;
 
-    // A fraction or an exponent may follow the digits.
+    // If anything else follows the digits, such as a fraction or an exponent, the number is left to `#parseAny`.
     const next = bytes[offset];
     const isComplete = next === ascii.comma || next === ascii.closeMap || next === ascii.closeVector;
     const hasLeadingZero = offset > start + 1 && bytes[start] === ascii.zero;
@@ -171,6 +186,7 @@ export class LinePattern {
     }
     this.end = offset + 1;
 
+    // Another string with the same hash may be in the cache, so compare the bytes.
     const cached = stringCache[hash] ?? "";
     let matched = 0;
     while (matched < cached.length && cached.charCodeAt(matched) === bytes[start + matched]) matched++;
@@ -213,9 +229,11 @@ export class LinePattern {
 
   /** Parses any value that is exact JSON (see json-exact.ts), by finding its end and calling JSON.parse. */
   #parseAny(bytes: Buffer, view: DataView, start: number): unknown {
+    // `null` is so common that it is recognised without JSON.parse.
     this.end = start + 4;
     if (this.end <= bytes.length && view.getInt32(start, true) === nullWord) return null;
 
+    // The value ends at the first comma or closing brace that is outside of all strings and brackets.
     let offset = start;
     let depth = 0;
     let isInString = false;

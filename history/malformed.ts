@@ -61,7 +61,7 @@ export function withEarlierMistakes<Result>(read: () => Result, check: () => voi
   throw result;
 }
 
-/** A problem may quote a token, which can be as long as the file. */
+/** Cuts the middle out of a long message. A message may quote a token, and that can be as long as the file. */
 function shortened(problem: string): string {
   return problem.length <= 1000 ? problem : `${problem.slice(0, 200)}…${problem.slice(-200)}`;
 }

@@ -2,7 +2,7 @@
 // leader and assertions. The field `what` decides which `detail` an event has.
 import type { TimeNs } from "./operation.js";
 
-/** Why the end of a node need not be its own fault. Such an end makes a verdict unknown, and is no crash. */
+/** Why something outside of a node may have ended it. Such an end is no crash, and makes the verdict unknown. */
 export type OutsideCause = {
   /** A cause of an unknown verdict, such as `disk-full`. `checker/common/causes.ts` lists them. */
   readonly cause: string;
@@ -11,15 +11,18 @@ export type OutsideCause = {
 };
 
 /**
- * What can become of an assertion in a system's own code. An assertion is `declared` before any node has come to it, or
- * `unmet` if it should hold at some time. It is `reached` when it has held.
- * A failure is `excused` where a panic would be no crash either, such as after damage to the node's files.
+ * The states of an assertion in a system's own code.
+ * - `declared`: the system has announced the assertion, and no node has come to it yet.
+ * - `unmet`: the assertion should hold at least once, and has not so far.
+ * - `reached`: it has held.
+ * - `failed`: it has not held, which is a violation.
+ * - `excused`: it has not held, but a correct node may fail it here, for example after damage to its files.
  */
 export const assertionStates = ["declared", "unmet", "reached", "failed", "excused"] as const;
 
 /** The detail of each kind of node event. */
 export interface NodeDetails {
-  /** A process of the node has started. Its incarnation changes at every start, even if the pid is reused. */
+  /** A process of the node has started. `incarnation` identifies this start, and differs even if the pid is reused. */
   readonly started: { readonly pid: number | null; readonly incarnation: string };
 
   readonly exited: {
@@ -29,6 +32,7 @@ export interface NodeDetails {
     readonly log_tail: readonly string[];
     /** The line of the log that shows a panic. */
     readonly panic?: string | undefined;
+    /** Present if the node may not be to blame for its end. */
     readonly unknown?: OutsideCause | undefined;
   };
 

@@ -25,7 +25,7 @@ export function openSource(path: string, onRead?: OnRead): Source {
 
 /**
  * Reads a stream to its end. The temporary file is unlinked at once, so it disappears however the process ends.
- * `onStored` follows the copying, and `onRead` the later reads of the copy.
+ * `onStored` is told the progress of the copying, and `onRead` that of the later reads of the copy.
  */
 function storeStream(fill: Fill, onRead?: OnRead, onStored?: OnRead): Source {
   const block = Buffer.allocUnsafe(blockBytes);
@@ -81,13 +81,14 @@ const gzipMagic = "1f8b08";
 export function gunzipIfPacked(source: Source, onRead?: OnRead): Source {
   if (bytesOf(source, 0, 3).toString("hex") !== gzipMagic) return source;
 
-  // Errors are read from `errored`. Without a listener, the event would end the process.
+  // Errors are read from `gunzip.errored` below. The empty listener only keeps an error event from ending the process.
   const gunzip = createGunzip().on("error", () => undefined);
   const { _handle: handle, _writeState: unused } = gunzip as unknown as ZlibInternals;
   let offset = 0;
   let isAtEnd = false;
 
   const fill: Fill = (target) => {
+    // The bytes of `target` that are still free.
     let room = target.length;
     while (room > 0 && !isAtEnd) {
       const input = bytesOf(source, offset, blockBytes / 8);
@@ -98,7 +99,8 @@ export function gunzipIfPacked(source: Source, onRead?: OnRead): Source {
       const [outputLeft = 0, inputLeft = 0] = unused;
       room = outputLeft;
       offset += input.length - inputLeft;
-      // If zlib leaves input although it has room for output, it takes the rest for padding.
+      // zlib has finished if it leaves room in the output, and either there is no more input, or it has refused some.
+      // It takes refused input for padding after the compressed data.
       isAtEnd = room > 0 && (input.length === 0 || inputLeft > 0);
     }
 
@@ -108,7 +110,10 @@ export function gunzipIfPacked(source: Source, onRead?: OnRead): Source {
   return storeStream(fill, onRead);
 }
 
-/** A crash may leave zeros between two members of a gzip file, and the history would silently end there. */
+/**
+ * Throws unless the rest of a gzip file, from `start` on, is padding of zeros. A gzip file may consist of several
+ * compressed members, and a crash may leave zeros between two. zlib stops there, and the later ones would be lost.
+ */
 function requireOnlyZerosFrom(start: number, source: Source): void {
   for (let offset = start; offset < source.size; offset += blockBytes)
     if (bytesOf(source, offset, blockBytes).some((byte) => byte !== 0)) throw damagedGzip("data follows its padding");

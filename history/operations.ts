@@ -34,7 +34,7 @@ export function operationsOf(
     const call = event.type === "header" ? null : pairing.take(event, position);
     if (call === null) continue;
 
-    // A completion replaces its open operation.
+    // A call adds its operation as indeterminate, and the completion replaces that entry.
     operations[call.index] =
       event.type === "invoke" ? operationOf(call, null, null) : operationOf(call, event as CompleteEvent, position);
   }
@@ -47,7 +47,9 @@ export class Pairing {
   readonly #open = new Map<number, OpenCall | undefined>();
   /** For each process that must not call again, the position of its `info`. */
   readonly #ended = new Map<number, number>();
+  /** The time of the last event. */
   #lastNs: TimeNs = Number.MIN_SAFE_INTEGER;
+  /** The number of calls so far, which is the index of the next operation. */
   #calls = 0;
 
   /** With `placeOf`, errors also name the line and the column. */

@@ -54,7 +54,7 @@ const deadlineIn = (timeMs: number): ReadDeadline => ({ timeMs, atMs: performanc
 let deadline: ReadDeadline | null = null;
 /** The time that a pipe or a device gets outside of `readWithin`. */
 const streamTimeMs = 60_000;
-/** The memory in use may grow by `maxBytes` above `fromBytes`. */
+/** The memory limit of the `readWithin` that is running: the memory in use may grow by `maxBytes` above `fromBytes`. */
 let memory = { maxBytes: Infinity, fromBytes: 0 };
 
 /**
@@ -98,7 +98,8 @@ export function withStream<Result>(path: string, use: (fill: Fill, status: Stats
   try {
     const status = fstatSync(descriptor);
     const readDeadline = deadline ?? (status.isFile() ? null : deadlineIn(streamTimeMs));
-    // A named pipe seems to be at its end until its writer comes. An inherited pipe already has its writer.
+    // Until a writer has opened a named pipe, a read returns 0 bytes, as it does at the end. So 0 bytes do not mean the
+    // end before the first data has come. An inherited pipe, such as the standard input, already has its writer.
     let awaitsWriter = status.isFIFO() && !inheritedPath.test(path);
 
     const fill: Fill = (target) => {
@@ -132,7 +133,8 @@ export function readBounded(path: string, maxBytes: number): Buffer {
     const parts: Buffer[] = [];
     let total = 0;
     while (Math.max(size, total) <= maxBytes) {
-      // The extra byte lets a regular file end within the first part, which then needs no copy.
+      // The first part is one byte larger than a regular file. So the file's end shows within it, and no parts have to
+      // be joined.
       const part = Buffer.allocUnsafe(parts.length === 0 ? size + 1 : mebibyte);
       const count = fill(part);
       parts.push(part);
@@ -156,9 +158,10 @@ function readAvailable(descriptor: number, target: Buffer): number | null {
   }
 }
 
+/** Sleeps synchronously, by waiting for a change of shared memory that never comes. */
 const sleepMs = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
-/** `guardLimits` looks at the clock and the heap only once in this many steps. */
+/** `guardLimits` looks at the clock and the heap only once for this many items, because looking is slow. */
 const stepsBetweenPolls = 4096;
 let stepsSincePoll = 0;
 
@@ -182,12 +185,13 @@ export function guardLimits(count = 1): void {
   stepsSincePoll = 0;
   guardTime();
 
-  // What was in use at the start may have been the garbage of an earlier history.
+  // The memory in use at the start may have included the garbage of an earlier history. Once that is collected, the
+  // starting point is lowered, so that this history does not get the freed memory on top of its limit.
   memory.fromBytes = Math.min(memory.fromBytes, heapInUse());
   if (exceededLimit(1) === null) return;
 
-  // Garbage must not count, so it is collected first. The rest must then fit into 80 % of the limit, or the next
-  // collection would follow at once.
+  // Garbage must not count, so it is collected first. The rest must then fit into 80 % of the limit. If it were allowed
+  // to come closer, nearly every later call would force another collection.
   setFlagsFromString("--expose-gc");
   runInNewContext("gc()");
   const exceeded = exceededLimit(0.8);
@@ -195,12 +199,15 @@ export function guardLimits(count = 1): void {
     throw new OutOfMemory(exceeded.maxBytes, "in memory, the history", `allow more with ${exceeded.option}`);
 }
 
-/** V8's heap limit includes the young generation, which keeps nothing for long. This is allowed for it. */
+/** V8's heap limit includes the young generation, which cannot hold a history. This is the estimate of its size. */
 const youngGenerationBytes = 192 * mebibyte;
 /** The heap counts as nearly full from this share of the old generation. */
 const nearlyFullShare = 0.8;
 
-/** The memory limit of which more than this share is used, with the option that raises it. Null if there is none. */
+/**
+ * Looks at two limits: that of `readWithin`, and the size of V8's heap. Returns the first of which more than `share` is
+ * used, with the option that raises it. Null if both have room.
+ */
 function exceededLimit(share: number): { readonly maxBytes: number; readonly option: string } | null {
   const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
   if (heapInUse() - memory.fromBytes > share * memory.maxBytes)
@@ -213,7 +220,8 @@ function exceededLimit(share: number): { readonly maxBytes: number; readonly opt
 }
 
 /**
- * The limit that the user has set with `--max-old-space-size`, or Infinity. V8 tells only the sum of both generations.
+ * The size in bytes of V8's old generation, if the user has set it with `--max-old-space-size`, and else Infinity. It
+ * is read from the flags, because V8 reports only the sum of the old and the young generation.
  */
 export function maxOldBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"]} ${process.execArgv.join(" ")}`;

@@ -45,7 +45,10 @@ export function readHistory(
   });
 }
 
-/** UTF-8 cannot encode half of a surrogate pair, and U+FFFD in its place could make two values equal. */
+/**
+ * Writes each half of a surrogate pair that stands alone as an escape, such as `\ud800`. UTF-8 cannot encode one, and
+ * replacing them all by U+FFFD could make two different values equal.
+ */
 function escapeLoneSurrogates(text: string): string {
   return text.replaceAll(/\p{Surrogate}/gu, (surrogate) => JSON.stringify(surrogate).slice(1, -1));
 }
@@ -63,7 +66,8 @@ function formatOf(source: Source): HistoryFormat {
   for (const { bytes } of partsOf(source)) {
     if (head.length - endOfBlank(head) < minHeadLength) head += bytes.toString();
     if (minosHeader.test(head)) break;
-    // The first operation in a log may come after any number of other lines.
+    // The first operation in a Jepsen log may come after any number of other lines, so every part is searched for one.
+    // The leading dot turns off the test of `isJepsenLog` that is only valid at the start of a file.
     if (bytes.includes("jepsen.") && isJepsenLog(`.${bytes.toString()}`)) return "jepsen-log";
   }
   return detectFormat(head);
@@ -85,7 +89,7 @@ export function detectFormat(text: string): HistoryFormat {
   if (isHistoryText(content)) return "jepsen-txt";
   if (isPorcupine(content)) return "porcupine";
   if (jsonObjectStart.test(content)) {
-    // Minos calls a field `function` that Jepsen calls `f`.
+    // JSON with the field `function`, which Jepsen calls `f`, or with a header, is in Minos' own format.
     const [firstObject = ""] = content.split("}", 1);
     return firstObject.startsWith("{") && /"(?:function|header)"/.test(firstObject) ? "jsonl" : "json";
   }

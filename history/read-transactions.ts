@@ -103,7 +103,7 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
   }
 
   if (format !== "edn" && format !== "json") return null;
-  // Only `readHistory` can sort events by time, and rename functions.
+  // Only `readHistory` can sort events by time or rename functions, so such a file is left to it.
   if (options.order === "times" || Object.keys(options.functions ?? {}).length > 0) return null;
   const meanings = meaningsByName(options.fields);
   const model = transactionModels.find((name) => name === options.model);
@@ -128,6 +128,10 @@ function formatOf(head: Buffer, text: string): ReadOptions["format"] | null {
   return format instanceof MalformedHistory ? null : format;
 }
 
+/**
+ * Reads a history in a session format. `read` parses the file into the `Sessions` that it gets. `defaultInitial` is the
+ * value with which registers begin in that format.
+ */
 function readSessions(
   options: ReadOptions,
   defaultInitial: 0 | null,
@@ -144,7 +148,8 @@ function readSessions(
 }
 
 /**
- * Reads the file of the option `transactionOrder`, which holds a map like `{3 100, 5 101}` or `{"3": 100, "5": 101}`.
+ * Reads the file of the option `transactionOrder`, such as `{3 100, 5 101}` or `{"3": 100, "5": 101}`. It maps the
+ * :index of a transaction's completion to the version of its writes, which gives their order.
  */
 function ranksIn(path: string): ReadonlyMap<number, Version> {
   try {

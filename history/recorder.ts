@@ -22,15 +22,17 @@ import { History, type Mutable } from "./table/history.js";
 /** Returns nanoseconds since the run began. It may repeat a value, but must never go back. */
 export type MonotonicClock = () => TimeNs;
 
+/** Exists only in types. It makes sure that a `ReceiveTime` comes from the recorder, and not from another clock. */
 declare const receiveTimeBrand: unique symbol;
 /** The time a reply arrived. Take it with `Recorder.receiveTime` before parsing the reply. */
 export type ReceiveTime = { readonly timeNs: TimeNs; readonly [receiveTimeBrand]: true };
 
+/** An event without its time. The conditional type applies `Omit` to each member of a union separately. */
 type Unstamped<T> = T extends { readonly time: TimeNs } ? Omit<T, "time"> : never;
 
 /** The *records* are what callers hand to the recorder: events without the fields that it adds, such as the time. */
 export type CallRecord = Omit<InvokeEvent, "type" | "time">;
-/** Unlike in the event, the optional fields may be given as undefined. */
+/** A completion without its time. Unlike in `CompleteEvent`, the optional fields may be given as undefined. */
 export type CompletionRecord = {
   readonly [Name in Exclude<keyof CompleteEvent, "time" | OptionalField>]: CompleteEvent[Name];
 } & {
@@ -46,17 +48,17 @@ export interface RecorderOptions {
   /** Where lines are written. With null, events stay only in memory. */
   readonly sink: AppendSink | null;
   readonly header: HeaderRecord;
-  /** No more than this many events are taken; the next throws. Default `maxEvents`. */
+  /** Recording more events than this throws RecorderMisuse. Default `maxEvents`. */
   readonly maxEvents?: number;
   /**
-   * Lets calls wait for a later write too, for at most 10 ms while events keep coming. That saves a system call for
-   * each operation.
-   * The file of a killed runner then lacks its last calls, but is still a true beginning of the history.
+   * Normally each call is written at once. With this option, a call within 10 ms of the last write is kept back, and is
+   * written together with a later event. That saves a system call for each operation. The file of a killed runner then
+   * lacks its last calls, but is still a true beginning of the history.
    */
   readonly isBatched?: boolean;
 }
 
-/** The limit of one run: 25 million operations take 2 GB of memory, and 7 GB of disk. */
+/** The most events of one run. That is 25 million operations, which take 2 GB of memory and 7 GB of disk. */
 export const maxEvents = 50_000_000;
 
 /** A clock of nanoseconds since this call, for real runs. */
@@ -76,7 +78,10 @@ export class RecorderMisuse extends Error {
   override readonly name = "RecorderMisuse";
 }
 
-/** JSON.stringify would write `{}` for every Map and null for NaN, and different values would look equal. */
+/**
+ * Throws RecorderMisuse unless the key and the value of the operation `name` are JSON. Otherwise JSON.stringify would
+ * write `{}` for every Map and null for NaN, and different values would look equal.
+ */
 function requireJson(name: string, key: unknown, value: unknown): void {
   const found = notJsonIn(key) ?? notJsonIn(value);
   if (found !== null) throw new RecorderMisuse(notJsonMessage(`the operation ${name}`, found));
@@ -101,9 +106,13 @@ export class Recorder {
   #unwritten = "";
   readonly #maxEvents: number;
   readonly #isBatched: boolean;
+  /** The clock's last reading before the last write. */
   #writtenAtNs: TimeNs = 0;
   readonly #listeners = new Set<(event: HistoryEvent) => void>();
-  /** By process. `clockNs` is the clock's own reading at the call, which may be earlier than the event's time. */
+  /**
+   * The open call of each process. `clockNs` is the clock's reading at the call. The event's time may be slightly
+   * later, because `#stamp` makes all times differ.
+   */
   readonly #openCalls = new Map<
     number,
     { readonly function: string; readonly key: JsonValue; readonly clockNs: TimeNs }

@@ -4,7 +4,10 @@ import type { PowerCutRecord } from "./evidence.js";
 import type { OutsideCause } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 
-/** The ways in which a relay breaks a connection. `cluster/relay/operation.ts` explains each of them. */
+/**
+ * The ways in which a *relay*, Minos' proxy between a client and a node, breaks a connection.
+ * `cluster/relay/operation.ts` explains each of them.
+ */
 export const breakages = [
   "answer-lost",
   "request-lost",
@@ -15,7 +18,7 @@ export const breakages = [
   "answer-withheld",
 ] as const;
 
-/** A fault of connections has broken the connection of one operation, and this is what its client did next. */
+/** A relay has broken the connection of one operation. This record says how, and what the client did next. */
 export type BrokenConnection = {
   /** The `index` of the operation. */
   readonly operation: number;
@@ -61,12 +64,12 @@ export interface RunnerDetails {
     readonly throttled_ms?: number;
     readonly throttled_periods?: number;
   };
-  /** Since the last look, a node has waited for a processor for much longer than it has run. */
+  /** Since Minos last sampled this node, it has waited for a processor for much longer than it has run. */
   readonly "node-starved": { readonly node: string; readonly waited_ms: number; readonly ran_ms: number };
-  /** So many operations were due while every client was busy, and were skipped. */
+  /** `count` operations were due while every client was busy, and were skipped. */
   readonly "dropped-arrivals": { readonly count: number };
 
-  /** No write was acknowledged in this time, so no fault began. */
+  /** The faults wait for the first acknowledged write. None came within `waited_ms`, so no fault began. */
   readonly "no-write": { readonly waited_ms: number };
   /** After a fault was over, these nodes gave no answer and these groups accepted no write for this long. */
   readonly "not-settled": {
@@ -74,9 +77,12 @@ export interface RunnerDetails {
     readonly groups: readonly number[];
     readonly waited_ms: number;
   };
-  /** Under a weak consistency model, the replicas did not converge in time (`missed`), or did not have to (`off`). */
+  /**
+   * Under a weak consistency model, the replicas should agree by the end of the run. They did not in time (`missed`),
+   * or the plan did not require it (`off`).
+   */
   readonly convergence: { readonly outcome: "missed" | "off" };
-  /** The digests of these nodes were compared after the final reads. */
+  /** After the final reads, Minos compared hashes of the data of these nodes. */
   readonly "replicas-compared": {
     readonly nodes: readonly string[];
     /** Why some replicas were not compared. The field is absent if all were. */
@@ -97,7 +103,10 @@ export interface RunnerDetails {
   readonly "live-violation": { readonly key: JsonValue; readonly message: string };
   /** A simulated system has violated one of its own invariants. */
   readonly "violated-invariant": { readonly invariant: string; readonly message: string };
-  /** The cluster was paused at a violation, so that a person could inspect it. */
+  /**
+   * The cluster was paused at a violation, so that a person could inspect it. Both times count from the detection of
+   * the violation: until all nodes were paused (null if one never was), and until they were released.
+   */
   readonly frozen: { readonly all_paused_after_ms: number | null; readonly held_ms: number };
 
   /** An entry of the nemesis in a file of Jepsen, with its `:f`, `:type` and `:value`. Minos has not confirmed it. */

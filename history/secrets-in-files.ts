@@ -2,8 +2,7 @@
 //
 // The shared files must still work. So a secret is not replaced by stars, but by a *stand-in* of the same form, which
 // is the same in every file. `hideInFile` registers the secrets of a file with secrets.ts, and `withStandIns` replaces
-// them.
-// The patterns are heuristics, built from the named pieces below.
+// them. The patterns are heuristics, built from the named pieces below.
 import {
   commonWord,
   hiddenSecrets,
@@ -22,12 +21,18 @@ const bareValue = String.raw`(?!-)([^\s"'<&](?:[^\s"'<&]|&(?!&|[\w;-]+=))*?)(?=[
  * Like `bareValue`, but no further word may follow on the line. Otherwise "password: see the manual" would be a secret.
  */
 const bareValueAtLineEnd = String.raw`${bareValue}(?=[,;}\]"'<]|[ \t]*(?:[#\\\r-]|$))`;
-/** Captures the content of a string literal, after its opening quote. */
+/**
+ * Captures the content of a string literal, after its opening quote. It must not begin with a space, `+`, `,` or `)`,
+ * because the quote before those has most likely closed a string.
+ */
 const stringContent = String.raw`(?![\s+,)])([^"'\n]+)`;
 /** What stands between a name and a literal: an operator such as `=`, perhaps a type or a YAML anchor, and a quote. */
 const assignment = String.raw`["'\]]{0,2}(?::? \w+(?= =))?\s*(?::=|=>|[:=]|\?\?|\|\||value=)\s*(?:&\w+ )?b?["']`;
 
-/** Each form has two groups: what announces a secret, and the secret. In code, only a literal can be one. */
+/**
+ * The forms of secrets in source code, where only a literal can be one. Each pattern has two capturing groups: the text
+ * that announces a secret, and the secret.
+ */
 const formsInCode = [
   // password = "…", and SQL's IDENTIFIED BY '…'
   String.raw`(${secretName}${assignment}|identified by ')${stringContent}`,
@@ -40,6 +45,7 @@ const formsInCode = [
   // The value of an Authorization header
   String.raw`(\bbearer |authorization\W{1,4}basic )([\w+/=.-]{8,})`,
 ];
+/** The forms of secrets in configuration files, where values also appear without quotes. */
 const formsInConfiguration = [
   ...formsInCode,
   // PASSWORD=…, ${PASSWORD:-…} and <password>…
@@ -49,9 +55,11 @@ const formsInConfiguration = [
   // --password …, also as two items of a list
   String.raw`((?=--)${secretName}["']?,?\s+(?:- )?["']?)${bareValue}`,
 ];
+/** A secret inside a string such as "host=db password=…". It has the same two groups as the forms above. */
 const inConnectionString = new RegExp(`(${secretName}=)${bareValue}`, "gi");
-/** A variable, a template, an alias or a list of YAML, a version, or a path. */
+/** Matches values that are no secret: a variable, a template, an alias or a list of YAML, a version, or a path. */
 const notASecret = /^(?:[$<{[%*&|>=?]|[~^]?\d+\.\d+\.|\.{0,2}\/[a-z][\w.-]*\/|\.\/)/;
+/** The name under which the content of a PEM key is registered and reported. */
 export const privateKey = "a private key";
 
 /** A quoted string on one line. */
@@ -60,6 +68,7 @@ const quotedString = /(["'`]).*?\1/g;
 const wholeFileSecret = /^(?:[^\s={<]{6,}|[\w+/\r\n]{64,})=*\s*$/;
 /** Captures the body of a private key in PEM format, whose line breaks may be written as `\n`. */
 const pemBody = /BEGIN [\w ]*PRIVATE KEY[\w ]*-----((?:(?:\\n|\s)+[\w+/][\w+/=:,-]*)+)/g;
+/** One line of such a body. It must not begin with the `n` of a written `\n`. */
 const base64Line = /(?<!\\)[\w+/]{16,}=*/g;
 
 /** Registers the secrets of a file that have a telling name or a known form, so that they are masked from now on. */
@@ -69,7 +78,7 @@ export function hideInFile(text: string, isCode: boolean): void {
   const strings = text.match(quotedString) ?? [];
   const matchesInStrings = strings.flatMap((string) => [...string.matchAll(inConnectionString)]);
   for (const [, before = "", value = ""] of [...matches, ...matchesInStrings]) {
-    // A short value of `sort_key` names some data, and a short value of `encrypt` is a setting.
+    // A short value of a name such as `sort_key` names some data, and one of `encrypt` is a setting. Neither is hidden.
     const isShortSetting = /(?:[_-]key|encrypt)\W*$/i.test(before) && value.length < 12;
     if (!isShortSetting && !isPlainValue(value) && !notASecret.test(value)) hide(value, before);
   }
@@ -84,8 +93,8 @@ export function hideInFile(text: string, isCode: boolean): void {
 }
 
 /**
- * Values that a stand-in would break: the word "secret", a URL with a user, a template, or a list of addresses.
- * A password inside such a value is hidden, and replaced, by itself.
+ * Matches values that stay as they are, because a stand-in would break the file: the word "secret", a URL with a user,
+ * a template, or a list of addresses. A password inside such a value is registered separately, and is replaced.
  */
 const structuredValue = /^secret$|:\/\/\S*@|\$\{|^(?:[\w.=@/:-]+:\d{2,5}(?:,|$)){2,}$/;
 
@@ -101,7 +110,7 @@ const base64Key = /^()([\da-z+/]{20,}=*)$/i;
 export function standInOf(value: string): string {
   if (commonWord.test(value) || readableValues.has(value) || structuredValue.test(value)) return value;
 
-  // The number keeps different secrets different.
+  // Each secret gets its position in the registry as a number, so that different secrets get different stand-ins.
   const number = String([...hiddenSecrets.keys()].indexOf(value) + 1);
   const [, prefix = "", key] = hexKey.exec(value) ?? base64Key.exec(value) ?? [];
   if (key === undefined) return `Masked_${number}`;

@@ -5,30 +5,37 @@
 // `hide`, and it is then masked wherever it appears. Besides, the common forms of credentials, such as `password=…`,
 // are masked by their form. The registry is global to the process.
 
-/** A name such as `TOKEN_FILE` or `--auth-mode` only says something about a secret. */
+/**
+ * Matches the end of a name that is about a secret and does not hold one, as in `TOKEN_FILE` or `--auth-mode`.
+ * `secretWord` must not be followed by this.
+ */
 const aboutSecret = String.raw`[\w-]{0,32}(?:file|path|dir|mode|method|type|ttl|timeout|[_-]ms)(?![\w-])`;
 /** A part of a name that announces a secret, such as "pass", "token" or "api_key", but not "bypass" or "author". */
 export const secretWord = String.raw`(?:(?<!by)pass(?:w|phrase|code|(?![a-z]))|pwd|secret|token|credential|auth(?!or(?!iz))|(?:api|access|private|[_-])key(?![a-z]))(?!${aboutSecret})`;
 const secretName = new RegExp(secretWord, "i");
 
-/** Whether a name such as `DB_PASS` announces a secret. Other names may hold one too. */
+/** Whether a name such as `DB_PASS` announces a secret. False does not prove that the value is harmless. */
 export const isSecretName = (name: string): boolean => secretName.test(name);
 
 /**
- * Whether a value is a switch, a short duration, or a number that is too short for a PIN. No such value is a secret.
+ * Whether a value is a switch such as "on", or a number of up to three digits, perhaps with a unit of time. Such a
+ * value is never taken for a secret.
  */
 export const isPlainValue = (value: string): boolean =>
   /^(?:true|false|yes|no|on|off|enabled|disabled|none|null|auto|\d{1,3}(?:m?s|m|h)?)$/i.test(value);
 
 /**
- * Matches the placeholder of a secret that a rerun needs, such as `masked-1a2b3c4d`. Any other secret becomes `***`.
+ * Matches a placeholder such as `masked-1a2b3c4d`. It stands for a secret that is needed to repeat the run, and so must
+ * stay distinguishable from the others. Any other secret becomes `***`.
  */
 export const placeholder = /masked-[\da-f]{8}/g;
 
 /** Captures a credential: the rest of a quoted string, or else one word. */
 const credential = String.raw`((?<=')[^'\\\n][^'\n]*|(?<=")[^"\\\n][^"\n]*|[^\s'"&,;\\\x1b]+)`;
 
-/** Each form has two groups: what announces a credential, and the credential. */
+/**
+ * The forms of credentials. Each has two capturing groups: the text that announces a credential, and the credential.
+ */
 export const credentialForms: readonly RegExp[] = [
   // scheme://user:…@host
   String.raw`(://[^\s/:@]{0,256}:)([^\s/'"]{1,256})(?=@)`,
@@ -56,7 +63,7 @@ export const readableValues = new Set<string>();
 /** Matches every hidden value. Null if it must be built again, because a value was added. */
 let anyHiddenValue: RegExp | null = null;
 
-/** One secret may contain another, so the longer one must be replaced first. */
+/** The hidden values, the longest first. One secret may contain another, so the longer one must be replaced first. */
 export const hiddenLongestFirst = (): readonly (readonly [value: string, entry: HiddenValue])[] =>
   [...hiddenSecrets].sort(([left], [right]) => right.length - left.length);
 
@@ -64,11 +71,17 @@ export const hiddenLongestFirst = (): readonly (readonly [value: string, entry: 
 const escapeRegExp = (text: string): string =>
   text.replaceAll(/[^\w\s]/g, (character) => (character > "~" ? character : `\\${character}`));
 
-/** The passwords of examples, and the words of verdicts. A mask for them would garble commands and messages. */
+/**
+ * The passwords of examples, and the words of verdicts. Masking them everywhere would garble commands and messages, so
+ * such a secret is masked only behind its name.
+ */
 export const commonWord =
   /^(?:minos|test|admin|root|guest|user|password|example|postgres|mysql|redis|client|read|write|stale|lost|valid|unknown)$/i;
 
-/** The pattern for a value that appears without its name. The shorter the value is, the more it must stand alone. */
+/**
+ * The pattern that finds a value anywhere in a text, without its name. A value of fewer than 12 characters matches only
+ * if no letter or digit touches it, because it could be a part of an unrelated word.
+ */
 function patternOf(value: string): string {
   const isShortWord = /^[a-z]{1,11}$/i.test(value);
   // A short word is not masked inside a path, an option or a longer name.
@@ -86,8 +99,9 @@ function spellingsOf(value: string): readonly string[] {
 }
 
 /**
- * From now on, `value` is shown as `shown`. A short or common value is masked only behind the text `before`, such as
- * `PIN=`, because elsewhere it is more likely something else.
+ * Registers a secret: from now on, `masked` replaces `value` by `shown`. `before` is the text that stood before the
+ * value, such as `PIN=`. A short or common value is masked only behind that text, because elsewhere it is more likely
+ * something else.
  */
 export function hide(value: string, before: string, shown = "***"): void {
   const name = before.replaceAll(/^\W+|\W+$/g, "");
@@ -101,11 +115,12 @@ export function hide(value: string, before: string, shown = "***"): void {
   if (isDistinctive) {
     for (const spelling of spellingsOf(value)) {
       entry.patterns.add(patternOf(spelling));
-      // A log is masked as bytes, with one character for each byte.
+      // Log files are masked as Latin-1, with one character for each byte. So that spelling of the bytes is needed too.
       entry.patterns.add(patternOf(Buffer.from(spelling).toString("latin1")));
     }
   }
 
+  // If the value is registered twice, a placeholder wins over the stars.
   if (entry.shown === "***") entry.shown = shown;
   hiddenSecrets.set(value, entry);
   anyHiddenValue = null;
@@ -132,12 +147,15 @@ const harmlessValue = /^(?:masked-|[$*<]|[\d.]+\W*$)/;
  * Whether a value that has the form of a credential is most likely none. A value that `hide` knows is masked anyway.
  */
 function staysReadable(before: string, value: string): boolean {
-  // A short token is the fencing token of a lock, and a short key is the key of some data.
+  // A short `token` is most likely the fencing token of a lock, and a short `…_key` the key of some data.
   const isShortTokenOrKey = /^(?:token|[_-]key)/.test(before) && value.length < 12;
   return isShortTokenOrKey || harmlessValue.test(value) || isPlainValue(value) || readableValues.has(value);
 }
 
-/** Placeholders are matched too, and first, so that no secret is found inside of one. */
+/**
+ * Builds one pattern for all hidden values. It matches placeholders too, and first, so that `masked` can skip them and
+ * does not find a short secret among their digits.
+ */
 function buildPatternOfHidden(): RegExp {
   const patterns = hiddenLongestFirst().flatMap(([, entry]) => [...entry.patterns]);
   return new RegExp([placeholder.source, ...patterns].join("|"), "g");
@@ -162,7 +180,7 @@ export function masked(text: string, keepsLength = false): string {
 
 /** A run is repeated and judged by these fields, so they are never masked. */
 const dataFields = ["input", "output", "key", "initial", "options", "spec", "point", "patch", "class", "fingerprint"];
-/** The fields that quote a system or a client, and so are always masked. */
+/** The fields that quote a system or a client. Their text is searched for secrets even if it is a single word. */
 const quotingFields = ["error", "errors", "reason", "message", "detail", "line", "lines", "log_tail", "version"];
 
 /** A copy of a JSON document in which each message and command is `masked`. The fields in `except` are left alone. */
@@ -170,13 +188,13 @@ export function maskedValue<Value>(value: Value, except: readonly string[] = [])
   const visit = (child: unknown, field: string): unknown => {
     if (dataFields.includes(field) || except.includes(field)) return child;
     if (typeof child === "string") {
-      // In other fields, a single word is a name or a path that a reader of the document may depend on.
+      // In other fields, a single word is left alone. It is a name or a path that a reader of the document may need.
       const mayHoldSecret = /[\s=@]/.test(child) || quotingFields.includes(field);
       return mayHoldSecret ? masked(child) : child;
     }
 
     if (typeof child !== "object" || child === null) return child;
-    // A list of numbers may be long, and holds no text.
+    // A list that begins with a number is taken to hold only numbers, and is skipped, because it may be very long.
     if (Array.isArray(child)) return typeof child[0] === "number" ? child : child.map((item) => visit(item, field));
     if (Object.getPrototypeOf(child) !== Object.prototype) return child;
     return Object.fromEntries(Object.entries(child).map(([name, item]) => [name, visit(item, name)]));

@@ -89,6 +89,7 @@ function firstMismatchIn(items: object, shape: Shape): Mismatch | null {
   return null;
 }
 
+/** Makes the mismatch of a field into one of the value that holds the field, by putting `name` before its path. */
 const below = (name: string, mismatch: Mismatch): Mismatch => ({ ...mismatch, path: [name, ...mismatch.path] });
 
 /** Words a mismatch so that it can follow its subject, as in: an event `needs a string as "detail.node", found 7`. */

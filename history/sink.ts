@@ -30,7 +30,10 @@ export interface FileSinkOptions {
   readonly write?: (descriptor: number, bytes: Uint8Array, offset: number) => number;
 }
 
-/** A call of the hash costs as much as hashing 2 KB, so small appends are collected until there are this many. */
+/**
+ * Each call of `hash.update` has the overhead of hashing about 2 KB. So small appends are collected, and this many are
+ * hashed together.
+ */
 const maxUnhashedAppends = 64;
 /** A larger append is hashed at once. */
 const maxUnhashedBytes = 4096;
@@ -62,7 +65,7 @@ export class FileSink implements AppendSink {
   }
 
   append(text: string): void {
-    // A failure leaves a torn last line. More lines after it would look like corruption.
+    // A failed write may leave half a line. More lines after it would look like corruption, so all later appends fail.
     if (this.#failure !== null) throw this.#failure;
     if (!this.#isOpen) throw new SinkError("closed", `${this.path} is closed; nothing more can be recorded`);
 
@@ -75,7 +78,7 @@ export class FileSink implements AppendSink {
 
     let offset = 0;
     try {
-      // On a nearly full disk, a write may be short. Each turn writes at least one byte or throws.
+      // On a nearly full disk, a write may take only some of the bytes, so it is repeated for the rest.
       while (offset < bytes.length) {
         const written = this.#write(this.#descriptor, bytes, offset);
         if (written <= 0) throw new Error("the operating system wrote nothing");

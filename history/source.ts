@@ -31,7 +31,7 @@ export function memorySource(bytes: Uint8Array): Source {
  */
 const openFiles = new FinalizationRegistry(closeSync);
 
-/** For `guardLimits`, reading this many bytes counts as one item. */
+/** `guardLimits` looks at the time and the memory after a number of items. Reading this many bytes counts as one. */
 const bytesPerGuardStep = 256;
 
 /** The source takes over the descriptor, and closes it. A file that is still growing is read only up to `size`. */
@@ -61,6 +61,7 @@ export function bytesOf(source: Source, offset = 0, length = source.size): Buffe
   return bytes.subarray(0, source.read(bytes, offset));
 }
 
+/** The initial size of the buffer of `partsOf`. It doubles whenever one line fills it. */
 const firstPartBytes = 2 ** 16;
 
 /**
@@ -92,7 +93,7 @@ export function* partsOf(source: Source, lineNumber?: () => number): Generator<{
   }
 }
 
-/** In UTF-8, a character has up to four bytes, and all but its first begin with the bits 10. */
+/** The offset at which the last character begins. In UTF-8, all bytes of a character but its first have the bits 10. */
 function startOfLastCharacter(bytes: Buffer): number {
   let offset = bytes.length - 1;
   while (offset > bytes.length - 4 && (bytes[offset] ?? 0) >> 6 === 0b10) offset--;

@@ -15,6 +15,7 @@ interface ErrorKind {
   count: number;
 }
 
+/** Errors of any further kinds are counted together, as "other reasons". */
 const maxKinds = 50;
 const maxReasonLength = 200;
 /** What may differ between repeats of one error. */
@@ -24,7 +25,7 @@ const variablePatterns = [
   /(?<![a-z\d])(?=[a-z]*\d+[a-z])[a-z\d]{6,}/, // an id that mixes letters and digits
   /(?=[a-f]*\d)[\da-f]{4,}|\d+/, // a hexadecimal or decimal number
 ];
-/** The group makes `split` keep the variable parts. */
+/** Matches any of those patterns. The capturing group makes `split` keep the matches among its pieces. */
 const variablePart = new RegExp(`(${variablePatterns.map(({ source }) => source).join("|")})`, "i");
 
 const rowOf = ({ pieces, count }: ErrorKind): CountedReason => ({ reason: pieces.join(""), count });
@@ -35,6 +36,7 @@ export class ReasonTally {
   readonly #kinds = new Map<string, ErrorKind>();
   /** The count that all kinds beyond `maxKinds` share. */
   #overflowCount = 0;
+  /** The kind of the last error. Null if there was none, or if it was counted among the "other reasons". */
   #latestKind: ErrorKind | null = null;
   #latestReason: string | null = null;
 
@@ -76,7 +78,7 @@ export class ReasonTally {
     return [...this.#kinds.values()].map(rowOf).sort(mostFrequentFirst)[0] ?? null;
   }
 
-  /** Lists the latest reason, then the most frequent: `timed out (once) and 3 other reasons`. */
+  /** Lists the latest reason, then the most frequent ones, as in `timed out (once), refused (9 times)`. */
   text(maxReasons = 2): string {
     const latest = this.#latestKind === null ? [] : [rowOf(this.#latestKind)];
     const rows = [...latest, ...this.rows.filter(({ reason }) => reason !== latest[0]?.reason)];

@@ -40,11 +40,12 @@ type RestrictedOption = keyof typeof readersOfOption;
 /** Whether the value of an option asks for something that a reader without that option would not do anyway. */
 function asksForSomething(option: RestrictedOption, options: ReadOptions, reader: Reader): boolean {
   const value = options[option];
-  // The values of Porcupine never hold keys.
+  // Porcupine's values are never pairs of a key and a value, so `keyed: false` only says what its reader does anyway.
   if (reader === "porcupine" && option === "keyed" && value === false) return false;
   if (typeof value !== "object") return value !== undefined;
 
-  // Every reader that warns of fields which it does not judge can also be told to ignore one.
+  // Marking a field as "ignored" only silences the warning about it. Every reader of files with named fields allows
+  // that.
   const mayIgnore = option === "fields" && reader !== "sessions";
   return Object.values(value).some((meaning) => !(mayIgnore && meaning === "ignored"));
 }

@@ -24,7 +24,10 @@ export interface ScheduleLimits {
   readonly groups: readonly GroupLayout[];
   /** The length of the load. All faults must end within it. */
   readonly timeLimitMs: number;
-  /** How long a client waits for an answer. A fault lasts at least three times as long, unless it is a `glitch`. */
+  /**
+   * How long a client waits for an answer. A fault must last at least three times as long, unless it has `glitch:
+   * true`, which marks it as short on purpose.
+   */
   readonly operationTimeoutMs: number;
   /** The system's election timeout. The gap between two disturbances of a group is at least four times as long. */
   readonly electionTimeoutMs: number;
@@ -76,7 +79,8 @@ function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLi
     if (!capability.able) problems.push(`the cluster cannot do "${name}": ${capability.reason}`);
   }
 
-  // A cluster that takes overlapping faults names a leader for any system.
+  // A fault cannot aim at the leader of a system that has none. Overlapping schedules are exempt, because the clusters
+  // that run them, the simulation and that of Maelstrom programs, name some node as the leader of any system.
   const hasNoLeader = limits.system.electsLeaders === false && timing !== "overlapping";
   const leaderReference = hasNoLeader ? partThatNeedsLeader(fault) : null;
   if (leaderReference !== null) {
@@ -107,7 +111,8 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
     );
   }
 
-  // A step is one of the overlapping faults of a sequence (docs/faults.md#sequences).
+  // A *step* is one of the overlapping faults of a scripted sequence (docs/faults.md#sequences). Steps belong to paced
+  // schedules, in which a fault or a sequence begins when the system serves again, and not at a fixed time.
   const hasFieldOfStep = (fault.when ?? fault.until ?? fault.election_ms) !== undefined;
   if (isStep(fault) && (fault.paced !== true || fault.series === undefined))
     problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
@@ -119,6 +124,7 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
   return problems;
 }
 
+/** Whether a name in a fault is that of a node, or a role such as "leader" that stands for a member of a group. */
 const isNodeOrRole = (name: string, { nodes, groups }: ScheduleLimits): boolean =>
   nodes.some((node) => node === name) || groups.some((group) => isMember(name, group));
 
@@ -157,7 +163,10 @@ function checkShape(fault: ShapedPartition, limits: ScheduleLimits): readonly st
 const candidateGroups = (group: number | "random", limits: ScheduleLimits): readonly GroupLayout[] =>
   limits.groups.filter((layout) => group === "random" || layout.group === group);
 
-/** The size of the smallest candidate. A group that does not exist counts as huge, because `checkGroup` reports it. */
+/**
+ * The size of the smallest group that a fault may hit. If the group does not exist, the size is huge, so that only
+ * `checkGroup` reports that problem.
+ */
 function smallestGroupSize(group: number | "random", limits: ScheduleLimits): number {
   const sizes = candidateGroups(group, limits).map(({ members }) => members.length);
   return Math.min(...sizes, Number.MAX_SAFE_INTEGER);
@@ -168,7 +177,7 @@ function smallestGroupSize(group: number | "random", limits: ScheduleLimits): nu
  * that belong to one series, count as one disturbance.
  */
 function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
-  // A fault of all groups is found once for each group, and one sentence about it is enough.
+  // A fault that disturbs all groups is found once for each of them. The map keeps only one sentence about it.
   const problemsByIndex = new Map<number, string>();
   const minGapMs = shortestGapMs(limits);
 
@@ -200,7 +209,10 @@ function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly s
   return [...problemsByIndex.values()];
 }
 
-/** A plan stores the timing `paced` only as a field of each fault, so all faults must agree with their schedule. */
+/**
+ * Checks that either all faults have `paced: true` and the schedule's timing is `paced`, or none has. A plan stores
+ * that timing only in this field of the faults.
+ */
 function checkPace({ timing, faults }: Schedule): readonly string[] {
   const isPaced = timing === "paced";
   const index = faults.findIndex(({ paced = false }) => paced !== isPaced);
@@ -213,6 +225,7 @@ function checkPace({ timing, faults }: Schedule): readonly string[] {
 
 /** Finds the faults whose kind cannot be in the same run as another kind of the schedule. */
 function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): readonly string[] {
+  // A fault may also count as other kinds than its own, and then excludes what those exclude.
   const usedKinds = faults.flatMap((fault) => [fault.kind, ...(definitionOf(fault, kinds).countsAs?.(fault) ?? [])]);
   const reasonsByExcludedKind = new Map(usedKinds.flatMap((kind) => Object.entries(kinds.get(kind)?.excludes ?? {})));
 
@@ -223,8 +236,9 @@ function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): r
 }
 
 /**
- * A node with a damaged file may stay down. One more fault could then leave no majority running, and a system that
- * declares `needsSurvivor` does not claim to recover from that.
+ * For a system that declares `needsSurvivor`, refuses file damage together with any other fault of nodes or links. A
+ * node with a damaged file may stay down. One more fault could then leave no majority running, and such a system does
+ * not claim to recover from that.
  */
 function checkSurvivors(faults: readonly Fault[], { system, kinds }: ScheduleLimits): readonly string[] {
   if (system.needsSurvivor !== true || !faults.some(({ kind }) => kind === "damage-file")) return [];
@@ -236,19 +250,19 @@ function checkSurvivors(faults: readonly Fault[], { system, kinds }: ScheduleLim
 }
 
 /**
- * A node with a damaged file may refuse its clients. If all *servers*, the nodes that get clients, were damaged, even
- * a correct system would look unavailable.
+ * Refuses a schedule that may damage the files of all *servers*, the nodes that get clients. A node with a damaged file
+ * may refuse its clients, so even a correct system would then look unavailable.
  */
 function checkServers(faults: readonly Fault[], { system, nodes, groups }: ScheduleLimits): readonly string[] {
   const { servers = nodes } = system;
 
-  // Damage never takes more than a minority of a group, so it can reach all servers only if they are one.
+  // Damage never hits more than a minority of a group. So it can reach all servers only if they are such a minority.
   const areServersMinority = groups.some(
     ({ members }) => 2 * servers.length < members.length && servers.every((server) => members.includes(server)),
   );
   if (!areServersMinority) return [];
 
-  // A name that is no node is a role, which any member may get.
+  // A name that is not that of a node is a role, such as "leader". Any node may have that role when the fault begins.
   const isRole = (name: string): boolean => nodes.every((node) => node !== name);
   const mayDamage = (fault: Fault, server: NodeName): boolean => {
     if (fault.kind !== "damage-file" || !("target" in fault)) return false;

@@ -13,6 +13,7 @@ import { cutModes } from "./faults/partitions.js";
 /** A fault or composition from a plan file, not yet validated. */
 type PlanEntry = { readonly [name: string]: JsonValue };
 
+/** The definition of one composition. `F` is the type of its parsed fields. */
 interface Composition<F = unknown> {
   /** The name by which a plan file chooses the composition. */
   readonly composition: string;
@@ -53,15 +54,18 @@ function defineComposition<const K extends string, E extends v.ObjectEntries>(
 const repeatFields = { at_ms: startField, on_ms: durationField, off_ms: durationField, times };
 type Repeats = { readonly [name in keyof typeof repeatFields]: number };
 
-/** Makes `times` short faults in a row. `faultOf` gives the fault of each repetition, counted from 0. */
+/**
+ * Makes `times` short faults in a row. `faultOf` gives the fault of each repetition, counted from 0. Each is marked as
+ * a `glitch`, which exempts it from the minimum length of faults. With a `series`, all hit the targets of the first.
+ */
 export const repeated = <F extends object>(
   { at_ms, on_ms, off_ms, times }: Repeats,
-  faultOf: (time: number) => F,
+  faultOf: (repetition: number) => F,
   series: string | null,
 ) =>
-  Array.from({ length: times }, (_, time) => ({
-    ...faultOf(time),
-    at_ms: at_ms + time * (on_ms + off_ms),
+  Array.from({ length: times }, (_, repetition) => ({
+    ...faultOf(repetition),
+    at_ms: at_ms + repetition * (on_ms + off_ms),
     for_ms: on_ms,
     glitch: true,
     ...(series === null ? {} : { series }),
@@ -72,7 +76,10 @@ export const rolling = (
   { kind, nodes, ...timing }: Omit<Repeats, "times"> & { kind: string; nodes: readonly string[] },
   series: string,
 ) => {
-  const faultOf = (time: number) => ({ kind, target: { by: "name" as const, nodes: nodes.slice(time, time + 1) } });
+  const faultOf = (repetition: number) => ({
+    kind,
+    target: { by: "name" as const, nodes: nodes.slice(repetition, repetition + 1) },
+  });
   return repeated({ ...timing, times: nodes.length }, faultOf, series);
 };
 
@@ -94,17 +101,18 @@ type Swizzle = Frozen<v.InferOutput<v.ObjectSchema<typeof swizzleFields, undefin
 
 /**
  * Cuts nodes off one by one and reconnects them in another order (FoundationDB's swizzle-clogging).
- * A link between two such nodes belongs to the first, because a link cannot be cut twice.
+ * Returns one partition for each node. A link between two of these nodes is part of the earlier node's partition only,
+ * because a link cannot be cut twice.
  */
 export function swizzled({ mode, among, nodes, release, at_ms: atMs, step_ms: stepMs, hold_ms: holdMs }: Swizzle) {
   return nodes.flatMap((node, index) => {
     const cutEarlier = nodes.slice(0, index);
-    const peers = among.filter((other) => other !== node && !cutEarlier.includes(other));
+    const peers = among.filter((peer) => peer !== node && !cutEarlier.includes(peer));
     if (peers.length === 0) return [];
 
     const startMs = atMs + index * stepMs;
     const endMs = atMs + nodes.length * stepMs + holdMs + release.indexOf(node) * stepMs;
-    const links = peers.flatMap((other) => [`${node}>${other}`, `${other}>${node}`]);
+    const links = peers.flatMap((peer) => [`${node}>${peer}`, `${peer}>${node}`]);
     const partition = { kind: "partition", shape: "custom", mode, links } as const;
     return [{ ...partition, at_ms: startMs, for_ms: endMs - startMs, glitch: true }];
   });
@@ -209,8 +217,8 @@ export const isComposition = (value: unknown): value is PlanEntry =>
 const compositionName = v.looseObject({ composition: oneOf(compositions.map(({ composition }) => composition)) });
 
 /**
- * Expands a composition into faults. `label` must be unique in the schedule. Throws an Error that
- * names the wrong field.
+ * Expands a composition into faults. `where` locates it in errors. `label` becomes part of the name of the faults'
+ * series, and must be unique in the schedule. Throws an Error that names the wrong field.
  */
 export function expandComposition(value: JsonValue, where: string, label: string): readonly JsonValue[] {
   const { composition } = read(compositionName, value, where);

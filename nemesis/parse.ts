@@ -11,13 +11,13 @@ export const maxFaults = 10_000;
 
 const withKind = v.looseObject({ kind: name }, "expected an object with a kind");
 
-/** What a fault must have if its kind is not known yet, because the system may bring it. */
+/** The schema for a fault of an unknown kind. The system may define that kind, but has not been loaded yet. */
 const ofUnknownKind = v.looseObject({ kind: name, ...timed, target });
 
 /**
  * Reads a list of faults and compositions from JSON, and returns single faults. Throws an Error
- * that names the first fault and field that is wrong. `kinds` is null until the system is loaded,
- * which may bring more: an unknown kind then passes if it has times and a target.
+ * that names the first fault and field that is wrong. `kinds` is null until the system is loaded. The system may define
+ * further kinds, so until then a fault of an unknown kind passes if it has times and a target.
  */
 export function parseFaults(value: JsonValue, kinds: FaultKinds | null): readonly Fault[] {
   if (!Array.isArray(value)) throw new Error("faults: expected a list");

@@ -1,5 +1,5 @@
 // A *scene* is a script of several faults in the simulation. Its steps wait for events of the protocol, such as a
-// decision, and so reach situations that random faults rarely do. There are two kinds.
+// decision (a log entry being committed), and so reach situations that random faults rarely do. There are two kinds.
 //
 // Partial connectivity cuts some links between the nodes, and not all (Ng, Haridi, Carbone: Omni-Paxos, EuroSys 2023,
 // section 2). Some node still reaches a majority, so the group must keep serving. There are three cases:
@@ -24,10 +24,11 @@ export const maxScenes = 20;
 const maxSteps = 12;
 
 const commonFields = {
+  /** The number of the replication group in which the scene takes place. */
   group: fields.number(0),
   /** Earliest start, in ms since the load began. The scene waits for a healthy group. */
   at_ms: fields.number(0),
-  /** The duration; in a hand-over, the limit of each step. */
+  /** How long the links stay cut. In a hand-over, the longest time that each step may take. */
   for_ms: fields.number(0),
 };
 
@@ -46,7 +47,7 @@ const step = fields.object({
   mode: fields.oneOf(cutModes),
   /** The next step starts after this many new decisions. */
   decides: fields.number(0),
-  /** How long the previous target stays away after this step begins. */
+  /** How long the previous step's fault goes on after this step has begun. */
   overlap_ms: fields.number(0),
 });
 

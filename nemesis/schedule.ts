@@ -14,27 +14,32 @@ export interface Schedule {
    * When the faults begin.
    * - `timetable`: at their fixed times, with gaps between the faults of one group.
    * - `paced`: in the order of the list, each when the system has served again. Each has `paced: true`.
-   * - `overlapping`: at their times, even during other faults. Only the simulation and Maelstrom programs are that
-   *   fast.
+   * - `overlapping`: at their times, even during other faults. This needs faults that begin and end at once, so only
+   *   the simulation and Maelstrom programs take it.
    */
   readonly timing: (typeof timings)[number];
   readonly faults: readonly Fault[];
   /** Faults that wait for a message. Only an overlapping schedule has them. */
   readonly triggers?: readonly Trigger[];
-  /** Faults of several steps that follow the protocol. Only an overlapping schedule in the simulation has them. */
+  /**
+   * Scripts of faults that wait for events of the protocol. Only an overlapping schedule in the simulation has them.
+   */
   readonly scenes?: readonly Scene[];
   /** What the cluster must know about these faults, such as the settings of a simulated world. */
   readonly options?: { readonly [name: string]: JsonValue };
 }
 
-/** The name of a simulated hunt's nemesis in a plan. It refers to swarm testing, where each seed has its own mix. */
+/**
+ * The name that a plan gives to the nemesis of a simulated *hunt*, a search through many short runs. It refers to swarm
+ * testing, where each seed has its own mix of faults.
+ */
 export const huntNemesisName = "swarm";
 
 type StoredNemesis = Plan["nemesis"];
 
 /**
- * Turns a schedule into the `nemesis` of a plan. That has no field for the timing, so an overlapping schedule is
- * marked by its list of triggers, even if the list is empty.
+ * Turns a schedule into the `nemesis` of a plan. A plan has no field for the timing. So an overlapping schedule always
+ * stores its list of triggers, even an empty one, and `timingOf` recognises it by that.
  */
 export function storedSchedule(name: string, schedule: Schedule): StoredNemesis {
   const { timing, faults, triggers = [], scenes = [], options } = schedule;

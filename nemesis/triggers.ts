@@ -1,6 +1,6 @@
 // A *trigger* is a fault that waits for a kind of message, and then hits its sender or its receiver. For example, it
-// kills a node right after it has sent a promise, to see whether the promise was on disk. Such a window lasts about a
-// millisecond, so a fault at a random time would miss it.
+// kills a node right after it has sent a Paxos promise, to see whether the promise was on disk. Such a window lasts
+// about a millisecond, so a fault at a random time would miss it.
 //
 // No trigger is written for one particular bug. `nemesis/generators/hunt/triggers.ts` draws them for the simulation,
 // and `nemesis/generators/rough/patterns.ts` for Maelstrom programs.
@@ -21,7 +21,7 @@ export const newFile = "new file";
  * That often marks a change of its role.
  */
 const rareMessage = fields.object({
-  /** The type's rank among all types of the run, in the order of their first use, from 1. With 0, any type. */
+  /** Which type of message: 1 is the first type that was sent in the run, 2 the second, and so on. 0 is any type. */
   place: fields.whole(0),
   /** The node has not sent this type for at least so long. */
   quiet_ms: fields.number(0),
@@ -46,9 +46,12 @@ const triggerSchema = fields.object({
   do: fields.oneOf(["kill", "pause", "cut", ...diskFaults, "power-cut"]),
   /** For `cut`: how the links are cut. */
   mode: fields.oneOf(cutModes),
-  /** For `cut`: only what the node sends, or only what it gets. Default: both. */
+  /** For `cut`: whether it drops only what the node sends (`out`), or only what it gets (`in`). Default: both. */
   way: v.exactOptional(fields.oneOf(["out", "in"])),
-  /** How many of the next members get the fault too. A cut leaves them on the node's side. Default: 0. */
+  /**
+   * How many further nodes get the fault too: those that follow the target in its group's list of members. A cut does
+   * not separate them from the target. Default: 0.
+   */
   companions: v.exactOptional(fields.whole(0)),
   /** How long the fault lasts. */
   for_ms: fields.number(0),
@@ -83,8 +86,8 @@ export function linksCutBy(trigger: Trigger, node: NodeName, members: readonly N
 }
 
 /**
- * The function that a network calls for each message when it is sent, and when it arrives. `nameIfMatches` is asked
- * with what a trigger waits for. It returns the message's name if the message is such a one, and else null.
+ * The function that a network calls for each message, once when it is sent and once when it arrives. `nameIfMatches`
+ * gets a trigger's field `on`. It returns the message's name if the message is of that kind, and else null.
  */
 export type Notice = (
   event: Trigger["what"],

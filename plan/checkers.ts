@@ -16,9 +16,10 @@ import { workloads } from "../workloads/index.js";
 import * as extensionExports from "./extensions.js";
 import type { Extension } from "./sources/source.js";
 
+/** The kinds of tests that bring their own command and models, such as `minos maelstrom` (see extensions.ts). */
 export const extensions: readonly Extension[] = Object.values(extensionExports);
 
-/** The models of those workloads that can tell whether an operation from a file is one of theirs. */
+/** The models of the workloads that can validate an operation from a file, which is what `problemOfOperation` does. */
 const modelsOfWorkloads: readonly FileModel[] = [...workloads.values()].flatMap(({ checker, problemOfOperation }) =>
   problemOfOperation === undefined ? [] : [{ checker, validate: problemOfOperation }],
 );
@@ -31,6 +32,7 @@ const fileModels: readonly FileModel[] = [
   ...extensions.flatMap(({ models }) => models),
 ];
 
+/** The checker of each model that Minos knows. */
 const checkers: readonly Checker[] = [
   ...modelNames.map((name) => linearizable(name)),
   ...transactionModels.map((model) => isolation("planned", model)),
@@ -43,14 +45,17 @@ const userCodeIsMissing = {
   advice: "see the run's verdict.json, or repeat the run",
 } as const;
 
-/** Stands in for a checker that a user wrote. Its code is not in the file, so the result is always unknown. */
+/**
+ * The header of a run that a user's own checker judged has `ownChecker` as its model. This checker stands in for that
+ * one. The user's code is not in the file, so the result is always unknown.
+ */
 const userCheckerStandIn: Checker = {
   name: ownChecker,
   model: ownChecker,
   check: () => ({ valid: "unknown", unknown: [userCodeIsMissing] }),
 };
 
-/** Adds the checks with which the extensions judge their own events in any history. */
+/** Combines a checker with those that the extensions have for their own events, such as Maelstrom's protocol errors. */
 function withExtensionChecks(checker: Checker): Checker {
   const combined = all(checker, ...extensions.map(({ ofEvents }) => ofEvents));
   return Object.assign(combined, { model: checker.model });
@@ -66,13 +71,14 @@ export function checkerOfModel(model: string): Checker | null {
 export const traitsOf = (model: string): NonNullable<Checker["traits"]> =>
   checkers.find((checker) => checker.model === model)?.traits ?? {};
 
-/** The model with this name, or null if it is unknown or one of linearizability or of transactions. */
+/** The model with this name among `fileModels`. Null for any other, such as `register` or `list-append`. */
 export const fileModelNamed = (model: string): FileModel | null =>
   fileModels.find(({ checker }) => checker.model === model) ?? null;
 
 /** The checker of the workload with this name, if its runs write histories of that model. Otherwise null. */
 export function checkerOfWorkload(name: string, model: string): Checker | null {
   const workload = workloads.get(name);
+  // A workload may have a second form, for a system's native data type, with a checker of its own.
   const checker = [workload?.checker, workload?.native?.checker].find((candidate) => candidate?.model === model);
   return checker === undefined ? null : withExtensionChecks(checker);
 }
@@ -82,7 +88,7 @@ const modelAliases: ReadonlyMap<string, string> = new Map(
   extensions.flatMap((extension) => Object.entries(extension.modelsOfWorkloads)),
 );
 
-/** The name of each model. The conformance suite applies its rules to all of them. */
+/** The name of each model. Minos' own tests go through this list, to check the rules that hold for all models. */
 export const allModels: readonly string[] = [...new Set(checkers.flatMap(({ model }) => model ?? []))];
 
 /** What `--model` takes: the name of each model, and of each workload. */
@@ -90,7 +96,7 @@ export const modelChoices: readonly string[] = [
   ...new Set([...allModels, ...modelAliases.keys(), ...workloads.keys()]),
 ];
 
-/** What `--function` takes beside the common spellings: each function of each model. */
+/** The functions of all models. `--function` accepts these, and also their common other names, such as "read". */
 export const modelFunctions: readonly string[] = [
   ...new Set([
     ...checkers.flatMap(({ functions = [] }) => functions),

@@ -27,14 +27,15 @@ type NamesCode = SystemChoice & Partial<Readonly<Record<OptionName, unknown>>>;
 /** The commands, files and images whose code a run of the plan starts. */
 export function codeOf(plan: NamesCode): readonly string[] {
   const { commands, paths } = sourceOf(plan);
-  // Each row of the table of options says whether its value names code: always, or only if it is a path.
+  // Each entry of `runOptions` says in `namesCode` whether its value names code: always, or only if it is a path.
   const valuesOfOptions = (namesCode: RunOption["namesCode"]): readonly string[] =>
     runOptions
       .filter((option) => option.namesCode === namesCode)
       .flatMap(({ name }) => plan[name] ?? [])
       .map(String);
 
-  // A flag may choose another system than the file, so a patch counts whatever the system is.
+  // The setting `bug` may name a patch file, which only the included store applies. It counts for any system, because a
+  // flag on the command line may replace the file's system by the store.
   const bugSetting = String(bugOf(String(plan.settings)));
   const patches = [...valuesOfOptions("if-path"), bugSetting].filter(isPath);
   return [...commands, ...Object.values(paths), ...valuesOfOptions("always"), ...patches];
@@ -72,11 +73,12 @@ export function checkedPlan(value: unknown, path: string): Plan {
   const plan = value as Plan;
 
   const { nemesis, workload } = plan;
-  // Check the options as those of a plan file. A hunt makes shorter runs and larger seeds than such a file may ask
-  // for, so those two are replaced by values that pass.
+  // Check the options as those of a plan file. A hunt, which makes many short runs, uses shorter time limits and larger
+  // seeds than a plan file may have. So those two fields are replaced by values that pass.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);
 
   return orUsageError(`${path} is damaged`, () => {
+    // These three calls only validate. Each throws if its part of the plan is wrong.
     readSchedule(nemesis);
     parseSettings(nemesis.options[settingsOption]);
     parseOperations(workload.options[listOption]);

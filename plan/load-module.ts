@@ -15,7 +15,7 @@ type Exports = Readonly<Record<string, unknown>>;
  */
 export async function exportsOf(path: string, displayName: string): Promise<Exports> {
   try {
-    // Node.js would read a device or a pipe without any limit.
+    // Only a regular file is accepted, because Node.js would read a device or a pipe without any limit.
     if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error("it is not a regular file");
     // `actAs` records that the module's code is running, so that its errors are not taken for bugs of Minos.
     return await actAs(path, () => load(path));
@@ -35,7 +35,7 @@ async function load(path: string): Promise<Exports> {
   const { build } = await import("esbuild");
   try {
     await build({
-      // The default is the working folder of the time when esbuild was loaded, which may be gone.
+      // By default, esbuild uses the working directory from the time when it was loaded, which may have been deleted.
       absWorkingDir: process.cwd(),
       entryPoints: [path],
       outfile: bundlePath,

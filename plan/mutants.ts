@@ -1,4 +1,5 @@
-// Builds of a system that are known to have a bug. Regressions use them to show that a test can still fail.
+// Builds of a system that are known to have a bug. A regression, which is a failed run that `minos ci` repeats, is also
+// run on such a build, to show that the test can still fail.
 //
 // A *known-bad build* is named in one of three ways: by the id of a *mutant* (the included store with a deliberate
 // bug), by the path of a patch for the store, or by the path of a module that describes a faulty system. The first two
@@ -51,7 +52,10 @@ export function patchFileOf(plan: BuildChoice): string | null {
   return bug !== null && isPatchFile(bug) ? bug : null;
 }
 
-/** Throws UsageError for the id of a bug that does not exist. A patch file may be on another machine. */
+/**
+ * Throws UsageError if the plan names a mutant that does not exist. The path of a patch is not checked, because the
+ * file may exist only on the machine that will run the plan.
+ */
 export function assertKnownMutant(plan: BuildChoice): void {
   const bug = knownBadOf(plan);
   if (bug !== null && !isPatchFile(bug)) findMutant(bug);

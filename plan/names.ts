@@ -18,15 +18,18 @@ export interface ClusterSettings {
 }
 
 /**
- * The functions that make the backends. They are sorted, because Node.js and bundlers list exports in different orders.
+ * The functions that make the backends, sorted by name, because Node.js and bundlers list exports in different orders.
  */
 const backendFactories: readonly ((settings: ClusterSettings) => Backend)[] = Object.entries(backends)
-  .toSorted(([one], [other]) => (one < other ? -1 : 1))
+  .toSorted(([left], [right]) => (left < right ? -1 : 1))
   .map(([, createBackend]) => createBackend);
 
 export const backendNames = backendFactories.map((createBackend) => createBackend({}).name);
 
-/** Adds a system's parts to those of Minos. A system whose parts are *closed* works only with its own. */
+/**
+ * Joins Minos' own workloads or backends with those that a system brings. If the system sets `parts.isClosed`, it works
+ * only with its own, and the built-in ones are left out.
+ */
 function withSystemParts<T>(builtIn: Iterable<T>, ofSystem: readonly T[] = [], system?: SystemWithParts): readonly T[] {
   return system?.parts?.isClosed === true ? ofSystem : [...builtIn, ...ofSystem];
 }
@@ -59,7 +62,8 @@ export function defaultWorkloadOf(system?: SystemWithParts, consistency = system
   const fitting = system?.clientCommand === undefined ? undefined : fittingWorkload(workloadsOf(system), system)?.name;
   const name = system?.defaults?.workload ?? fitting ?? "register";
 
-  // `register` uses compare-and-set, which cannot be judged under a weaker promise than linearizability.
+  // The workload `register` uses compare-and-set, which can be judged only for linearizability. So a system with a
+  // weaker consistency model gets `read-write`.
   return name === "register" && isWeaker(consistency) ? "read-write" : name;
 }
 
@@ -84,7 +88,7 @@ export const isVirtualBackend = (name: string | undefined): boolean =>
 
 /** One note for the user about each killed run that left nodes behind on this backend. */
 export async function leftoverNotes(backend: Backend): Promise<readonly string[]> {
-  // If the search fails, so does the boot, which gives the better error.
+  // An error of this search is ignored. Starting the cluster will then fail too, with a better message.
   const runs = (await backend.abandonedRuns?.().catch(() => [])) ?? [];
   return runs.map((run) => `the killed run ${run} left nodes behind; \`minos clean\` removes them`);
 }

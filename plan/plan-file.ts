@@ -84,7 +84,8 @@ export function planFileOf(value: unknown, path: string): PlanFile {
   if (!result.success) throw errorOfIssue(result.issues[0], path);
   const { workload, nemesis, requirements, checker } = result.output;
 
-  // A stored plan nests some options, which the command line has side by side. If a file has both, the flat one wins.
+  // A stored plan has `checker: { time_ms }` where the option is `checker_time_ms`. A file may use either form, and if
+  // it has both, the flat one wins.
   const nestedOptions = { checker_time_ms: checker.time_ms, checker_memory_mb: checker.memory_mb };
   const flatOptions = { ...result.output, workload: workload?.name, nemesis: nemesis?.name };
   const options = { ...optionsIn(nestedOptions), ...optionsIn(flatOptions) };
@@ -109,11 +110,12 @@ function optionsIn(fields: Fields): PlanFile["options"] {
 function errorOfIssue(issue: v.BaseIssue<unknown>, path: string): UsageError {
   const field = v.getDotPath(issue);
   const location = field === null ? path : `${path}: ${field}`;
+  // This is how Valibot reports a field that a strict object does not allow.
   const isUnknownField = issue.expected === "never";
   return new UsageError(`${location}: ${issue.message}`, isUnknownField ? hintForField(field ?? "") : null);
 }
 
-/** Suggests the field that was meant. Users often write the name of the flag, which lacks the field's unit. */
+/** Suggests the field that was meant. Users often write the flag's name, such as `time_limit` for `time_limit_ms`. */
 function hintForField(field: string): string {
   const meant = runOptions.find(({ flag }) => flag === field.replaceAll("_", "-"));
   return meant === undefined ? "see docs/plans.md" : `did you mean ${meant.name}? See docs/plans.md`;

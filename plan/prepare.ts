@@ -35,7 +35,7 @@ export interface PreparedRun extends PreparedTest {
   readonly provenance: Provenance;
 }
 
-/** A stored plan with the values that it names. Throws UsageError for an unknown name. */
+/** Finds the backend and the workload that a stored plan names. Throws UsageError for an unknown name. */
 export function storedTest(plan: Plan, system: System): PreparedTest {
   return withKindsLoaded({
     plan,
@@ -53,8 +53,9 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
 }
 
 /**
- * Finds the values that a request names. Options that it leaves open stay undefined, for `prepare` to fill in. A dry
- * run starts no client command. Throws UsageError.
+ * Loads the system, and finds the backend, the workload and the nemesis that a request names. Options that it leaves
+ * open stay undefined, for `prepare` to fill in. With `isDryRun`, a user's client command is not started to ask what it
+ * can do. Throws UsageError.
  */
 export async function testOf(
   request: PlanRequest,
@@ -69,16 +70,16 @@ export async function testOf(
   const { workload, workloadOptions } = chooseWorkload(request, system);
 
   // A canary falsifies some answers, to show that the test can fail. Not every canary suits every workload.
-  const promise = options.consistency ?? system.defaults?.consistency;
-  const canaryProblem = canary === undefined ? null : whyNotApplicable(canary, workload.functions, promise);
+  const consistency = options.consistency ?? system.defaults?.consistency;
+  const canaryProblem = canary === undefined ? null : whyNotApplicable(canary, workload.functions, consistency);
   if (canaryProblem !== null)
     throw new UsageError(`--canary ${canary}: ${canaryProblem} in ${workload.name} on ${system.name}`);
   const onViolation = options.on_violation ?? system.defaults?.on_violation ?? "end";
 
-  // One plan file may serve the workloads of a system with and without transactions. Those without ignore its
-  // isolation level. A level that a flag names is never ignored.
+  // If a system has transactions, one plan file may be used both for workloads with transactions and for others. The
+  // others ignore an isolation level in that file. A level that a flag names is never ignored.
   const leavesTransactionsUnused = !hasTransactions(workload) && system.functions.includes(transactionFunction);
-  const ignoresLevelOfFile = leavesTransactionsUnused && promise !== "linearizable" && !isWeaker(promise);
+  const ignoresLevelOfFile = leavesTransactionsUnused && consistency !== "linearizable" && !isWeaker(consistency);
 
   const test: CompleteTest = {
     system: canary === undefined ? system : withCanary(system, canary),
@@ -108,6 +109,7 @@ export async function testOf(
     knownBugs: options.known_bugs,
     labels: copiedOptions(options),
   };
+  // `--synced-copies` checks that a write is synced to enough disks before it is acknowledged (run/synced-copies/).
   if (options.synced_copies !== "on") return test;
 
   if (test.on.name !== "local")
@@ -150,13 +152,15 @@ function chooseNemesis(request: PlanRequest, system: SystemWithParts): Nemesis |
     return system.parts?.nemesis?.(chosenName) ?? nemesisNamed(chosenName, system);
   }
 
-  // The plan file lists its faults. If it comes from a hunt, shrinking may have removed all of them.
+  // The plan file lists its faults. If it comes from a hunt, the list may be empty: a hunt shrinks a failing plan by
+  // removing faults, and the bug may need none.
   if (file.faults.length === 0 && chosenName === huntNemesisName) return faults("none");
   const name = chosenName ?? system.defaults?.nemesis ?? "standard";
   const options = file.nemesisOptions ?? {};
   const listed = { ...schedule(file.faults), name, keepsTimes: options[afterFirstWrite] !== true };
 
-  // A system with its own nemeses, such as a Maelstrom program, can also repeat the triggers that the file stores.
+  // A stored plan may also hold triggers, which are faults that wait for a message. Only a system that brings its own
+  // nemeses, such as a Maelstrom program, can repeat them here. Its schedule is read together with the stored options.
   const repeatsTriggers =
     system.parts?.nemesis !== undefined && timingOf({ name, options, faults: [] }) === "overlapping";
   if (!repeatsTriggers) return listed;

@@ -19,7 +19,7 @@ export interface PlanFile {
   readonly options: OptionValues;
   /** A validated schedule that replaces the drawn one, or null. The seed decides its random parts. */
   readonly faults: readonly JsonValue[] | null;
-  /** What a stored plan keeps beside these faults, such as their triggers. */
+  /** What a stored plan keeps beside these faults, such as its triggers, which are faults that wait for a message. */
   readonly nemesisOptions?: Plan["nemesis"]["options"];
   /** The test-strength requirements that the file sets. */
   readonly requirements: Partial<Requirements>;
@@ -31,7 +31,7 @@ export function givenOptions({ flags, file }: PlanRequest): OptionValues {
   const merged = { ...file?.options, ...flags };
   const systemName = sourceOf(merged).name;
 
-  // A mutant is one more setting. Where a name comes twice, its last value counts.
+  // `--mutant` becomes one more setting. If a setting comes twice, its last value counts, so the flags come last.
   const parts: string[] = [];
   for (const { settings, mutant } of [file?.options ?? {}, flags]) {
     if (settings != null) parts.push(settings);
@@ -42,8 +42,9 @@ export function givenOptions({ flags, file }: PlanRequest): OptionValues {
 }
 
 /**
- * Checks the names in a request without loading its system, which perhaps only a worker's machine has. If the system
- * may bring names of its own, nothing can be checked. Throws a UsageError that begins with `errorPrefix`.
+ * Checks the names in a request without loading its system, which may exist only on the machine that will run it. If
+ * the system may bring its own workloads, backends or faults, nothing is checked. Throws a UsageError that begins with
+ * `errorPrefix`.
  */
 export function assertKnownNames(options: OptionValues, errorPrefix = "", faults: PlanFile["faults"] = null): void {
   const { system = "store", workload, nemesis, on, settings = "" } = options;

@@ -60,21 +60,28 @@ export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTes
 /** The parts of a plan file for which there is no flag. */
 const fieldsWithoutFlag = ["nemesis.faults", "requirements", "workload.options"];
 
-/** The options that the command always names, because they would not come out the same way by themselves. */
+/**
+ * The options that the command names even if the user did not. Their defaults may be different the next time, or on
+ * another machine.
+ */
 const alwaysNamedOptions = ["on", "seed", "system_version"];
 
-/** The command that repeats this plan: with flags if possible, and else with the stored `planFile`. */
+/**
+ * The command that repeats this plan. It uses flags if they can express all that the user chose, and otherwise names
+ * `planFile`, the path of the stored plan.
+ */
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
   if (!canRepeatWithFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
 
   const values = optionValuesOf(plan);
+  // The implied options follow from the way in which the system is named, so the command need not repeat them.
   const { implied = [] } = sourceOf(plan);
   const words = ["minos run"];
   for (const { name, flag, type } of runOptions) {
     const value = values[name];
     if (value == null || implied.includes(name)) continue;
 
-    // All values that the user did not choose follow from those that the user did, in the same way again.
+    // An option that the user did not choose is left out. The next run derives the same value from the chosen ones.
     const origin = provenance[name]?.from;
     const isChosenByUser = origin === "flag" || origin === "plan";
     if (!isChosenByUser && !alwaysNamedOptions.includes(name)) continue;
@@ -88,17 +95,20 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
 
 /**
  * The command of a control run: the same run with the system's own client in place of the user's. It shows whether a
- * violation is the client's fault. Undefined if the system has no client of its own, or if flags cannot say the run.
+ * violation is the client's fault. Undefined if the system has no client of its own, or if the run needs a plan file.
  */
 export function controlLine(plan: Plan, provenance: Provenance | null): string | undefined {
   const controlPlan = sourceOf(plan).withOwnClient?.(plan);
   if (controlPlan === undefined || !canRepeatWithFlags(provenance)) return undefined;
 
-  // The user's client may have chosen the workload, so the command names it.
+  // The default workload may depend on the client. So the command names the workload, to get the same one.
   return rerunLine(controlPlan, { ...provenance, workload: { value: plan.workload.name, from: "flag" } }, "");
 }
 
-/** Whether flags can say all that the user chose. A test in code has no provenance of its options, and so cannot. */
+/**
+ * Whether flags can express all that the user chose. They cannot for a test that was written in code, whose provenance
+ * has no entries for options such as the seed.
+ */
 const canRepeatWithFlags = (provenance: Provenance | null): provenance is Provenance =>
   provenance?.["seed"] !== undefined && fieldsWithoutFlag.every((name) => provenance[name]?.from !== "plan");
 
@@ -121,6 +131,6 @@ export const withRelativePaths = (plan: Plan): Plan => ({ ...plan, ...sourceOf(p
 function shortPath(path: string): string {
   const short = relative(process.cwd(), path);
   if (short.startsWith("..")) return path;
-  // The slash distinguishes a path from a system's name.
+  // `--system` takes a value without a slash for the name of a system, so a bare file name gets "./".
   return short.includes("/") ? short : `./${short}`;
 }

@@ -1,5 +1,5 @@
-// Runs a plan in the simulation and judges it, all in memory. Hunts and shrinking make thousands of such runs, so no
-// folder and no report is written.
+// Runs a plan in the simulation and judges it, all in memory. Searching for a failing plan and shrinking it take
+// thousands of such runs, so no folder and no report is written.
 import { createHash } from "node:crypto";
 import type { HistoryEvent } from "../history/index.js";
 import type { Verdict } from "../checker/index.js";
@@ -14,7 +14,10 @@ export interface JudgedSimulation {
   readonly verdict: Verdict;
 }
 
-/** Runs a plan on the simulated cluster and judges it. `deterministic` replaces the system's own nodes. */
+/**
+ * Runs a plan on the simulated cluster and judges it. If `deterministic` is given, its simulated nodes are used in
+ * place of the system's own. `trace` observes the simulation while it runs.
+ */
 export async function simulateAndJudge(
   plan: Plan,
   system: System,
@@ -23,7 +26,8 @@ export async function simulateAndJudge(
 ): Promise<JudgedSimulation> {
   const test = storedTest(plan, system);
   const run = await simulate({ ...test, deterministic, trace });
-  // Judging falsified copies of the history would measure the test's strength, but would only cost time here.
+  // A normal run also judges copies of its history with planted errors, to measure test strength. That is turned off
+  // here to save time.
   const verdict = verdictOf(run, test, run.history, { corruptions: { count: 0 } });
   return { plan, run, verdict };
 }

@@ -12,14 +12,14 @@ import type { SystemChoice } from "./sources/source.js";
 export const systemNamed = (system: string, choice: SystemChoice = {}): Promise<System> =>
   sourceOf({ ...choice, system }).load();
 
-/** Names a system so that another thread can load it. A mutant is one of its settings. */
+/** Names a system so that another thread can load it. A deliberate bug (a mutant) is named in its `settings`. */
 export interface Build extends SystemChoice {
   readonly system: string;
-  /** Takes the included store from this folder, where other sources were built. */
+  /** A folder in which another version of the included store was built. The store is then loaded from there. */
   readonly directory?: string;
 }
 
-/** The build that runs a stored plan, or the plans of a hunt. */
+/** Picks from a plan, or from any other choice of a system, the fields that another thread needs to load it. */
 export const buildOf = (choice: Build): Build => ({
   ...(sourceOf(choice).build ?? { settings: choice.settings }),
   system: choice.system,
@@ -47,5 +47,5 @@ export async function deterministicOf(system: System): Promise<DeterministicSyst
   return deterministic;
 }
 
-/** Advice on how to test a system that virtual time cannot run. Null if its source has none. */
+/** Advice on how to test a system in real time, if the simulation cannot run it. Null if there is no such advice. */
 export const inRealTime = (plan: Plan): string | null => sourceOf(plan).watchdog?.advice(plan) ?? null;

@@ -1,4 +1,5 @@
-// Checks that every acknowledged write is in its group's decided log, if the system exposes that log.
+// Checks that every acknowledged write is in the decided (committed) log of its replication group, if the system
+// exposes that log.
 //
 // Clients notice a lost write only if they read its key before the next write. The log shows the loss in any case.
 import { toArray, transactionFunction, type History, type JsonValue, type Operation } from "../../history/index.js";
@@ -9,7 +10,7 @@ import { hasKey, keysWritten, touchedKeys } from "../common/access.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 const maxListedOperations = 20;
-/** Only these must be in the log. A system may answer another function without it, for example a read. */
+/** The functions that must be in the log. A system may answer any other, such as a read, without logging it. */
 const loggedFunctions: readonly string[] = ["put", "cas", transactionFunction];
 
 /**
@@ -60,7 +61,8 @@ function lostWriteViolation(
   missing: readonly MissingWrites[],
   operationsOnKey: readonly Operation[],
 ): Violation {
-  // Of several equal writes, the log may lack only some, and nobody knows which. The certain losses are listed first.
+  // Each entry of `missing` says that the log lacks `lacking` of the equal writes in `among`. If it lacks only some,
+  // nobody knows which. So the entries in which it lacks all are listed first.
   const rankOf = ({ lacking, among }: MissingWrites): number => (lacking === among.length ? 0 : 1);
   const candidates = missing.toSorted((left, right) => rankOf(left) - rankOf(right)).flatMap(({ among }) => among);
   const among = candidates.map(({ index }) => index);

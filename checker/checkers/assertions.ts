@@ -1,8 +1,9 @@
 // Judges the assertions that a system makes in its own code. The nodes write them to a file, from which
 // cluster/real/assertion-file.ts records them in the history.
 //
-// A failed assertion is a violation, unless a fault excused it. Some assertions instead say that a state should be
-// reached at least once (`Sometimes` and `Reachable`). One that never was is *unmet*, and is listed as not tested.
+// A failed assertion is a violation, unless it is *excused*: a correct node may fail it, for example after Minos has
+// damaged its files. Other assertions say that a state should be reached at least once (`Sometimes` and `Reachable` in
+// the SDKs of Antithesis). If that state never came, the assertion is *unmet*, and the verdict lists it as not tested.
 import { nodeEvents, type HistoryEvent, type NodeDetails } from "../../history/index.js";
 import type { Checker } from "../common/checker.js";
 import type { FaultSpan } from "../common/faults.js";
@@ -26,7 +27,7 @@ export function assertionsIn(events: readonly HistoryEvent[], ...states: readonl
 export const reachedAssertions = (events: readonly HistoryEvent[]): readonly string[] =>
   assertionsIn(events, "reached", "failed", "excused").map(({ id }) => id);
 
-/** A `Sometimes` or a `Reachable` may need hours of search, so an unmet one does not make a run unknown. */
+/** Lists the unmet assertions. They do not make a run unknown, because reaching such a state may take hours of runs. */
 export function unmetAssertions(events: readonly HistoryEvent[]): readonly NotTested[] {
   const reached = new Set(reachedAssertions(events));
   const topic = "unmet assertions";

@@ -25,10 +25,10 @@ export interface AvailabilityInput {
   readonly history: History;
   readonly groups: readonly JudgeGroup[];
   readonly groupOfKey: (key: JsonValue) => number;
-  /** The recovery bound. */
+  /** The recovery bound: the time within which each group must answer in the quiet phase. */
   readonly boundMs: number;
   readonly faults?: readonly FaultSpan[];
-  /** The functions that count neither as requests nor as answers. */
+  /** The functions whose success does not show that the system is available. Their operations are ignored. */
   readonly passive?: readonly string[] | undefined;
 }
 
@@ -42,9 +42,11 @@ interface Recovery {
   readonly quietSinceNs: TimeNs;
   /** Whether the operation with this index went to the group in the quiet phase. */
   readonly isRequest: (index: number) => boolean;
+  /** The number of such operations. */
   readonly requests: number;
   /** When the first answer was due at the latest. */
   readonly deadlineNs: TimeNs;
+  /** When the first of the requests succeeded. Null if none did. */
   readonly firstAnswerNs: TimeNs | null;
 }
 
@@ -84,6 +86,7 @@ function recoveryOf(group: number, input: AvailabilityInput, groupsOf: GroupsOf,
   let requests = 0;
   let firstRequestNs = Infinity;
   let firstAnswerNs = Infinity;
+  // `calledBy` counts the calls up to a time, so the loop begins with the first call of the quiet phase.
   for (let index = history.calledBy(quietSinceNs - 1); index < history.length; index++) {
     if (!isRequest(index)) continue;
     requests += 1;
@@ -134,7 +137,10 @@ function judgeMissedBound(recovery: Recovery, { history, boundMs }: Availability
   return { ...systemViolation("unavailable", "availability", "group", deadlineNs, message), operations };
 }
 
-/** Passive operations belong to no group. The group of each key is cached, unless the history has transactions. */
+/**
+ * Returns the function that finds the groups of an operation. A passive operation gets none. The group of each key is
+ * cached, unless the history has transactions, which may touch several keys.
+ */
 function groupsOfOperations({ history, groupOfKey, passive }: AvailabilityInput): GroupsOf {
   const groupsByKey: (readonly number[] | undefined)[] = history.keys.map(() => undefined);
   const hasTransactions = history.hasFunction(transactionFunction);
@@ -151,8 +157,11 @@ function groupsOfOperations({ history, groupOfKey, passive }: AvailabilityInput)
 
 /** Finds the longest time without an answer, between the first call and the last answer. */
 class LongestGap {
+  /** The time of the last answer so far. Before the first answer, the time of the first call. */
   #lastNs = Infinity;
+  /** The length of the longest gap so far. */
   #gapNs = 0;
+  /** When that gap began. */
   #fromNs: TimeNs | null = null;
 
   called(timeNs: TimeNs): void {
@@ -182,7 +191,8 @@ function gapsOf({ history, groups, faults = [], passive }: AvailabilityInput, gr
     for (const group of groupsOf(index)) gapOfGroup.get(group)?.called(history.callNs(index));
   }
 
-  // The latest heal comes first, so that each answer can pop the heals before it off the end.
+  // A fault's recovery time runs from its heal to the next answer. The heals are sorted with the earliest last, so that
+  // each answer can pop the heals that came before it.
   const healed = faults.filter((fault) => fault.confirmedOff !== null);
   const unansweredHealsNs = healed.map(({ confirmedOff }) => confirmedOff ?? 0).toSorted((left, right) => right - left);
   const answeredAfterMs = new Map<TimeNs, number>();

@@ -1,7 +1,7 @@
 // Checks the rules that consensus protocols have for ballots (Raft calls them terms), in the statuses that the nodes
 // report. A broken rule is a bug even if no client has got a wrong answer yet.
 //
-// - A node's ballot is its promise to reject older leaders. That number never decreases, even across restarts.
+// - With its ballot, a node promises to reject older leaders. So its ballot never decreases, even across restarts.
 // - A node never returns to a ballot that it has left. This rule covers ballots that are not numbers.
 // - A restarted node does not lead under its old ballot, because it may have forgotten what it proposed.
 // - At most one node of a group leads under a ballot.
@@ -25,14 +25,15 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
 
   for (const { timeNs, node, incarnation, groups } of statuses) {
     for (const { group, leader = null, leads, ballot = "" } of groups) {
-      // A node that knows no leader may not have joined its group yet.
+      // A node that knows no leader may not have joined its group yet, so its ballot is not judged.
       if (ballot === "" || leader === null) continue;
       samples += 1;
 
       const sample = { timeNs, node, group, ballot };
       rules.checkPromiseIsKept(sample);
       if (leads === true && incarnation !== undefined) rules.checkLeaderWasNotRestarted(sample, incarnation);
-      // Only a leader's own status links it to a ballot. Other nodes promise a ballot before they learn its leader.
+      // The leader of a ballot is taken only from that leader's own status. A follower may already report a new ballot
+      // while it still names the old leader.
       if (leader === node) rules.checkLeaderIsUnique(sample);
     }
   }
@@ -81,8 +82,9 @@ class BallotRules {
 
   checkLeaderWasNotRestarted(sample: BallotSample, incarnation: number | string): void {
     const { timeNs, node, group, ballot } = sample;
-    // An incarnation is either the node's own count of starts or the process that Minos observed. The two kinds have
-    // different types, and cannot be compared.
+    // An incarnation identifies one start of a node: either by the node's own count of starts, or by the process that
+    // Minos observed. One is a number and the other a string. The type is part of the id, so that they are not
+    // compared.
     const id = `${group} ${ballot} ${node} ${typeof incarnation}`;
     const first = getOrCreate(this.#leadingProcesses, id, () => ({ incarnation, timeNs }));
     if (first.incarnation === incarnation) return;

@@ -12,7 +12,7 @@ export interface CatchUpInput {
   readonly groups: readonly JudgeGroup[];
   /** When all faults were healed. Null if the run never got there. */
   readonly quietSinceNs: number | null;
-  /** The recovery bound. */
+  /** The recovery bound: the time that a replica may take to catch up. */
   readonly boundMs: number;
 }
 
@@ -35,8 +35,10 @@ export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchU
       if (last === undefined || quietSinceNs === null) continue;
 
       replicas += 1;
+      // This count is only a figure for the report. It does not decide the result.
       if (last.timeNs >= quietSinceNs && last.decided >= decidedBy(progress, quietSinceNs)) caughtUp += 1;
 
+      // A replica is judged only if its last status came at least one recovery bound after the heal.
       const oneBoundEarlierNs = last.timeNs - boundMs * 1e6;
       if (oneBoundEarlierNs < quietSinceNs) continue;
       const target = decidedBy(progress, oneBoundEarlierNs);

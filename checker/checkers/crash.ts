@@ -87,8 +87,9 @@ function describeEnd(event: NodeEnd): string {
 }
 
 /**
- * A supervisor inside a container may restart a server that has crashed, so that the node never exits.
- * Start scripts replace processes too, so the time before the load does not count.
+ * Warns of server processes that were replaced during the load. A supervisor inside a container may restart a server
+ * that has crashed, so that the node never exits. Replacements before the load are ignored, because start scripts
+ * make them too.
  */
 function warnOfReplacedServers(events: readonly HistoryEvent[]): readonly string[] {
   const loadStartNs = startOfPhase(events, "load") ?? 0;
@@ -120,7 +121,7 @@ function withKnownCause(stored: OutsideCause): KnownOutsideCause {
 /** An indented line or a closing bracket of a stack trace, or what Node.js, Rust and Go print after one. */
 const stackTraceLine = /^\s|^[}\]]$|^Node\.js v|^note: run with|^exit status \d+$/;
 
-/** The line of the node's log that most likely says why it ended. Empty if the log is. */
+/** The line of the node's log that most likely says why it ended. Empty if the log has no lines. */
 function logLineOf(event: NodeEnd): string {
   return shorten(event.what === "panic" ? event.detail.line : lastWordsOf(event.detail));
 }

@@ -1,4 +1,4 @@
-// Derives the one log on which a group agrees from the logs of its nodes, and splits it by key.
+// Derives the one log on which a group agrees from the decided (committed) logs of its nodes, and splits it by key.
 //
 // That log is evidence of what the system really did: a write that it lacks was lost, and a write that it has twice was
 // applied twice. Such claims need the complete log, so a group whose log has a gap yields none.
@@ -16,9 +16,9 @@ export interface DecidedLogs {
 }
 
 /**
- * Collects the logs that can serve as evidence.
- * Every member of the group must report its log with commands, and a majority must agree. The log
- * then contains everything that a member answered from it, unless members contradict each other.
+ * Collects the logs that can serve as evidence. A group's log is used only if every member has reported its log, the
+ * entries hold their commands, and a majority of the members agree. That log then contains every write that a member
+ * has acknowledged, unless the members contradict each other, which agreement.ts reports.
  */
 export function decidedLogs(
   decisions: readonly NodeDecisions[],
@@ -42,6 +42,8 @@ export function decidedLogs(
     const log = memberLogs.length === members.length ? agreedLog(memberLogs, groupLogs) : null;
     if (log === null || log.some(({ command }) => command === undefined)) continue;
 
+    // Indices count from 1, so a log without gaps is as long as its last index. Any missing entries were trimmed,
+    // which is what a node does to its log after a snapshot.
     const trimmedCount = (log.at(-1)?.index ?? 0) - log.length;
     if (trimmedCount > 0) {
       gaps.push(
@@ -91,7 +93,10 @@ function agreedLog(memberLogs: readonly NodeDecisions[], allLogs: readonly NodeD
 
 const lastIndexOf = ({ decisions }: NodeDecisions): number => decisions.at(-1)?.index ?? 0;
 
-/** Compares two logs at their last common index, whose hash covers all earlier entries. Disjoint logs agree. */
+/**
+ * Compares two logs at their last common index, whose hash covers all earlier entries. Two logs without a common index
+ * count as agreeing.
+ */
 function agree(leftLog: NodeDecisions, rightLog: NodeDecisions): boolean {
   let leftPosition = leftLog.decisions.length - 1;
   let rightPosition = rightLog.decisions.length - 1;

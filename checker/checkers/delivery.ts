@@ -6,9 +6,9 @@
 // - recovered: delivered after an indeterminate enqueue. This is not a violation.
 //
 // To call a message lost, the queue must be proved empty. An ordinary dequeue that finds nothing is no proof, because a
-// dead consumer may still hold messages that the broker will deliver again. Only `is-empty` counts those too, and so
-// does the last dequeue of a *drain*, which empties the queue at the end of a run. Each indeterminate dequeue may have
-// taken one message.
+// dead consumer may still hold messages that the broker will deliver again. There are two proofs: an `is-empty` that
+// answers true, since it counts held messages too, and the last dequeue of a *drain*, which empties the queue at the
+// end of a run. Even then, each indeterminate dequeue may have taken one message, and so excuses one that is missing.
 import { unknownReason } from "../common/causes.js";
 import { find, filter, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { keysIn, selectOperations } from "../common/keys.js";
@@ -40,7 +40,10 @@ type MessageCounts = {
   phantom: number;
 };
 
-/** Each key is one queue. All `nodes` must find it empty. Default: those that were asked after the last enqueue. */
+/**
+ * Judges each key as one queue. `nodes` are those through which the queue must have been seen empty. By default, these
+ * are the nodes that got an operation after the last acknowledged enqueue, unless a drain has emptied the queue.
+ */
 export function checkDelivery(
   operations: Sequence<Operation>,
   initial: JsonValue,
@@ -95,6 +98,9 @@ function countMessage(message: Message, counts: MessageCounts): void {
   if (deliveries > 1) counts.redelivered += 1;
 }
 
+/**
+ * The enqueue of a message that succeeded, or null. An indeterminate enqueue never ends, so its `endNs` is Infinity.
+ */
 const acknowledgedEnqueueOf = ({ puts }: Message): Operation | null =>
   puts.find(({ endNs }) => endNs < Infinity)?.operation ?? null;
 
@@ -175,14 +181,18 @@ function emptinessAfter(timeNs: number, operations: Sequence<Operation>, nodes: 
   const later = [...filter(operations, ({ callNs }) => callNs > timeNs)];
   const proofs = later.filter(isProofOfEmptiness);
 
-  // Without a list of nodes, a drain speaks for all, and otherwise each node that was asked must give a proof.
+  // If the caller names no nodes, one finished drain is proof enough. Without a drain, each node that was asked owes
+  // one.
   const askedNodes = later.map(({ node }) => node).filter((node) => node !== null);
   const requiredNodes = new Set(nodes ?? (proofs.some(isEndOfDrain) ? [] : askedNodes));
   const nodesWithoutProof = [...requiredNodes].filter((node) => !proofs.some((proof) => proof.node === node));
   return { proof: proofs.at(-1), nodesWithoutProof };
 }
 
-/** Nobody saw a message of the initial value being enqueued, so its absence is no violation. */
+/**
+ * Returns a reason for an unknown result if a message of the queue's initial value was never delivered. That is no
+ * violation, because no client saw it being enqueued, and the initial value may be wrong.
+ */
 function findUndeliveredInitialMessage(messages: Sequence<Message>): UnknownReason | null {
   const initial = find(messages, ({ initially, takes }) => initially.length > 0 && takes.length === 0);
   if (initial === undefined) return null;

@@ -47,13 +47,14 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
   for (const [key, indices] of indicesByKey(committed)) {
     const transactionsOnKey = indices.map((index) => itemAt(committed, index));
     const reads = transactionsOnKey.filter(isFinalRead);
-    // The check for vacuity reports missing final reads.
+    // A key without final reads is skipped. strength/vacuity.ts makes the run unknown for that.
     if (reads.length === 0) continue;
 
     const nodes = [...new Set(reads.map(({ node }) => node))];
     const appends = transactionsOnKey.flatMap(appendsOf).filter((append) => canonical(append.key) === canonical(key));
     const isShownAnywhere = (append: Append): boolean => nodes.some((node) => shows(node, append));
 
+    // Find the appends that some nodes show and others lack.
     for (const node of nodes) {
       const [first, ...rest] = appends.filter((append) => !shows(node, append) && isShownAnywhere(append));
       if (first === undefined) continue;
@@ -61,6 +62,7 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
       unknown.push({ code: "not-settled", message });
     }
 
+    // Find the appends that no node shows.
     const [first, ...rest] = appends.filter((append) => !isShownAnywhere(append));
     if (first === undefined) continue;
     const { writer } = first;

@@ -25,7 +25,7 @@ export function checkFailedButSeen(keys: readonly KeySequence[], initial: JsonVa
 /** For each value that nothing but failed writes can explain, the earliest of them. Values are canonical texts. */
 function failedWritesByValue(operations: readonly Operation[], initial: JsonValue): ReadonlyMap<string, Operation> {
   const failedWrites = new Map<string, Operation>();
-  // A queue's initial value is the list of its elements.
+  // These values need no write. The initial value of a queue is a list, so its elements are among them.
   const explainedValues = new Set([initial, null, ...arrayOrEmpty(initial)].map((value) => canonical(value)));
 
   for (const operation of operations) {
@@ -42,7 +42,10 @@ function failedWritesByValue(operations: readonly Operation[], initial: JsonValu
   return failedWrites;
 }
 
-/** A write that began after the read had ended cannot be the source of its value, and is ignored. */
+/**
+ * Finds the first operation that saw a value of `failedWrites`. A write that began after the read had ended cannot be
+ * the source of its value, and is ignored.
+ */
 function firstReadOfFailedWrite(
   operations: readonly Operation[],
   failedWrites: ReadonlyMap<string, Operation>,
@@ -54,7 +57,8 @@ function firstReadOfFailedWrite(
       const writer = failedWrites.get(canonical(value));
       if (writer === undefined || writer.callNs > (reader.returnNs ?? Infinity)) continue;
 
-      // A refused cas that reports its own new value has taken effect after all, for example in a retry.
+      // A refused cas may report its own new value as the one that it found. It has then taken effect after all, for
+      // example in an earlier attempt that the client retried.
       const sawItself = writer === reader;
       const name = sawItself ? "resurrected write" : "read of a failed write";
       const claims: readonly Claim[] = sawItself
@@ -66,7 +70,7 @@ function firstReadOfFailedWrite(
   return null;
 }
 
-/** Whether the operation failed, or is a cas whose comparison failed. */
+/** Whether the operation has the outcome `fail`, or is a cas that was refused because its comparison did not match. */
 function certainlyWroteNothing({ function: name, outcome, output }: Operation): boolean {
   return outcome === "fail" || (name === "cas" && outcome === "ok" && fieldOf(output, "status") !== "ok");
 }

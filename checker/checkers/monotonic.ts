@@ -54,7 +54,8 @@ function compareAnswers(keys: readonly KeySequence[], normalise = (operation: Op
       if (operation.outcome !== "ok" || sizeOf(operation.output) === null) continue;
       const before = lastAnswerOf.get(operation.process);
       lastAnswerOf.set(operation.process, operation);
-      // If one operation returns at the very time at which the next is called, they may take effect in either order.
+      // If one operation returns at the very time at which the next is called, they may take effect in either order,
+      // so their answers are not compared.
       if (before === undefined || (before.returnNs ?? Infinity) >= operation.callNs) continue;
 
       // A comparison with an empty answer cannot fail, so it does not count as evidence.

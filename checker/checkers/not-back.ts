@@ -19,15 +19,17 @@ export function nodesNotBack(run: PackedRun): string | null {
 function describeIfNotBack(node: string, events: readonly NodeEvent[], run: PackedRun): string | null {
   const { history, onlyLeaderServes = false } = run;
   const starts = events.filter(({ what }) => what === "started");
+  // A node that has found its disk damaged, and refuses to serve, is right not to come back.
   if (starts.length === 0 || events.some(({ what }) => what === "refused")) return null;
 
-  // If a node gets no requests of its own, an answer from any node counts for it.
+  // If a node gets no requests of its own, an operation that succeeds on any node counts as a sign that it is back.
   const hasClients = !onlyLeaderServes && history.count((index) => history.node(index) === node) > 0;
   const concernsNode = (index: number): boolean => !hasClients || history.node(index) === node;
   let lastServed = history.length - 1;
   while (lastServed >= 0 && !(history.outcome(lastServed) === "ok" && concernsNode(lastServed))) lastServed -= 1;
   if (lastServed < 0) return null;
 
+  // Find the first start after the node's last success. It counts only if some operation was tried afterwards.
   const restartNs = starts.find(({ time }) => time > history.completedNs(lastServed))?.time;
   if (restartNs === undefined) return null;
   const isAfterRestart = (index: number): boolean => history.callNs(index) >= restartNs && concernsNode(index);

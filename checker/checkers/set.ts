@@ -32,6 +32,7 @@ export function checkSet(operations: Sequence<Operation>, initial: JsonValue): C
   const counts = { elements: 0, lost: 0, stale: 0, phantom: 0, duplicated: 0, recovered: 0, never_read: 0 };
 
   for (const { operations: operationsOnKey } of keysIn(operations)) {
+    // The first element of the initial value that no read shows.
     let unshown: Element | undefined;
     const mistakes = trackElements(operationsOnKey, initial, (element) => {
       const { shownBy, begun, isAcknowledged, removedNs } = element;
@@ -40,6 +41,7 @@ export function checkSet(operations: Sequence<Operation>, initial: JsonValue): C
       if (removedNs < Infinity) return;
       counts.elements += 1;
       if (shownBy.length === 0) counts.never_read += 1;
+      // Here an add of the element has begun and was not acknowledged, yet a read shows the element.
       else if (begun !== null && !isAcknowledged) counts.recovered += 1;
     });
 

@@ -51,7 +51,7 @@ function emptyStats(): FunctionStats {
 function addQuantiles({ latenciesNs, filled, quantiles }: FunctionStats, prefix: string): void {
   const quantileMs = (share: number): number | null => {
     const latencyNs = quantile(latenciesNs.subarray(0, filled), share);
-    // The result has two decimals.
+    // Converts nanoseconds to milliseconds with two decimals.
     return latencyNs === undefined ? null : Math.round(latencyNs / 1e4) / 100;
   };
   quantiles[`${prefix}p50_ms`] = quantileMs(0.5);

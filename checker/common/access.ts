@@ -20,7 +20,7 @@ export interface TransactionStep {
   readonly value: JsonValue;
 }
 
-/** The micro-operations in a transaction's input or output. */
+/** The steps (Elle's micro-operations) in a transaction's input or output. Each is `[action, key, value]`. */
 export function stepsIn(steps: JsonValue): TransactionStep[] {
   return arrayOrEmpty(steps).map((step) => {
     const [action, key = null, value = null] = arrayOrEmpty(step);
@@ -30,7 +30,7 @@ export function stepsIn(steps: JsonValue): TransactionStep[] {
 
 /** Each key that a request touches, once. */
 export function keysOf(request: Request): readonly JsonValue[] {
-  // In a transaction on a Kafka-style log, a step that polls names no key.
+  // A step of a transaction on a Kafka-style log has its key second. A poll names no key, so null is left out.
   if (request.function === logTransaction) {
     const keys = arrayOrEmpty(request.input).map((step) => arrayOrEmpty(step)[1] ?? null);
     return keys.filter((key, index) => key !== null && keys.indexOf(key) === index);

@@ -23,7 +23,9 @@ export type BudgetName = "time" | "memory" | "configurations";
 export interface WatchedLimits extends BudgetLimits {
   /** Called periodically with the number of configurations visited since the last call. */
   readonly onVisited?: ((configurations: number) => void) | undefined;
-  /** Whether the user has set the time limit. Only then may a search with little hope use all of it. */
+  /**
+   * Whether the user has set the time limit, instead of leaving the default. Larger searches are then tried in full.
+   */
   readonly isChosen?: boolean | undefined;
 }
 
@@ -71,21 +73,29 @@ const maxPollGapMs = 5;
 const firstHeapCheckConfigurations = 512;
 const firstHeapCheckMs = 1;
 
+/** The limits of one search, and the count of the work that it has done. */
 export class Budget {
   readonly #deadlineMs: number;
   readonly #startedMs: number;
   /** In bytes. Computed at the first look at the heap, and null before that. */
   #heapLimit: number | null = null;
   readonly #limits: Required<BudgetLimits>;
+  /** The configurations that were counted so far. */
   #spent = 0;
   /** The part of `#spent` that `onVisited` has already been told. */
   #reportedSpent = 0;
+  /** The number of configurations from one poll to the next. */
   #pollInterval = 1;
   #nextPollAtSpent = 1;
+  /** When the last poll was. */
   #polledMs: number;
+  /** The function that `measuredBy` has registered. */
   #progress: (() => number) | null = null;
 
-  /** `parentHeapLimit` is the limit in bytes of the budget of which this one is a part. */
+  /**
+   * `nowMs` reads the clock, and `heapBytes` the memory in use. If this budget is a `part` of another one,
+   * `parentHeapLimit` is that budget's memory limit in bytes.
+   */
   constructor(
     private readonly options: WatchedLimits = {},
     private readonly nowMs: () => number = () => performance.now(),
@@ -170,7 +180,8 @@ export class Budget {
 
     if (now > this.#deadlineMs) throw new BudgetExhausted("time", `more than ${Math.round(this.#limits.timeMs)} ms`);
 
-    // Measuring the heap costs as much as judging a small history, which cannot fill the heap.
+    // Measuring the heap costs as much as judging a small history. So a search that has only just begun, and cannot
+    // have filled the heap, skips it.
     if (this.#spent < firstHeapCheckConfigurations && now - this.#startedMs < firstHeapCheckMs) return;
     if (this.heapBytes() > this.#heapLimitBytes()) {
       const message = `more than ${this.#limits.memoryMb} MiB, or nearly all that the process may have`;

@@ -4,13 +4,12 @@
 // Code decides by these two, and never by the wording of a message. docs/verdict.md lists the table below for users.
 import type { UnknownReason } from "./verdict.js";
 
-/** `code` is the default code of a reason with this cause. */
+/** One row of `causes`. A reason with this cause gets `code`, unless it is given another one. */
 type CauseRow = readonly [code: UnknownReason["code"], meaning: string, advice: string];
 
 /**
- * The order of the rows matters. A cause stands above everything that can follow from it, and a verdict lists its
- * reasons in this order. Most requirements grow with the time limit, so a longer run helps only where the advice says
- * so.
+ * The order of the rows matters. A cause stands above every cause that can be its consequence, and a verdict lists its
+ * reasons in this order. Few rows advise a longer run, because most minimums of test strength grow with the time limit.
  */
 export const causes = {
   "test-failed": [

@@ -63,11 +63,13 @@ export function all(...checkers: readonly Checker[]): Checker {
   if (checkers.length === 0) throw new Error("all() needs at least one checker");
   for (const checker of checkers) assertChecker(checker, "an argument of all()");
 
-  // Of the checkers that name their functions, the combination keeps what all have in common.
+  // The combination can judge only the functions that all its parts can. A part without `functions` takes any.
   const [first, ...rest] = checkers.filter(({ functions }) => functions !== undefined);
   const commonFunctions = first?.functions?.filter((name) => rest.every(({ functions }) => functions?.includes(name)));
+  // The combination has an isolation level only if all the parts with `functions` have the same one.
   const level = rest.every((checker) => checker.level === first?.level) ? first?.level : undefined;
 
+  // These checkers can also judge a run that is still going on.
   const liveCheckers = checkers.filter((checker) => checker.checkPrefix !== undefined);
   const checkPrefix = (run: Recorded): Result =>
     composeResults(liveCheckers.flatMap((checker) => resultsOf(checker, run, "checkPrefix")));
@@ -85,7 +87,7 @@ export function all(...checkers: readonly Checker[]): Checker {
   return combined;
 }
 
-/** The arguments from which `all` made each of its results. */
+/** For each checker that `all` has returned, the checkers that it combines. */
 const partsOfCombined = new WeakMap<Checker, readonly Checker[]>();
 
 /**
@@ -135,7 +137,7 @@ export function resultsOf(
   method: "check" | "checkPrefix" = "check",
 ): readonly CheckerResult[] {
   try {
-    // A live checker recognises its run by the identity of the list of operations, so it must not get a copy.
+    // `checkPrefix` recognises its run by the identity of the list of operations, so only `check` gets a copy.
     const result = method === "check" ? checkWhole(checker, run) : checker.checkPrefix?.(run);
     return isComposed(result) ? result.parts : [completeResult(checker.name, result, sequencesOf(run).operations)];
   } catch (error) {
@@ -149,8 +151,9 @@ export function resultsOf(
 }
 
 /**
- * A user's checker may try to change the operations or events that it gets. In a run they are frozen, so that throws a
- * TypeError. The checker then starts again on a deep copy, which is too slow to make for every checker.
+ * Calls `check` on a shallow copy of the run. A user's checker may try to change the operations or events in it. In a
+ * run they are frozen, so that throws a TypeError, and the checker is called again with a deep copy. Making that copy
+ * for every checker would be too slow.
  */
 function checkWhole(checker: Checker, run: Recorded): Result {
   try {

@@ -26,8 +26,8 @@ export function completeResult(
   }
 
   const { violations = [], unknown = [], valid } = result;
-  // A result that names its checker comes from Minos. Any other keeps only the fields that are meant for display,
-  // because reports trust the remaining fields, such as linearizations.
+  // A result with the field `checker` comes from Minos, and keeps all its fields. A user's result keeps only those that
+  // are just displayed, because a report would take the others, such as linearizations, as verified.
   const kept: Partial<CheckerResult> =
     "checker" in result
       ? result
@@ -49,7 +49,7 @@ function toStorable<Value>(value: Value): Value {
   const text = JSON.stringify(value, function replace(this: unknown, _: string, part: unknown) {
     if (typeof part === "bigint") return String(part);
     if (typeof part !== "object" || part === null) return part;
-    // `this` is the value that holds `part`, so everything after it in the list has been printed completely.
+    // `this` is the object that holds `part`. The objects after it in `ancestors` are finished, so they are dropped.
     ancestors.length = ancestors.lastIndexOf(this) + 1;
     if (ancestors.includes(part)) return "(circular)";
     ancestors.push(part);
@@ -58,10 +58,12 @@ function toStorable<Value>(value: Value): Value {
   return JSON.parse(text ?? "null") as Value;
 }
 
+/** The fields of a user's result that are copied into the verdict without being completed. */
 const displayFields = ["message", "warnings", "figures", "table", "isBoundByTime", "details"];
+/** All fields that a user's result may have. */
 const resultFields = ["valid", "violations", "unknown", "parts", ...displayFields];
 
-/** Fills in what a finding lacks. The key and the time default to those of its last operation. */
+/** Makes a full violation of a checker's short form. The key and the time default to those of its last operation. */
 function completeViolation(
   checker: string,
   finding: Finding | Violation,
@@ -70,6 +72,7 @@ function completeViolation(
   if ("checker" in finding && "fingerprint" in finding) return finding;
 
   const { class: name, message, operations = [], fingerprint = `${name}/${checker}` } = finding;
+  // If the finding names no operation, the index is past the end, and `last` is undefined.
   const last = allOperations.at(operations.at(-1) ?? allOperations.length);
   const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
   const location = { key: toStorable(key), operations, timeNs: toTimeNs(timeNs) };
@@ -94,7 +97,7 @@ const isTable = (table: NonNullable<Result["table"]> | null): boolean =>
 /** Completes the sentence "the checker returned …" for a result that is not acceptable. Null if it is acceptable. */
 function describeInvalidResult(result: Result | null, operationCount: number): string | null {
   if (result instanceof Promise) {
-    // An unhandled rejection of the promise would end the process.
+    // The promise may reject later, and an unhandled rejection would end the process. So its error is swallowed.
     result.catch(() => undefined);
     return "a promise, but a checker must not be async";
   }
@@ -116,7 +119,7 @@ function describeInvalidResult(result: Result | null, operationCount: number): s
     return "figures that are not a list of { name, value }";
   if (result?.table !== undefined && !isTable(result.table)) return "a table that is not { title, columns, rows }";
 
-  // If a misspelt `violations` were dropped silently, the result would pass as valid.
+  // A valid result with an unknown field is refused. The field may be a misspelt `violations`, which must not be lost.
   const unknownField = Object.keys(result ?? {}).find((name) => !resultFields.includes(name));
   const isFromMinos = "checker" in Object(result);
   if (valid === true && unknownField !== undefined && !isFromMinos) return `the unknown field "${unknownField}"`;

@@ -1,7 +1,10 @@
 // The consistency models that a system can promise, by the names of jepsen.io/consistency. docs/models.md defines them.
 import { isolationLevels } from "./isolation.js";
 
-/** The models of `get` and `put` below linearizability. The four session guarantees also exist for transactions. */
+/**
+ * The consistency models for registers with `get` and `put` that are weaker than linearizability. The four session
+ * guarantees, from "read-your-writes" to "writes-follow-reads", are also isolation levels of transactions.
+ */
 export const weakerModels = [
   "sequential",
   "regular",
@@ -11,6 +14,7 @@ export const weakerModels = [
   "writes-follow-reads",
   "eventual",
 ] as const;
+/** The name of a consistency model for registers that is weaker than linearizability. */
 export type WeakerModel = (typeof weakerModels)[number];
 
 export const consistencyModels = [...new Set(["linearizable", ...weakerModels, ...isolationLevels] as const)];

@@ -5,17 +5,22 @@
 // such as a user's model in an endless loop, is stopped from outside a little later, by the time-out of `node:vm`.
 import { createContext, Script, type Context } from "node:vm";
 
+/** The time limit of a check for which the user sets none. */
 export const defaultTimeMs = 60_000;
 /** A violation that is found at the last moment still gets this long for its explanation. */
 const explanationGraceMs = 1_000;
 /**
- * Passes that take linear time poll no budget. They are stopped only this long, plus a tenth of the limit, after it.
+ * Code that never looks at a budget, such as a linear pass over the history, is stopped by force. That happens this
+ * long after the deadline, plus a tenth of the time limit.
  */
 const hardStopGraceMs = 3_000;
 /** A longer time-out does not fit the timers of Node.js. */
 const maxTimeoutMs = 2 ** 31 - 1;
 
-/** When the check that is running must end, on the clock of `performance.now()`. Checks are synchronous. */
+/**
+ * When the running check must end, on the clock of `performance.now()`. One variable for the whole module is enough,
+ * because it is set only around synchronous code.
+ */
 let currentDeadlineMs = Infinity;
 
 /** The time until the deadline of the check that is going on. Infinity outside of a check. */
@@ -43,8 +48,8 @@ export class Deadline {
   }
 
   /**
-   * Like `during`, but also stops work that polls no budget, and then returns null.
-   * Node.js starts a watchdog thread for each such call.
+   * Like `during`, but also stops work that never looks at a budget, and then returns null.
+   * Node.js starts a watchdog thread for each such call, so do not make one for each small piece of work.
    */
   enforced<Result>(work: () => Result): Result | null {
     const { timeMs = Infinity } = this;

@@ -46,7 +46,10 @@ interface FaultNames {
   readonly ends: RegExp;
 }
 
-/** The common names of the faults that cut nodes off. */
+/**
+ * The common names of partitions, kills and pauses. "start" ends a kill, unless it is "start-partition" or
+ * "start-kill".
+ */
 const namedFaults: readonly FaultNames[] = [
   { begins: /partition|isolate/, ends: /stop|heal|end-|reconnect/ },
   { begins: /kill/, ends: /start(?!-partition|-kill)|recover|revive|heal|stop-kill|^stop$/ },
@@ -59,7 +62,8 @@ const unnamedFault: FaultNames = { begins: /start/, ends: /stop/ };
 /** Says which fault another tool's file begins and never ends. Null if there is none. */
 export function unhealedFault(events: readonly HistoryEvent[]): string | null {
   const entries = runnerEvents(events, "nemesis").map(({ detail }) => detail);
-  // The history.edn that Minos itself writes has the stages of a fault in its values.
+  // Minos can write its own run as a history.edn. The nemesis entries there have a `:stage` in their value, and are
+  // skipped, because their names do not follow Jepsen's conventions.
   const foreignEntries = entries.filter(({ value }) => !canonical(value).includes(":stage"));
   const names = foreignEntries.map((entry) => entry.function);
   const hasOnlyStartAndStop = names.every((name) => name === "start" || name === "stop");

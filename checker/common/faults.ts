@@ -6,7 +6,8 @@
 //       |--------------|=====================|----------------|
 //        may be active    certainly active     may be active
 //
-// Whatever excuses the system uses the outer interval. Whatever claims that something was tested uses the inner one.
+// The outer interval is used to excuse the system: it need not serve while a fault may be active. The inner interval
+// is used to claim that something was tested.
 import type { FaultEvent, FaultEvidence, FaultStage, HistoryEvent, LinkEvidence, TimeNs } from "../../history/index.js";
 import { groupBy } from "./values.js";
 
@@ -16,11 +17,11 @@ export interface FaultSpan {
   readonly kind: string;
   /** Nodes, or directions of links such as "n1>n2". */
   readonly targets: readonly string[];
-  /** Faults with the same series, such as the cuts of a flapping link, count as one disturbance. */
+  /** A name that related faults share, such as the repeated cuts of a flapping link. They count as one disturbance. */
   readonly series: string | null;
   /**
-   * The fault is a step of a sequence of overlapping faults. A step keeps to its times, even without a target or
-   * traffic.
+   * The fault is a *step*: one of a scripted sequence of overlapping faults (docs/faults.md#sequences). A step does not
+   * wait for a target or for traffic, so it often shows no effect.
    */
   readonly isStep?: true;
   /**
@@ -66,13 +67,16 @@ export function faultSpans(events: readonly HistoryEvent[]): readonly FaultSpan[
   return [...stagesOf].map(([fault, stages]) => spanOf(fault, stages)).sort((left, right) => left.fault - right.fault);
 }
 
+/** Makes the span of the fault with this index in the schedule. `stages` are all its events. */
 function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
   const timeOf = (wanted: FaultStage): TimeNs | null => stages.find(({ stage }) => stage === wanted)?.time ?? null;
   const [first] = stages;
   const confirmed = stages.find(({ stage }) => stage === "confirmed-on");
   const failed = stages.find(({ stage }) => stage === "void" || stage === "unconfirmed");
 
-  // If a call failed and nothing was seen, the call may be why. Silent links or a bypassed relay then excuse nothing.
+  // The evidence of a skipped or unconfirmed fault may show a harmless reason, such as links without traffic. That
+  // excuse is not accepted if the call that should inject the fault has failed, because the call may be the real
+  // reason.
   const excuse = failed?.evidence.call_error === undefined ? failed?.evidence : undefined;
   const cause = excuse?.no_effect?.cause;
   const unusedLinks = unusedLinksIn(confirmed?.evidence ?? excuse);
@@ -125,7 +129,7 @@ function describeFailure({ call_error: callError, ...seen }: FaultEvidence): str
   return (callError ?? seen.missing ?? JSON.stringify(seen)).slice(0, maxQuotedLength);
 }
 
-/** Whether a fault hit only unused links. Such a fault does not count. */
+/** Whether a fault stayed unconfirmed because all its targets are links over which the nodes send nothing. */
 export function hitOnlyUnusedLinks({ confirmedOn, targets, unusedLinks = [] }: FaultSpan): boolean {
   return confirmedOn === null && unusedLinks.length > 0 && targets.every((link) => unusedLinks.includes(link));
 }
@@ -134,7 +138,7 @@ export function hitOnlyUnusedLinks({ confirmedOn, targets, unusedLinks = [] }: F
 export const cannotHaveEffect = (fault: FaultSpan): boolean =>
   fault.isInapplicable === true || fault.isBypassed === true || hitOnlyUnusedLinks(fault);
 
-/** A run may miss one in this many faults. */
+/** Of this many planned faults, one may miss (see `toleratedMisses`). */
 const faultsPerToleratedMiss = 50;
 /** A miss is tolerated only if the same kind of fault has worked at least this often in the run. */
 const minConfirmationsOfKind = 10;
@@ -155,7 +159,8 @@ const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean =>
   requested === null || confirmedOff !== null;
 
 /**
- * The steps of a sequence often leave each other no target or no traffic, so it is enough that a third show an effect.
+ * The misses among steps that are tolerated. One step often takes the target or the traffic that the next one needs,
+ * so it is enough that a third of all steps show an effect.
  */
 function toleratedStepMisses(steps: readonly FaultSpan[]): readonly FaultSpan[] {
   const missed = steps.filter(({ confirmedOn }) => confirmedOn === null);
@@ -163,6 +168,7 @@ function toleratedStepMisses(steps: readonly FaultSpan[]): readonly FaultSpan[] 
   return hasEnoughHits ? missed.filter(isCertainlyOver) : [];
 }
 
+/** The misses that are tolerated among the faults that are not steps. */
 function toleratedSingleMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const applicable = faults.filter((fault) => !cannotHaveEffect(fault));
   const missed = applicable.filter(({ confirmedOn }) => confirmedOn === null);
@@ -172,7 +178,7 @@ function toleratedSingleMisses(faults: readonly FaultSpan[]): readonly FaultSpan
   return missed.filter((miss) => {
     const confirmedOfKind = confirmed.filter(({ kind }) => kind === miss.kind);
     const lastConfirmed = confirmedOfKind.at(-1)?.fault ?? 0;
-    // Two misses after the last success suggest that this kind of fault has stopped working.
+    // Two misses after the last success suggest that this kind of fault has stopped working, so one is the limit.
     const missedSince = missed.filter(({ kind, fault }) => kind === miss.kind && fault > lastConfirmed);
     return confirmedOfKind.length >= minConfirmationsOfKind && missedSince.length <= 1 && isCertainlyOver(miss);
   });

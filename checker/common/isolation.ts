@@ -78,7 +78,7 @@ export interface Counterexample {
   readonly name: string;
   /** A description that begins with what a client saw, and then says why that cannot be. */
   readonly message: string;
-  /** The transactions of the cycle come first, in its order. The others prove an order of versions. */
+  /** The transactions of the cycle come first, in its order. Any others show in which order a key's writes happened. */
   readonly transactions: readonly ShownTransaction[];
   /** The cycle. An anomaly without a cycle has at most the edge from a writer to its reader. */
   readonly edges: readonly Dependency[];

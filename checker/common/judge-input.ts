@@ -21,11 +21,16 @@ export interface StatusSample {
   readonly incarnation?: number | string | undefined;
   readonly groups: readonly {
     readonly group: number;
-    // cluster/system.ts defines these fields. Checkers ignore missing fields and empty strings.
+    // The next fields are optional parts of a node's status. Checkers ignore missing fields and empty strings.
+    /** The node that this node takes for the leader, or null if it knows none. */
     readonly leader?: string | null | undefined;
+    /** Whether this node acts as the leader. */
     readonly leads?: boolean | undefined;
+    /** The ballot (in Raft, the term) that the node has promised to follow. */
     readonly ballot?: string | undefined;
+    /** The number of log entries that the node knows to be decided (committed). */
     readonly decidedIndex?: number | undefined;
+    /** A hash of those entries. */
     readonly logHash?: string | undefined;
   }[];
 }
@@ -63,8 +68,9 @@ export interface LoggedCommand {
 /** What is known of a run or a recorded history. */
 export interface Observed {
   /**
-   * `run`: Minos made the history, so faults, vacuity and availability are judged too. `history`: only the operations
-   * of a recorded history are judged. The fields that begin with "In a run" matter only in the first mode.
+   * `run`: Minos made the history, so it also judges whether the faults took effect, whether the run tested enough, and
+   * whether the system recovered. `history`: only the operations of a recorded history are judged. The fields whose
+   * descriptions begin with "In a run" matter only in the first mode.
    */
   readonly mode: "run" | "history";
   readonly events: readonly HistoryEvent[];
@@ -76,6 +82,7 @@ export interface Observed {
   readonly placeOf?: HistoryDocument["placeOf"];
   /** Whether event times are nanoseconds (the default) or positions in a file without times. */
   readonly clock?: Reading["clock"];
+  /** The limits of time, memory and work for the checkers. */
   readonly budget?: WatchedLimits;
   /** The engine that searches for linearizations. Default: chosen for each key. */
   readonly engine?: EngineName;
@@ -83,9 +90,9 @@ export interface Observed {
   readonly requirements?: Partial<Requirements>;
   /** For each requirement that does not apply to this run, the reason, which is shown with the measure. */
   readonly waivedRequirements?: { readonly [requirement: string]: string };
-  /** How many damaged copies of the history are judged to measure test strength (default 1,000), and their seed. */
+  /** How many copies of the history with one planted error are judged to measure test strength (default 1,000). */
   readonly corruptions?: { readonly count?: number; readonly seed?: number };
-  /** In a run, a read counts as near a fault until this long after the fault ends. */
+  /** In a run, how long after a fault's end a read still counts for the measure `exposing_reads_near_faults`. */
   readonly nearFaultNs?: number;
   /** In a run, the number of faults in the schedule. Each must be confirmed. */
   readonly expectedFaults?: number;
@@ -103,6 +110,7 @@ export interface Observed {
   readonly keys?: readonly JsonValue[];
   /** In a run, the keys, options and declarations with which the workload started. */
   readonly setup?: WorkloadSetup | undefined;
+  /** The replication groups of the system. */
   readonly groups?: readonly JudgeGroup[];
   /** The group that serves a key. Without this function, availability and the decided logs are not judged. */
   readonly groupOfKey?: (key: JsonValue) => number;
@@ -112,13 +120,15 @@ export interface Observed {
   readonly finalReads?: boolean;
   /** In a run, whether followers refuse reads. One final read of each key is then enough. */
   readonly onlyLeaderServes?: boolean;
+  /** The samples of the nodes' status, in time order. Absent if the system reports no status. */
   readonly statuses?: readonly StatusSample[];
+  /** Each node's decided log for each of its groups. Absent if the system does not show its logs. */
   readonly decisions?: readonly NodeDecisions[];
   /** Why the run was cut short. Such a run is unknown at best. */
   readonly interrupted?: string | null;
   /** The run was cut short because a client broke its contract. */
   readonly interruptedByClient?: boolean;
-  /** In a run, whether the load was stopped because of a violation. The skipped work is then not reported. */
+  /** In a run, whether a violation ended the load early. The verdict then does not list the faults that never came. */
   readonly endedByViolation?: boolean;
   /** Warnings about the file (a torn last line) or the infrastructure. */
   readonly warnings?: readonly string[];
@@ -126,6 +136,7 @@ export interface Observed {
   readonly limitations?: readonly string[];
 }
 
+/** What a workload knows at the start of a run. */
 export interface WorkloadSetup {
   readonly keys: readonly string[];
   /** The workload's own options, with their defaults. */

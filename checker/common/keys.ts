@@ -15,6 +15,7 @@ export interface KeyHistory<List extends Sequence<Operation> = readonly Operatio
   readonly operations: List;
 }
 
+/** Like `KeyHistory`, but the operations may be a view of a packed history instead of an array. */
 export type KeySequence = KeyHistory<Sequence<Operation>>;
 
 /** Like `splitByKey`, but the keys of a packed history stay packed. */
@@ -73,8 +74,9 @@ export function smallestFirst<Key extends KeySequence>(keys: readonly Key[]): re
 }
 
 /**
- * Remembers the histories that passed `refusedOperation`, and how long they were then. Both the code that chooses a
- * model for a file and that model's checker ask, and each answer takes a pass over the history.
+ * The histories that have passed `refusedOperation`, with the model and their number of events at that time. A history
+ * from a file is validated twice, first to choose its model and then by that model's checker. This saves the second
+ * pass.
  */
 const acceptedHistories = new WeakMap<History, { readonly model: AnyModel; readonly events: number }>();
 
@@ -138,13 +140,14 @@ function firstRepeatedIndex(operations: readonly Operation[]): number {
 }
 
 /**
- * The array of `Clients` grows by at most this many entries at once, so that a huge process number cannot fill the
- * memory.
+ * `Clients` keeps a process in its array only if the number is at most this far beyond the array's end. Any other goes
+ * into its map, so that one huge process number cannot make a huge array.
  */
 const maxProcessGap = 1024;
 
 /** Checks that each process is sequential and stops after an indeterminate operation. */
 export class Clients {
+  /** The last operation of each process whose number does not suit the array below. */
   readonly #lastOfProcess = new Map<number, Operation>();
   /** The last operation of the usual process numbers 0, 1, 2, …, for which an array is faster than the map. */
   readonly #lastOfDenseProcesses: (Operation | undefined)[] = [];
@@ -169,6 +172,7 @@ export class Clients {
   #replaceLast(process: number, operation: Operation): Operation | undefined {
     const denseLength = this.#lastOfDenseProcesses.length;
     if (process >= 0 && process <= denseLength + maxProcessGap && Number.isInteger(process)) {
+      // The array grows up to this process, and takes over the entries that the map has for the new numbers.
       for (let next = denseLength; next <= process; next++)
         this.#lastOfDenseProcesses.push(this.#lastOfProcess.get(next));
       const earlier = this.#lastOfDenseProcesses[process];

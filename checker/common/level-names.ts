@@ -14,9 +14,9 @@ const synonyms: Readonly<Partial<Record<IsolationLevel, readonly string[]>>> = {
 };
 
 /**
- * The levels that Minos does not have: each row gives the nearest ones that it has, and then the names. Minos only
- * suggests those. To use a weaker level silently could pass a violation, and a stronger one could accuse a correct
- * system.
+ * Elle's levels that Minos does not have. Each row gives the nearest levels that Minos has, and then Elle's names.
+ * Minos suggests the nearest levels in an error, and never substitutes one: a weaker level could pass a violation, and
+ * a stronger one could accuse a correct system.
  */
 const unsupportedLevels: readonly (readonly [nearest: readonly IsolationLevel[], ...names: string[]])[] = [
   [["read-committed", "repeatable-read"], "cursor-stability", "pl-cs"],

@@ -25,8 +25,9 @@ export interface ModelTraits {
   /** The options that the model uses. Default: none. */
   readonly options?: readonly ModelOption[];
   /**
-   * Whether an answered operation proves that a write took effect. An acknowledged write does. A read that shows
-   * an indeterminate write does so only if the model then forbids to lose it. Default: all but `get`.
+   * Whether a successful operation proves that some write took effect. An acknowledged write proves that. So does a
+   * read that shows the value of an indeterminate write, but only if the model forbids losing that value afterwards.
+   * Default: every function but `get` counts as a write.
    */
   readonly provesWrite?: (operation: Operation, initial: JsonValue) => boolean;
 }

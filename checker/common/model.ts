@@ -40,7 +40,10 @@ export interface Model<State> {
 /** The built-in models that have a check without a search. */
 export type Collection = "set" | "counter" | "queue" | "unordered-queue";
 
-/** A `Model` whose type of state is hidden, so that models of different types fit into one list, and its fast paths. */
+/**
+ * A `Model` whose type of state is hidden, so that models of different types fit into one list. The fields after `open`
+ * say which specialised, faster algorithms may judge the model in place of the general search.
+ */
 export interface AnyModel {
   readonly name: string;
   /** Calls `use` with the typed model. Results of `identify` are valid only within one call. */
@@ -51,11 +54,12 @@ export interface AnyModel {
   readonly appends?: boolean;
   /** For sets, counters and queues: which check of checker/engines/direct/ may judge them. */
   readonly collection?: Collection;
-  /** Maps an operation to its part. Parts are judged separately. Default: the key. */
+  /** Names the part of the history to which an operation belongs. Parts are judged separately. Default: its key. */
   readonly partition?: (operation: Operation) => JsonValue;
   /**
-   * Translates one part's operations into register operations, or returns null if it cannot.
-   * `register` is false for such a model. `loosely` omits what a register cannot express.
+   * For a model that is no register but resembles one, such as `kv`: translates one part's operations into register
+   * operations, or returns null if a register cannot express some answer. With `loosely`, such an answer is left out
+   * instead, so the result may be linearizable although the original is not.
    */
   readonly asRegister?: (operations: readonly Operation[], loosely?: boolean) => readonly Operation[] | null;
 }

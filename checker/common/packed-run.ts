@@ -63,6 +63,7 @@ function* itemsFrom<Item>(items: Sequence<Item>, start: number): Generator<Item>
 
 /** A finished run for one checker. The checker may sort or replace its arrays, but cannot change what others see. */
 export function finishedRun({ history, ...circumstances }: PackedRun): Recorded {
+  /** Freezes the list in the mode `run`, where checkers that a user wrote may get it. */
   const frozenInRuns = <List extends object>(list: List): List => {
     if (circumstances.mode === "run") freezeDeeply(list);
     return list;
@@ -80,7 +81,8 @@ export function finishedRun({ history, ...circumstances }: PackedRun): Recorded 
       events = list;
     },
     get operations() {
-      // The checker may change this array, and pass the run on to a checker of Minos, which must then see the change.
+      // The checker may change this array and then pass the run to a checker of Minos. So the link to the packed
+      // history is cut, and `sequencesOf` returns the array from now on.
       historyBehind.delete(recorded);
       operations ??= [...frozenInRuns(history.operationList())];
       return operations;
@@ -117,7 +119,7 @@ export function sequencesOf(run: Pick<Recorded, "events" | "operations">): Seque
   return { operations: history, events: history.events, others: history.others };
 }
 
-/** A run with sequences in place of its lists. */
+/** A run whose `operations` and `events` are the `Sequences` of its history, so that reading them unpacks no arrays. */
 export const withSequences = (run: Recorded) => ({ ...circumstancesOf(run), ...sequencesOf(run) });
 
 /** All fields of a run but its two arrays, whose getters are not called. */

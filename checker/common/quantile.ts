@@ -8,6 +8,8 @@ export function quantile(values: Float64Array, share: number): number | undefine
   let low = 0;
   let high = values.length - 1;
   while (low < high) {
+    // Partition the range from `low` to `high`: smaller values go to the left of the pivot, and larger ones to its
+    // right.
     const pivot = values[(low + high) >> 1] ?? 0;
     let left = low;
     let right = high;
@@ -20,6 +22,7 @@ export function quantile(values: Float64Array, share: number): number | undefine
       values[right--] = moved;
     }
 
+    // Go on with the side that holds `rank`. If it lies between the two sides, both bounds move and the loop ends.
     if (right < rank) low = left;
     if (rank < left) high = right;
   }

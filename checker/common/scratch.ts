@@ -6,11 +6,13 @@
 const minChunkBytes = 2 ** 16;
 
 export class Scratch {
+  /** The buffer from which arrays are cut. When it is full, a larger one replaces it. */
   #chunk = new ArrayBuffer(0);
+  /** The bytes of the current chunk that are in use. */
   #usedBytes = 0;
   /**
-   * The bytes lent since the last `clear`, in all chunks. A new chunk is at least this large, so that one suffices next
-   * time.
+   * The bytes handed out since the last `clear`, from all chunks. A new chunk is at least this large, so that after the
+   * next `clear` the same arrays fit into one chunk.
    */
   #lentBytes = 0;
 
@@ -30,6 +32,7 @@ export class Scratch {
     return new Uint8Array(this.#chunk, offset, length);
   }
 
+  /** The size of the current chunk. */
   get bytes(): number {
     return this.#chunk.byteLength;
   }
@@ -40,7 +43,7 @@ export class Scratch {
     this.#lentBytes = 0;
   }
 
-  /** Reserves bytes, so that the next arrays come from one chunk. */
+  /** Starts a new chunk unless the current one has room for this many more bytes. */
   reserve(bytes: number): void {
     if (this.#usedBytes + bytes <= this.#chunk.byteLength) return;
     this.#chunk = new ArrayBuffer(Math.max(minChunkBytes, this.#lentBytes + bytes));

@@ -28,6 +28,7 @@ export const takes =
   (operation) =>
     fits(operation.input) ? next(operation) : `${operation.function} takes ${description}`;
 
+/** A rule that accepts every operation. */
 export const anyShape: Rule = () => null;
 
 /** A rule for a write that may answer `false`, because its model knows that this means "it did not happen". */
@@ -47,12 +48,12 @@ export function validating(rules: Readonly<Record<string, Rule>>): Rule & { read
 }
 
 /**
- * Remembers the histories that passed a rule, and how long they were then. Both the code that chooses a model for a
- * file and that model's checker ask, and each answer takes a pass over the history.
+ * The histories that have passed a rule, with their number of events at that time. A history from a file is validated
+ * twice, first to choose its model and then by that model's checker. This saves the second pass.
  */
 const acceptedHistories = new WeakMap<object, { readonly validate: Rule; readonly events: number }>();
 
-/** The first operation that may have happened and breaks the rule. */
+/** The first operation that breaks the rule. Operations with the outcome `fail` did not happen, and are skipped. */
 export function firstRefused(operations: Sequence<Operation>, validate: Rule): Operation | undefined {
   const accepted = acceptedHistories.get(operations);
   // A plain list may have changed since the last call. NaN equals nothing, so such a list is always checked again.
@@ -65,8 +66,8 @@ export function firstRefused(operations: Sequence<Operation>, validate: Rule): O
 }
 
 /**
- * Makes a checker the model of its own name (see `withModel`), and guards it with these rules. An operation that breaks
- * a rule makes the result unknown. Also returns the joined rule.
+ * Makes `checker` the one that `minos check` uses for the model with the checker's name (see `withModel`). If an
+ * operation breaks one of the `rules`, the result is unknown. Returns that checker, and the rules joined into one.
  */
 export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rule>>) {
   const validate = validating(rules);

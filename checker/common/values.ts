@@ -20,6 +20,7 @@ const maxShownLength = 60;
 /** Formats a value for a message. A long value loses its middle, because such values often differ at the end. */
 export function show(value: JsonValue): string {
   const text = asWritten(value);
+  // The first 28 characters, the ellipsis and the last 29 stay just below the limit.
   return text.length <= maxShownLength ? text : `${text.slice(0, 28)}…${text.slice(-29)}`;
 }
 

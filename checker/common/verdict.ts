@@ -18,11 +18,11 @@ export type ViolationClass = string;
 
 /**
  * How the *core* of a linearizability violation was proved. The core is the small set of operations that the violation
- * lists. It has no linearization even if the answers of all other operations are ignored. `context`
- * says when each of those other operations may have taken effect:
- * - `own-window`: any number of times within its own interval;
- * - `any-time`: any number of times at any moment;
- * - `open-ended`: at most once, after its call. This is for models other than registers.
+ * lists. It has no linearization even if the answers of all other operations are ignored. The proof still lets those
+ * other operations change the state, and `context` says how freely:
+ * - `own-window`: each may take effect any number of times between its call and its return;
+ * - `any-time`: each may take effect any number of times, at any moment;
+ * - `open-ended`: each may take effect at most once, after its call. This is for models other than registers.
  *
  * `minimal`: removing any one operation makes the core consistent.
  * `verified`: the independent verifier also found the core inconsistent.
@@ -55,7 +55,7 @@ export interface GuaranteeFinding {
   readonly witness: readonly number[];
 }
 
-/** The weaker models that the operations on a violated key still satisfy. This says nothing about other keys. */
+/** Which consistency models below linearizability the operations on one violated key still satisfy. */
 export interface WeakerModels {
   /** A description of the strongest that is known to hold. */
   readonly strongest: string;
@@ -80,7 +80,7 @@ export interface PartialLinearization {
 export interface Explanation {
   /** A description of each operation that the explanation names. */
   readonly legend: readonly { readonly operation: number; readonly text: string }[];
-  /** For a stale read: how long, at least, its value had been gone at its call. Null if unsure. */
+  /** For a stale read: for how long, at least, its value had been overwritten when it was called. Null if unsure. */
   readonly stalenessMs: number | null;
   /** Orders of the history up to the violation, longest first. Each omits one core operation. */
   readonly partials: readonly PartialLinearization[];
@@ -94,7 +94,7 @@ export interface Violation {
   readonly checker: string;
   /** One or two sentences for a person, times in seconds since the run began. */
   readonly message: string;
-  /** The facts that the message states. A message about operations states nothing else. */
+  /** The facts that the message states, as data. A message about operations is built from these and nothing else. */
   readonly claims?: readonly Claim[];
   readonly key: JsonValue;
   /** The core: a small set of operations that contradict each other. Empty if the violation is not about operations. */
@@ -113,13 +113,13 @@ export interface Violation {
   readonly culprit?: number;
   /** linearizability only. */
   readonly certificate?: ViolationCertificate;
-  /** linearizability only, for the first violations, as far as the budget for explaining went. */
+  /** linearizability only. Only the first violations get one, until the time for explaining is used up. */
   readonly explanation?: Explanation;
   /** isolation only. */
   readonly counterexample?: Counterexample;
   /** A picture of the sequences that disagree. */
   readonly sideBySide?: SideBySide;
-  /** Evidence for the class, in addition to the clients' answers. */
+  /** Set if the system's own log of committed commands confirms the class, and not only the clients' answers. */
   readonly evidence?: "decided-log";
   /** What the system's own documentation says to allow this, and the address of that page. */
   readonly documented?: { readonly message: string; readonly source: string };
@@ -179,7 +179,7 @@ export const unknownCodes = [
 /** Why a verdict is unknown, as a machine-readable code and a message. */
 export interface UnknownReason {
   readonly code: (typeof unknownCodes)[number];
-  /** More exact than the code; docs/verdict.md lists all. Default: the most general one of the code. */
+  /** More exact than the code; docs/verdict.md lists all. Default: the cause that causes.ts assumes for the code. */
   readonly cause?: Cause;
   readonly message: string;
   /** The message without the raw JSON evidence at its end. Absent if it has none. */
@@ -208,7 +208,7 @@ export interface KeyResult {
    * effect.
    */
   readonly linearization: readonly number[] | null;
-  /** Why the key has no linearization. For a valid key without one, the weaker property that was proved. */
+  /** Why `linearization` is null. If the key is valid nonetheless, this names the weaker property that was proved. */
   readonly reason: string | null;
 }
 
@@ -242,7 +242,7 @@ export interface Result {
     readonly columns: readonly string[];
     readonly rows: readonly (readonly (string | number)[])[];
   };
-  /** Set this if the violations are missed time bounds. On a starved machine, they then count as unknown. */
+  /** Set this if the violations say that the system was too slow. They count as unknown if the machine was too busy. */
   readonly isBoundByTime?: true;
   /** Anything else that `verdict.json` shall keep. */
   readonly details?: JsonValue;
@@ -266,8 +266,9 @@ export interface CheckerResult extends Omit<Result, "parts"> {
   /** isolation only: the level that `valid` is about, and the answer for every level. */
   readonly level?: IsolationLevel;
   readonly levels?: Readonly<Record<IsolationLevel, Validity>>;
-  /** isolation only: anomalies that break other levels, and what the answer takes for granted. */
+  /** isolation only: the anomalies that were found, but that `level` allows. */
   readonly allowed?: readonly Violation[];
+  /** isolation only: what the answer takes for granted, one sentence each. */
   readonly assumed?: readonly string[];
 }
 
@@ -303,14 +304,14 @@ export interface NotTested {
   readonly topic?: string | undefined;
   /** The run may have tested this after all, but nothing shows that. */
   readonly isUnknown?: true | undefined;
-  /** The services on which this was not tested, if it was on others. Absent if it was tested on no service. */
+  /** The services of a compose file on which this was not tested. Absent if it was tested on none of them. */
   readonly services?: readonly string[] | undefined;
   readonly message: string;
 }
 
 /** The evidence that a run has tested something: a fault, a write before it, and a read after it. */
 export interface Witness extends Pick<NotTested, "id" | "message"> {
-  /** The service on which it was tested. Absent unless the system's services differ in that. */
+  /** The service on which it was tested. Absent unless it was tested on only some of the system's services. */
   readonly service?: string | undefined;
   /** The fault's index in the schedule. */
   readonly fault: number;
@@ -357,8 +358,9 @@ export interface Verdict {
   readonly strength: readonly Measure[];
   /** What this way of judging cannot see, one sentence each, such as the faults behind a recorded history. */
   readonly limitations: readonly string[];
-  /** What the run did not test; `tested` has the witness of each other entry. Only the verdict of a run has both. */
+  /** What the run did not test, such as missing fsyncs. Only the verdict of a run has this field and the next. */
   readonly notTested?: readonly NotTested[];
+  /** What the run did test, each with its evidence. */
   readonly tested?: readonly Witness[];
   readonly counts: { readonly operations: number; readonly ok: number; readonly fail: number; readonly info: number };
   /** Why operations failed or are indeterminate. Absent if the history is malformed. */

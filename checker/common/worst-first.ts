@@ -27,13 +27,13 @@ const severityOfClass: Readonly<Record<string, number>> = {
 };
 
 /**
- * Other classes, such as anomalies of transactions, rank as damaged data, and keep the order that their checker gave.
+ * A class that is not in the table, such as an anomaly of transactions, ranks as high as damaged data.
  */
 function severityOf(name: ViolationClass): number {
   return (Object.hasOwn(severityOfClass, name) ? severityOfClass[name] : undefined) ?? 4;
 }
 
-/** The order of the table breaks ties: the class that says most about the system's state comes first. */
+/** The order of the table breaks the last ties between classes. Classes that it lacks come first. */
 const classOrder = Object.keys(severityOfClass);
 
 /** Whether the first class is at least as severe as the second. */
@@ -42,8 +42,11 @@ export function isAsBad(name: ViolationClass, than: ViolationClass): boolean {
 }
 
 /**
- * Ranks a violation by the evidence from the system's own logs.
- * Lost and repeated writes rank above stale reads, because they make reads look stale too.
+ * Ranks a violation by the evidence from the system's own logs. Higher comes first:
+ * - 4 and 3: the log shows a lost or a resurrected write. Both also make later reads look stale, so they are the cause.
+ * - 2: the logs of two replicas differ.
+ * - 1: the log confirms any other class.
+ * - 0: there is no evidence from a log.
  */
 function evidenceRankOf({ class: name, evidence }: Violation): number {
   if (evidence !== "decided-log") return name === "replica divergence" ? 2 : 0;

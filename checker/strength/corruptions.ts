@@ -34,13 +34,19 @@ interface CorruptionInput extends Pick<
   readonly faults: readonly Pick<FaultSpan, "confirmedOn" | "confirmedOff">[];
 }
 
+/** How many damaged copies are judged if the run does not say. */
 const defaultCorruptionCount = 1000;
 /**
- * A larger key takes seconds to prepare. Unless it can be cut into pieces, it is skipped if no requirement needs it.
+ * A key with more operations takes seconds to prepare. So it is skipped, unless it is a register, which can be cut into
+ * pieces, or the plan has a requirement for exposing reads.
  */
 const maxOperationsOfWholeKey = 200_000;
-/** The unit of work is one operation that is judged again. This much takes about half a second without a search. */
+/**
+ * The work that each count of exposing reads may take. The unit is one operation that is judged again. This much takes
+ * about half a second if no search is needed.
+ */
 const workForReads = 600_000;
+/** The work that all random corruptions together may take, in the same unit. */
 const workForCorruptions = 1_500_000;
 /** A damaged copy whose search needs more configurations stays undecided. */
 const maxConfigurations = 2_000;
@@ -50,9 +56,9 @@ const workOfConfiguration = 4;
 const sampleSize = 50_000;
 /** A stale read returns one of this many earlier values. */
 const maxOlderValues = 3;
-/** This many reads near faults are judged, and more as long as the requirement is not met. */
+/** The reads near faults are tried until this many are done, and longer while too few have proved exposing. */
 const baseTriesNearFaults = 300;
-/** The further tries end at this multiple of the required count. */
+/** For each exposing read that the plan requires, at most this many further reads are tried. */
 const triesPerRequiredRead = 20;
 
 /** A successful read in a part. */
@@ -94,12 +100,13 @@ export function measureCorruptions(
   if (count === 0) return [];
 
   const planned = planParts(run, model, keys);
-  // The label is part of the seed, so another one would change every figure.
+  // The label "teeth" only names this stream of random numbers. Another label would change every figure.
   const random = createRandom(seed, "teeth");
   const totalOperations = sizeOf(planned);
   const sampled = totalOperations > sampleSize ? takeSample(random.fork("pieces").shuffle(planned)) : planned;
   const parts = sampled.map((part) => part.make());
 
+  // The reads near faults are not taken from the sample (see `exposingNearFaults`).
   const windows = faultWindowsOf(run);
   const isWholeRun = sampled.length === planned.length;
   const nearFaults = isWholeRun
@@ -195,7 +202,10 @@ function toPart({ operations, initial, linearization }: Piece, model: AnyModel):
   return { operations, model, initial, reads, writes, pairs };
 }
 
-/** For each read, the distinct values before its own in the linearization. */
+/**
+ * For the position of each read, the distinct values that the key had before the one that the read returned, the latest
+ * first. `positionOf` maps the `index` of an operation to its position in `operations`.
+ */
 function olderAnswers(
   operations: readonly Operation[],
   linearization: readonly number[],
@@ -208,7 +218,7 @@ function olderAnswers(
   // known, so only the answers of reads count.
   let values: readonly JsonValue[] = registerInitial ?? [];
   let texts = values.map(canonical);
-  const see = (value: JsonValue): void => {
+  const moveToFront = (value: JsonValue): void => {
     const text = canonical(value);
     if (text === texts[0]) return;
     values = [value, ...values.filter((_, index) => texts[index] !== text)].slice(0, maxOlderValues + 1);
@@ -220,11 +230,11 @@ function olderAnswers(
     const operation = position === undefined ? undefined : operations[position];
     if (operation === undefined || position === undefined) continue;
     if (operation.function === "get") {
-      if (operation.outcome === "ok") see(operation.output);
+      if (operation.outcome === "ok") moveToFront(operation.output);
       answers.set(position, values.slice(1));
     } else if (registerInitial !== null && !(operation.outcome === "ok" && isRefusedCas(operation))) {
       const written = valueWritten(operation);
-      if (written !== undefined) see(written);
+      if (written !== undefined) moveToFront(written);
     }
   }
   return answers;
@@ -233,7 +243,9 @@ function olderAnswers(
 /** Judges damaged copies of parts, and counts the work that this takes. */
 class DamageJudge {
   #workLeft: number;
+  /** The number of copies for which the checker gave an answer. */
   judged = 0;
+  /** The number of copies whose search ran out of budget. */
   undecided = 0;
 
   constructor(work: number) {
@@ -246,11 +258,11 @@ class DamageJudge {
 
   /** Whether the checker rejects these damaged operations. Null if its search ran out of budget. */
   isCaught(damaged: readonly Operation[], { model, initial }: Part): boolean | null {
-    // The budget is told that the heap is empty, because most of these searches are faster than measuring it.
+    // The last argument reports 0 bytes in use. Measuring the heap would take longer than most of these searches.
     const budget = new Budget({ configurations: maxConfigurations, timeMs: 2_000 }, undefined, () => 0);
     const answer = withinBudget(() => judgeOperations(damaged, model, initial, budget).answer);
 
-    // A read of a set costs as much as its elements.
+    // A read of a set takes longer the more elements it has, so each element counts as one more unit of work.
     const elementsRead =
       model.collection === "set" ? damaged.reduce((sum, { output }) => sum + arrayOrEmpty(output).length, 0) : 0;
     this.#workLeft -= damaged.length + elementsRead + workOfConfiguration * budget.spent;
@@ -264,12 +276,16 @@ class DamageJudge {
   }
 }
 
+/** A read together with the part that holds it. */
 type Read = PartRead & { readonly part: Part };
 
 const readsOf = (parts: readonly Part[]): Read[] =>
   parts.flatMap((part) => part.reads.map((read) => ({ part, ...read })));
 
-/** Lets one read after another return the previous value, and counts those that are caught, until `isDone` says so. */
+/**
+ * Counts the exposing reads. For one read after another, it replaces the answer by the previous value and judges that
+ * copy. It stops when `isDone` returns true, which gets the counts so far and whether the work is used up.
+ */
 function countExposing(
   reads: readonly Read[],
   isDone: (tried: number, exposed: number, isExhausted: boolean) => boolean,
@@ -298,6 +314,7 @@ function exposingShare(parts: readonly Part[], run: CorruptionInput, seed: numbe
   return [measureRun("exposing_read_share", roundedRatio(exposed, sample.judged), bound, { ...sample, seed })];
 }
 
+/** A read that overlaps a `FaultWindow`. */
 type NearRead = Read & { readonly callNs: number };
 
 const overlapsAny = (windows: readonly FaultWindow[], fromNs: number, untilNs: number): boolean =>

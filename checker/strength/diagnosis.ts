@@ -65,6 +65,7 @@ export function withoutSymptoms(reasons: readonly UnknownReason[]): readonly Unk
   return reasons.filter((reason) => !followsFrom(root, causeOf(reason)));
 }
 
+/** Whether `cause` may be a mere consequence of `root`, which is one of `causesOfFewAnswers`. */
 function followsFrom(root: Cause, cause: Cause): boolean {
   if (symptoms.has(cause) || cause === "clients-busy") return true;
 
@@ -74,8 +75,9 @@ function followsFrom(root: Cause, cause: Cause): boolean {
 }
 
 /**
- * Describes the nodes that starved during the recovery bound that ran out at `timeNs`. Null if none did.
- * In a run without such a bound, the time since the start of the final reads counts, or else the whole run.
+ * Describes the nodes that starved before a violation at `timeNs`. Null if none did. It looks at the recovery bound
+ * that ended at that time. In a run without such a bound, it looks at the time since the final reads began, and then at
+ * the whole run.
  */
 export function starvedBefore(timeNs: number | null, run: PackedRun): string | null {
   const { recoveryBoundMs: boundMs, history } = run;
@@ -109,7 +111,10 @@ export function diagnose(reasons: readonly UnknownReason[], run: PackedRun): rea
 
 type Code = UnknownReason["code"];
 
-/** A cause is only added to explain a symptom, so a diagnosis never makes a valid run unknown. */
+/**
+ * Finds the deeper causes of these reasons. It finds none unless some reason is a symptom, so a diagnosis never makes a
+ * valid run unknown.
+ */
 function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
   const { history } = run;
   const causes = new Set(reasons.map(causeOf));
@@ -119,7 +124,8 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const starvation = mayHaveStarved ? diagnoseStarvation(run) : null;
   if (!hasAnyOf(symptoms)) return starvation === null ? [] : [starvation];
 
-  // A cause takes the code of its symptoms. It must not turn a small run, which `minos ci` accepts, into a weak one.
+  // A new reason gets the code "weak" only if some reason has that code already. `minos ci` accepts a small run whose
+  // reasons are all "vacuous", and a diagnosis must not turn such a run into one that it rejects.
   const code = reasons.some((reason) => reason.code === "weak") ? "weak" : "vacuous";
 
   const isStarved = starvation !== null || reasons.some((reason) => reason.code === "starved");
@@ -146,7 +152,8 @@ function diagnoseStarvation(run: PackedRun): UnknownReason | null {
 
 /** Names the commonest error, if most operations of the load did not succeed. */
 function diagnoseErrors(history: History, code: Code): UnknownReason | null {
-  // A final read repeats until its node answers, so the tries at one stuck node can outnumber all other operations.
+  // The final reads are left out. Each repeats until its node answers, so the tries at one stuck node can outnumber all
+  // other operations.
   const isOfLoad = (index: number): boolean => history.phase(index) !== "final-read";
   const isUnanswered = (index: number): boolean => isOfLoad(index) && history.outcome(index) !== "ok";
   const total = history.count(isOfLoad);
@@ -160,8 +167,8 @@ function diagnoseErrors(history: History, code: Code): UnknownReason | null {
 }
 
 /**
- * An operation is also indeterminate if its client throws or hangs. This blames the client if that is the commonest
- * case.
+ * Blames the client if the commonest error of the indeterminate operations says that it broke its contract, for example
+ * by throwing or hanging. Null otherwise.
  */
 function diagnoseIndeterminate(history: History): UnknownReason | null {
   const error = commonestError(history.where((index) => history.outcome(index) === "info"));
@@ -185,7 +192,10 @@ export function droppedOperationsIn({ others }: History): number {
   return dropped?.detail.count ?? 0;
 }
 
-/** A runner that was busy for this share of the load had no time to spare. */
+/**
+ * The *runner* is the Minos process that drives the clients. If it was busy for this share of the load, it was at its
+ * limit.
+ */
 const saturatedShare = 0.9;
 
 /** Says that Minos, and not the system, kept the load below its rate. Null if that is not so. */
@@ -200,8 +210,9 @@ export function runnerAsLimit(history: History): string | null {
 /**
  * Says why the client is to blame for missing answers. Null if it is not.
  *
- * If nothing succeeded, any broken contract counts. But a client that has worked may throw or hang because of the
- * system, and such an operation has an honest outcome. Then only answers that are no outcome at all count.
+ * A client's contract is to answer each operation with an outcome, in time. If no operation succeeded, any breach of it
+ * counts. But a client that has worked may throw or hang because the system does, and recording that operation as
+ * indeterminate is then correct. So such a client is blamed only for answers that are no outcome at all.
  */
 export function brokenClient(history: History): UnknownReason | null {
   const unanswered = history.where((index) => history.outcome(index) !== "ok");
@@ -229,7 +240,8 @@ function starvedNodes(
   for (const event of runnerEvents(history.others, "node-starved")) {
     const { node, waited_ms: waitedMs } = event.detail;
     const { sumNs, untilNs } = waits.get(node) ?? { sumNs: 0, untilNs: fromNs };
-    // The kernel reports a wait when it ends, and the waits on several processors overlap. No moment may count twice.
+    // The kernel reports a wait when it ends, and the waits on several processors overlap. So each wait is cut to begin
+    // after the previous one, and no moment counts twice.
     const beganNs = Math.max(untilNs, event.time - waitedMs * 1e6);
     const endedNs = Math.min(toNs, event.time);
     const isDuringFault = faults.some(

@@ -22,7 +22,8 @@ type Interval = readonly [fromNs: TimeNs, untilNs: TimeNs];
 const downStates: readonly NodeEvidence["state"][] = ["exited", "never-started", "paused"];
 
 /**
- * This goes by the state that a fault's confirmation saw, and not by its kind, so it covers any fault that stops nodes.
+ * Whether the evidence of a fault shows that the node's process was not running. This looks at the observed state and
+ * not at the fault's kind, so it covers any fault that stops nodes.
  */
 const showsDown = (evidence: FaultEvidence, node: string): boolean =>
   downStates.includes(evidence.nodes?.[node]?.state);
@@ -34,8 +35,9 @@ const showsDown = (evidence: FaultEvidence, node: string): boolean =>
  */
 export function downTimes(events: readonly HistoryEvent[]): ReadonlyMap<string, readonly Interval[]> {
   const intervals = new Map<string, Interval[]>();
-  /** By node, the faults that were requested since it may last have come back. */
+  /** By node, the faults that were requested since its last heal. The confirmation of an older fault is ignored. */
   const requestedFaults = new Map<string, Set<number>>();
+  /** For each node that is certainly down at present, since when. */
   const downSinceNs = new Map<string, TimeNs>();
   /** The nodes that have started since their last fault was requested, so that its confirmation may be out of date. */
   const restarted = new Set<string>();
@@ -91,13 +93,16 @@ interface CallWhileDown {
   readonly isToDownNode: boolean;
 }
 
-/** Skips the functions that a client may answer from its own buffer. */
+/**
+ * Yields the calls that began while some node was down. Skips functions that a client may answer from its own buffer.
+ */
 function* callsWhileDown(
   history: History,
   { signatures = {}, routesTo = [] }: ClientDeclarations,
 ): Generator<CallWhileDown> {
   const intervalsByNode = new Map<string | null, readonly Interval[]>(downTimes(history.others));
-  // A client that chooses its own node has the node null, which is down while all nodes that it may reach are.
+  // If a client chooses its own node, its operations have the node null. That "node" counts as down while all nodes
+  // that the client may reach are down.
   const intervalsOfServers = routesTo.map((node) => intervalsByNode.get(node) ?? []);
   if (intervalsOfServers.length > 0) intervalsByNode.set(null, intervalsOfServers.reduce(intersect));
 
@@ -114,10 +119,9 @@ function* callsWhileDown(
 }
 
 /**
- * Whether the run could have noticed that its clients talk to something else. That needs a call to a node that was
- * down.
- * With several `nodes`, some operation must also have succeeded while a node was down, or all clients might dial the
- * same.
+ * Whether the run could have noticed that its clients talk to something else than their nodes. That needs a call to a
+ * node that was down. With several `nodes`, some operation must also have succeeded while a node was down. Otherwise
+ * all clients might be connected to one and the same node.
  */
 export function showsWhomClientsReach(
   history: History,

@@ -19,11 +19,11 @@ export interface Effect {
   readonly isIn: (operation: Operation, all: Sequence<Operation>) => boolean;
   /** Whether this call was a chance: a correct system could have given it the effect. Default: each call is one. */
   readonly wasDue?: (operation: Operation, all: Sequence<Operation>) => boolean;
-  /** This many chances without an effect cannot be a coincidence. Default: 20, because fewer may all meet a fault. */
+  /** A run is unknown after this many chances without the effect. Default: 20, as fewer may all fail due to faults. */
   readonly enoughCalls?: number;
 }
 
-/** The part of a function's signature that the verdict depends on. */
+/** What the verdict needs of a function's *signature*, which is what a workload declares about that function. */
 export interface JudgedSignature {
   /** Default: each success counts as an effect. */
   readonly effect?: Effect;
@@ -39,8 +39,8 @@ export const anyAnswer: Effect = { did: "succeeded", isIn: () => true };
 type Input = Pick<PackedRun, "history" | "setup" | "signatures">;
 
 /**
- * Finds the functions that had no effect. One that had enough chances makes the verdict unknown. One that was hardly
- * called only gets a warning, unless the workload has declared it and it never succeeded.
+ * Finds the functions that had no effect. Such a function makes the verdict unknown if it had enough chances, or if a
+ * user's workload has declared it and it never succeeded. Any other only gets a warning.
  */
 export function functionsWithoutEffect({ history, setup, signatures = {} }: Input) {
   const declared = setup?.declared?.functions ?? [];
@@ -53,6 +53,7 @@ export function functionsWithoutEffect({ history, setup, signatures = {} }: Inpu
     const isCall = (index: number): boolean => history.function(index) === name;
     const successes = () => history.where((index) => isCall(index) && history.outcome(index) === "ok");
     const hasSucceeded = some(successes(), () => true);
+    // If no call succeeded, the message says that, and does not name the function's special effect.
     const effect = hasSucceeded ? (signatures[name]?.effect ?? anyAnswer) : anyAnswer;
     if (some(successes(), (operation) => effect.isIn(operation, history))) continue;
 

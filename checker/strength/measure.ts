@@ -63,9 +63,10 @@ function unitOf(id: MeasureId): Unit {
 
 export type MeasureBound =
   | { readonly kind: "at-least" | "at-most"; readonly value: number }
-  /** The nemesis preset has a requirement for this measure, but it is waived for this run. */
+  /** A requirement for this measure would normally apply, but is waived for this run. `reason` says why. */
   | { readonly kind: "not-asked"; readonly reason: string };
 
+/** The kinds of errors that corruptions.ts plants in a copy of the history. That file explains them. */
 export const corruptionKinds = ["stale", "dropped", "swapped"] as const;
 export type CorruptionKind = (typeof corruptionKinds)[number];
 
@@ -83,6 +84,7 @@ export interface Sample {
   readonly within?: { readonly operations: number; readonly of: number };
   /** The seed of a random sample. Absent if the earliest reads were taken. */
   readonly seed?: number;
+  /** For each kind of planted error, how many copies were judged, and in how many the checker caught the error. */
   readonly kinds?: Readonly<Record<CorruptionKind, { readonly judged: number; readonly caught: number }>>;
 }
 
@@ -110,6 +112,7 @@ export interface PartMeasure extends MeasureValue {
 
 export type Measure = RunMeasure | PartMeasure;
 
+/** Makes a measure of the whole run. */
 export function measureRun(
   id: MeasureId,
   value: number,
@@ -119,6 +122,7 @@ export function measureRun(
   return { id, value, unit: unitOf(id), subject: null, bound, ...(sample === undefined ? {} : { sample }) };
 }
 
+/** Makes a measure of one node or one fault. */
 export function measurePart(subject: PartMeasure["subject"], id: MeasureId, value: number): PartMeasure {
   return { id, value, unit: unitOf(id), subject, bound: null };
 }

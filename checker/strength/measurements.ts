@@ -28,6 +28,7 @@ export const inFlightAt = (history: History, timeNs: number): number => history.
 export const servedBy = (history: History, node: string): number =>
   history.count((index) => history.node(index) === node && history.outcome(index) === "ok");
 
+/** The share of all operations that are indeterminate. */
 export function infoShare({ history }: MeasuredRun): number {
   const indeterminate = history.count((index) => history.outcome(index) === "info");
   return roundedRatio(indeterminate, history.length);
@@ -45,11 +46,12 @@ export function completedShare({ history, faults }: MeasuredRun): number {
   const fromNs = history.callNs(0);
   const durationNs = history.endNs - fromNs;
   const clients = history.others.find((event) => event.type === "header")?.concurrency ?? Infinity;
+  // The offered rate includes the operations that were due, but never sent because all clients were busy.
   const offeredPerNs = (history.length + droppedOperationsIn(history)) / durationNs;
   // By Little's law, each client completes at most one operation per median latency.
   const possiblePerNs = Math.min(offeredPerNs, clients / (quantile(latenciesNs, 0.5) ?? 0));
 
-  // A system need not serve during a fault.
+  // A system need not serve during a fault, so only the time without any fault counts.
   const stepNs = durationNs / sampledMoments;
   const moments = Array.from({ length: sampledMoments }, (_, step) => fromNs + step * stepNs);
   const healthyMoments = moments.filter((timeNs) =>
@@ -64,7 +66,7 @@ export function minNodeShare({ history, nodes }: MeasuredRun): number {
   return Math.min(...nodes.map((node) => history.count((index) => history.node(index) === node))) / history.length;
 }
 
-/** The confirmed faults of each disturbance that has any. */
+/** The confirmed faults, grouped into disturbances: faults of one series, or that overlap on the same nodes. */
 function confirmedDisturbances(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
   return disturbances(faults)
     .map((disturbance) => disturbance.filter(({ confirmedOn }) => confirmedOn !== null))
@@ -72,8 +74,8 @@ function confirmedDisturbances(faults: readonly FaultSpan[]): readonly (readonly
 }
 
 /**
- * The fewest operations in flight when a disturbance began. Its later faults do not count, because a correct system may
- * refuse all clients after the first.
+ * The fewest operations that were in flight when a disturbance began, among the best ten (see `bestFaultCount`). Only
+ * the first fault of a disturbance counts, because a correct system may refuse all clients from then on.
  */
 export function fewestInFlight({ history, faults }: MeasuredRun): number {
   const startsNs = confirmedDisturbances(faults).map((disturbance) => Math.min(...disturbance.map(startOf)));
@@ -83,8 +85,8 @@ export function fewestInFlight({ history, faults }: MeasuredRun): number {
 /** The number of leader changes that put operations at risk. */
 export function leaderChangesUnderLoad({ history, faults }: MeasuredRun): number {
   const changes = leaderChanges(history.others);
-  // A system may refuse all clients during an election. The operations at risk are then those
-  // that were in flight when the fault hit the old leader.
+  // A change counts if operations were in flight when it was seen. But a system may refuse all clients during an
+  // election. So a change also counts if operations were in flight when a fault hit the old leader and forced it.
   const forcedUnderLoad = faults
     .filter((fault) => inFlightAt(history, startOf(fault)) > 0)
     .map((fault) => changes.find((change) => deposes(fault, change)));
@@ -119,23 +121,29 @@ export function provedCutShare({ faults }: MeasuredRun): number {
  */
 const bestFaultCount = 10;
 
+/** The `bestFaultCount` items with the highest scores, the highest first. */
 const bestOf = <Item>(items: readonly Item[], scoreOf: (item: Item) => number): readonly Item[] =>
   items.toSorted((left, right) => scoreOf(right) - scoreOf(left)).slice(0, bestFaultCount);
 
+/** The smallest of the `bestFaultCount` largest counts, or 0 if there are none. */
 const minOfBest = (counts: readonly number[]): number => bestOf(counts, Number).at(-1) ?? 0;
 
 const oneSecondNs = 1_000_000_000;
 
+/** The earliest time at which a fault may have been active. Infinity if it never began. */
 const startOf = ({ requested, confirmedOn }: FaultSpan): number => requested ?? confirmedOn ?? Number.POSITIVE_INFINITY;
 
 /** Whether a target of the fault lost the lead while the fault lasted. */
 function deposes(fault: FaultSpan, { time, from, to }: LeaderChange): boolean {
-  // The nodes' status is polled only a few times a second, so a change may be seen a little late.
+  // The nodes' status is polled only a few times a second, so a change counts until one second after the fault's end.
   const untilNs = (fault.confirmedOff ?? Number.POSITIVE_INFINITY) + oneSecondNs;
   return from !== to && affectedNodes(fault).includes(from) && time >= startOf(fault) && time <= untilNs;
 }
 
-/** The fewest operations that were called during a disturbance, from its first confirmation to its last heal. */
+/**
+ * The fewest operations that were called during a disturbance, from its first confirmation to its last heal. Only the
+ * best ten disturbances count (see `bestFaultCount`).
+ */
 export function fewestCalled({ faults, history }: MeasuredRun): number {
   const counts = confirmedDisturbances(faults).map((disturbance) => {
     const fromNs = Math.min(...disturbance.map(({ confirmedOn }) => confirmedOn ?? Infinity));
@@ -164,7 +172,7 @@ export function fewestReadsAfter({ faults, history, setup }: MeasuredRun): numbe
   return counts.length === 0 ? 0 : Math.min(...counts);
 }
 
-/** An operation that found no connection takes no time, and competes with nothing. */
+/** Whether the request left the client. One that found no connection competes with nothing, and is not counted. */
 const wasSent = (history: History, index: number): boolean => history.attempts(index) !== 0;
 
 /**
@@ -184,6 +192,7 @@ export function meanConcurrency({ history }: MeasuredRun): number {
     },
   });
 
+  // Each operation overlaps itself, so a key had real overlaps only if their sum exceeds the number of its operations.
   const contended = [...byKey.values()].filter(({ overlaps, answered }) => overlaps > answered);
   const sum = (name: "overlaps" | "answered"): number => contended.reduce((total, sums) => total + sums[name], 0);
   return contended.length === 0 ? 0 : sum("overlaps") / sum("answered");
@@ -219,6 +228,7 @@ export const whyIndeterminate = ({ history }: MeasuredRun): Diagnosis => [
   withCommonestError(history.where((index) => history.outcome(index) === "info")),
 ];
 
+/** Blames the node that completed the fewest operations, if it completed less than half as many as the busiest one. */
 export function whyNodeIsIdle({ history, nodes }: MeasuredRun): Diagnosis {
   const counts = new Map(nodes.map((node) => [node, servedBy(history, node)]));
   const servedCount = (node: string): number => counts.get(node) ?? 0;
@@ -230,15 +240,17 @@ export function whyNodeIsIdle({ history, nodes }: MeasuredRun): Diagnosis {
   return ["node-serves-little", `: ${idlest} got ${history.count(isToIdlest)} operations${errors}`];
 }
 
+/** Explains too few leader changes: either the partitions cut only unused links, or the leader outlasted the faults. */
 export function whyLeaderStayed({ faults }: MeasuredRun): Diagnosis {
   const cutOnlyUnusedLinks = faults.some(hitOnlyUnusedLinks) && !faults.some(({ cuts }) => cuts.length > 0);
   return cutOnlyUnusedLinks ? ["links-unused", "; no fault affected a link that the system uses"] : ["leader-kept"];
 }
 
+/** Explains why too few operations went to a node that had just lost the lead. */
 export function whyFewSentToDeposed(run: MeasuredRun): Diagnosis {
   const diagnosis = whyLeaderStayed(run);
   const [cause] = diagnosis;
-  // If leaders did change, the load was too thin to meet the old ones.
+  // If leaders did change, the cause is the load: too few operations were sent in the second after each change.
   return cause === "leader-kept" && leaderChanges(run.history.others).length > 0 ? ["faults-met-no-load"] : diagnosis;
 }
 

@@ -7,6 +7,7 @@ import { transactionFunction, type History } from "../../history/index.js";
 import { keysOf } from "../common/access.js";
 import { addTo, canonical, getOrCreate } from "../common/values.js";
 
+/** The callbacks of `sweepOverlaps`. They get a key as a small number. */
 export interface OverlapWatch {
   /** Whether the operation with this index takes part. */
   counts(index: number): boolean;
@@ -15,8 +16,9 @@ export interface OverlapWatch {
 }
 
 /**
- * Intervals are closed. An indeterminate operation is open until its client gives up.
- * Returns the most operations that were open on one key at once.
+ * Calls `watch.completed` for each completed operation, and returns the most operations that were open on one key at
+ * once. Two operations overlap even if one returns at the very time at which the other is called. An indeterminate
+ * operation is open until its client gives up.
  */
 export function sweepOverlaps(history: History, watch: OverlapWatch): number {
   const keysAt = keyNumbersIn(history);
@@ -26,6 +28,7 @@ export function sweepOverlaps(history: History, watch: OverlapWatch): number {
   // Only transactions have further keys, so the first key gets a compact array.
   const endedBeforeOnFirstKey = new Int32Array(history.length);
   const endedBeforeOnFurtherKeys = new Map<number, number[]>();
+  // The index of the first operation whose call is not counted yet.
   let nextCall = 0;
   let maxOpen = 0;
 

@@ -28,6 +28,7 @@ export interface PlannedPiece {
 
 /** A history with up to this many operations stays whole. */
 const maxUncutSize = 1_000;
+/** Each piece has this many operations of the linearization. The last piece may have fewer. */
 const pieceSize = 500;
 /**
  * An indeterminate write that the linearization does not use could still explain a damaged answer. So each piece also
@@ -35,6 +36,7 @@ const pieceSize = 500;
  */
 const maxUnusedWrites = 50;
 
+/** Plans a single piece that holds the whole history of a key. */
 export const inOnePiece = (whole: Piece<Sequence<Operation>>): PlannedPiece => ({
   fromNs: whole.operations.at(0)?.callNs ?? 0,
   untilNs: whole.operations.at(Math.max(0, whole.operations.length - 1))?.callNs ?? 0,
@@ -42,6 +44,7 @@ export const inOnePiece = (whole: Piece<Sequence<Operation>>): PlannedPiece => (
   make: () => ({ ...whole, operations: [...whole.operations] }),
 });
 
+/** Plans the pieces of a register's history, in the order of its linearization. */
 export function piecesOf(whole: Piece<Sequence<Operation>>): readonly PlannedPiece[] {
   const { operations, linearization } = whole;
   if (operations.length <= maxUncutSize) return [inOnePiece(whole)];

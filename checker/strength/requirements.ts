@@ -18,7 +18,7 @@ export interface PlannedTest {
   readonly operations: number;
   /** The number of operations that each node must complete if faults leave it enough time. */
   readonly operationsPerNode: number;
-  /** A scripted load states its own minimums. */
+  /** The minimums that a workload states itself, such as one with a fixed script. They replace the computed ones. */
   readonly scripted?: { readonly completedOperations: number; readonly operationsPerNode: number } | undefined;
   readonly hasTransactions: boolean;
   /** Whether the workload needs reads to reveal a lost write. */
@@ -34,7 +34,7 @@ export interface PlannedTest {
   readonly isPaced: boolean;
   /** Whether faults may overlap. A fault is then skipped while another one holds its targets. */
   readonly faultsOverlap: boolean;
-  /** Whether the rows with `isOfPresets` apply. */
+  /** Whether the requirements with `isOfPresets` apply to this test. */
   readonly hasPresetRequirements: boolean;
   /** Whether the run is simulated in virtual time. */
   readonly isVirtual: boolean;
@@ -46,7 +46,9 @@ export interface PlannedTest {
   readonly allNodesServe: boolean;
   /** Whether the clients choose their nodes by themselves. */
   readonly clientsRoute: boolean;
-  /** Whether the system promises to answer. If not, only the runner's lag tells a slow system from a stalled run. */
+  /**
+   * Whether the system promises to answer again after a fault. If not, any number of operations may be indeterminate.
+   */
   readonly mustRecover: boolean;
 }
 
@@ -63,8 +65,8 @@ export interface Requirement {
   /** Why a run misses the requirement, unless diagnosis.ts finds a deeper cause. A function may add evidence. */
   readonly cause: Cause | ((run: measure.MeasuredRun) => measure.Diagnosis);
   /**
-   * The requirement applies only to long runs of a nemesis preset on real nodes.
-   * A preset or a workload may waive it in its `requirementsBeyond`.
+   * The requirement applies only to long runs on real nodes whose faults come from a preset, a named nemesis such as
+   * `standard`. A preset or a workload that cannot meet it waives it by listing it in its `requirementsBeyond`.
    */
   readonly isOfPresets?: true;
   /** For a requirement of presets: why this test cannot meet it, or false if it can. */
@@ -73,13 +75,19 @@ export interface Requirement {
   readonly isPerNode?: true;
 }
 
+/** The default limit for the longest time that Minos itself may wait for a processor. */
 export const maxRunnerLagMs = 2000;
 
-/** The completed operations that a run with paced faults needs: 5 % of those offered, and at most 20 for each fault. */
+/**
+ * The completed operations that a run with paced faults (see `isPaced`) needs: 5 % of those offered, but at most 20 for
+ * each fault.
+ */
 const pacedOperations = ({ operations, faults }: PlannedTest): number =>
   Math.max(1, Math.min(Math.floor(operations / 20), 20 * faults.length));
 
+/** The reason for waiving a requirement that counts operations by node. */
 export const nodeIsUnknown = "the clients choose their nodes by themselves";
+// Each of the next two is a `waiver`: it returns the reason why a requirement does not apply, or false.
 const withoutNodes = (test: PlannedTest) => test.clientsRoute && nodeIsUnknown;
 const withoutLeaders = (test: PlannedTest) => !test.electsLeaders && "the system does not say that it elects leaders";
 
@@ -100,6 +108,8 @@ export const requiredRequirements = {
     description: ["faults", "confirmed faults", "observed to take effect, and observed to end"],
     measure: ({ faults }) => faults.filter((fault) => fault.confirmedOn !== null && fault.confirmedOff !== null).length,
     default({ isPaced, faultsOverlap, faults }) {
+      // The time limit cuts paced faults short, and overlapping faults take each other's targets. So both need only
+      // some.
       if (isPaced) return Math.min(faults.length, 3);
       return faultsOverlap ? Math.ceil(faults.length / 4) : faults.length;
     },
@@ -110,6 +120,7 @@ export const requiredRequirements = {
     measure: ({ history, nodes }) => Math.min(...nodes.map((node) => measure.servedBy(history, node))),
     default(test) {
       if (test.clientsRoute) return 0;
+      // With paced faults, the minimum of each node falls by the same factor as that of the whole run.
       if (test.isPaced) return Math.ceil((test.operationsPerNode * pacedOperations(test)) / test.operations);
       return test.scripted?.operationsPerNode ?? test.operationsPerNode;
     },
@@ -130,7 +141,7 @@ export const requiredRequirements = {
     measure: ({ history }) => runnerLag(history.others).worstMs,
     default({ mustRecover, timeLimitMs }) {
       if (mustRecover) return maxRunnerLagMs;
-      // In a short run, a stall of the runner must not take half of the time, unless it is under a second.
+      // A stall of the runner may last at most half of a short run. The limit stays between one second and two.
       const halfOfRunMs = Math.max(maxRunnerLagMs, timeLimitMs) / 2;
       return Math.min(maxRunnerLagMs, halfOfRunMs);
     },
@@ -143,8 +154,8 @@ export const optionalRequirements = {
   completed_share: {
     description: ["share", "completed share", "of what the rate and the median latency allowed between the faults"],
     measure: measure.completedShare,
-    // With a guessed rate, `completed_operations` is low, so that a slow system can pass. This requirement keeps a
-    // system from passing that is fast but seldom serves.
+    // If Minos has guessed the rate, it asks for few `completed_operations`, so that a slow system can pass. A fast
+    // system that is down most of the time would then pass too. This requirement prevents that.
     default({ isRateGuessed, isPaced, scripted, operations, timeLimitMs, ratePerS }) {
       if (!isRateGuessed || isPaced || scripted) return undefined;
       const shareOfferedToServers = operations / ((timeLimitMs / 1000) * ratePerS);
@@ -166,7 +177,8 @@ export const optionalRequirements = {
       "committed transactions of several steps that read a key while another tried to write it",
     ],
     measure: ({ history }) => measure.contendedTransactions(history),
-    // Transactions that never meet need no isolation. So one in 200 must meet another, and at least five.
+    // Transactions that never touch a key at the same time test no isolation. So one in 200 of those offered must
+    // compete with another, and at least five.
     default({ hasTransactions, isPaced, mustRecover, timeLimitMs, ratePerS }) {
       if (!hasTransactions) return undefined;
       if (isPaced) return 5;

@@ -3,12 +3,13 @@
 import { runnerEvents, type HistoryEvent } from "../../history/index.js";
 
 export interface RunnerLag {
+  /** The longest time for which the runner's event loop stood still. */
   readonly worstMs: number;
   /** The 99th percentile under load. If the history lacks that figure, this is the worst lag. */
   readonly p99Ms: number;
   /** How long the kernel throttled the runner. Null if unknown. */
   readonly throttledMs: number | null;
-  /** The share of the load in which the runner did not wait for anything. Null if unknown. */
+  /** The share of the load's time in which the runner's event loop was busy, from 0 to 1. Null if unknown. */
   readonly busy: number | null;
 }
 

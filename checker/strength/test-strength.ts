@@ -56,7 +56,8 @@ function measuresOfRun(run: RunWithRequirements): readonly Measure[] {
 
   const changes = leaderChanges(history.others);
   measures.push(measureRun("leader_changes", changes.length));
-  // If the plan sets or waives this requirement, `measureOptional` measures it.
+  // Leader changes under load are always reported. If the plan sets or waives a requirement for them, `measureOptional`
+  // adds that measure below, so it is added here only otherwise.
   if (boundOf("leader_changes_open", run) === null) {
     const changesUnderLoad = changes.filter(({ time }) => inFlightAt(history, time) > 0);
     measures.push(measureRun("leader_changes_open", changesUnderLoad.length));
@@ -88,8 +89,8 @@ export function measureOptional(run: RunWithRequirements): readonly RunMeasure[]
 
 /** Lowers the required number of confirmed faults, so that faults on unused links and tolerated misses do not count. */
 function minFaults(required: number, faults: readonly FaultSpan[]): number {
-  const counting = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - toleratedMisses(faults).length;
-  return counting === faults.length ? required : Math.min(required, Math.max(1, counting));
+  const countedFaults = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - toleratedMisses(faults).length;
+  return countedFaults === faults.length ? required : Math.min(required, Math.max(1, countedFaults));
 }
 
 function measureFault(span: FaultSpan, history: History): readonly PartMeasure[] {
@@ -115,7 +116,8 @@ function measureFault(span: FaultSpan, history: History): readonly PartMeasure[]
 }
 
 /**
- * The share of operations that overlapped another on their key, and the most at once. Indeterminate ones do not count.
+ * The share of operations that overlapped another on their key, and the most that were open on one key at once.
+ * Indeterminate operations are left out.
  */
 function concurrencyByKey(history: History): { readonly concurrentShare: number; readonly maxConcurrent: number } {
   const isAnswered = (index: number): boolean => history.outcome(index) !== "info";
@@ -124,7 +126,7 @@ function concurrencyByKey(history: History): { readonly concurrentShare: number;
   const maxConcurrent = sweepOverlaps(history, {
     counts: isAnswered,
     completed(index, _, overlapping) {
-      // A transaction comes once for each of its keys, and counts once.
+      // This callback runs once for each key of a transaction, and `lastCounted` keeps it from being counted twice.
       if (overlapping === 1 || index === lastCounted) return;
       overlapped += 1;
       lastCounted = index;
@@ -161,7 +163,10 @@ export function missedRequirements(
   return reasons;
 }
 
-/** The runner's lag, as a share of what the plan allows. Of several limits, the one that is used most counts. */
+/**
+ * The runner's lag as a share of what the plan allows, so that more than 1 is too much. A plan may limit both the worst
+ * lag and its 99th percentile. The larger share counts then.
+ */
 export function runnerStrain(strength: readonly Measure[]): number {
   let strain = 0;
   for (const { id, value, bound } of strength) {

@@ -81,7 +81,8 @@ function keyGaps(input: VacuityInput): UnknownReason[] {
   const { keys = [], history, setup } = input;
   const { written, read } = coveredKeys(input);
 
-  // If no write or no read works at all, more load on a key does not help. The message then quotes the error.
+  // If no write succeeded on any key, more load would not help. So the reason then quotes the commonest error of the
+  // writes, and gets another cause. The same holds for reads.
   const errorOfAttempts = (keysOfAttempt: (operation: Operation) => readonly JsonValue[]): string =>
     withCommonestError(filter(history, (operation) => keysOfAttempt(operation).length > 0));
   const writeError =
@@ -90,7 +91,8 @@ function keyGaps(input: VacuityInput): UnknownReason[] {
   const gapOf = (key: JsonValue, access: "write" | "read", error: string): UnknownReason =>
     vacuous(error === "" ? "keys-untouched" : "function-fails", `key ${show(key)} has no completed ${access}${error}`);
 
-  // One read of a user's workload may show all keys. Its declared final reads say what is required instead.
+  // In a workload that a user wrote, one read may show all keys. So no read of each key is required there, and
+  // `finalReadGaps` requires the final reads that the workload declares instead.
   const requiresReads = setup?.declared === undefined;
   const gaps: UnknownReason[] = [];
   for (const key of keys) {
@@ -125,11 +127,13 @@ function coveredKeys({ history, setup }: VacuityInput) {
 const maxNamedReads = 3;
 
 /**
- * Requires that every key was read through every node after the last heal. A user's workload lists its own requests.
+ * Requires that every key was read through every node after the last heal. If a user's workload declares its final
+ * reads, those requests are required in place of the keys.
  */
 function finalReadGaps(input: VacuityInput): UnknownReason[] {
   const { history, nodes = [], keys = [], clientsRoute = false, onlyLeaderServes = false, setup } = input;
-  // Where one read of a key is enough, all nodes go by the same name.
+  // A *route* is the way that a final read must take, normally its node. If the clients choose their nodes, or only the
+  // leader serves, there is just one route, so one read of each key is enough.
   const routeOf = (node: string | null): string | null => {
     if (clientsRoute) return "any node";
     return onlyLeaderServes ? "the leader" : node;

@@ -1,12 +1,15 @@
 // The nemesis of a Maelstrom program. It alternates between one fault and a quiet time of about the same length, as
-// Maelstrom does. The presets do not suit such a program: their faults last three operation timeouts, and its clients
-// wait seconds for an answer, so no fault would fit into a short run.
+// Maelstrom does. Minos' presets, such as `standard`, do not suit such a program. Their faults last three operation
+// timeouts, and a Maelstrom client waits seconds for an answer, so no fault would fit into a short run.
 import { createRandom, type Random } from "../../common/index.js";
 import { parseListed, type Nemesis } from "./nemesis.js";
 
 const oneRandomNode = { by: "random", count: 1 };
 
-/** Shapes of partitions that leave the larger side fully connected. In a ring, even a correct protocol may stall. */
+/**
+ * Shapes of partitions that leave the larger side fully connected. The long partition uses only these, because under
+ * `majorities-ring` even a correct protocol may stall.
+ */
 const cleanSplits = ["isolate-one", "minority-third", "halves"];
 const partitionFields = (shape: string) => ({ shape, mode: "drop", group: 0, scope: "group" });
 
@@ -43,7 +46,10 @@ const maxPartitionShare = 0.8;
 interface FaultTiming {
   /** The mean length of a fault, and of the time between two. With 0, the time limit decides. */
   readonly intervalMs: number;
-  /** The longest partition ends with the load, so no later request helps the nodes to converge. */
+  /**
+   * Puts the longest partition at the end of the load. The nodes must then converge by themselves, without the help of
+   * later requests. This applies only if partitions are the only kind.
+   */
   readonly endsInPartition: boolean;
 }
 
@@ -68,7 +74,7 @@ export const alternating = (name: string, kinds: readonly string[], timing: Faul
     const hasOnlyPartitions = kinds.join() === "partition";
     const faults = hasOnlyPartitions ? drawPartitions(context, timeLimitMs) : drawInTurn(kinds, context, timeLimitMs);
 
-    // A glitch is exempt from the rule that a fault lasts three operation timeouts.
+    // All faults are marked as glitches, which exempts them from the rule that a fault lasts three operation timeouts.
     const glitches = faults.map((fault) => ({ ...fault, glitch: true }));
     return { timing: "timetable", faults: parseListed(glitches, limits) };
   },
@@ -79,7 +85,7 @@ function drawInTurn(kinds: readonly string[], context: DrawContext, timeLimitMs:
   const { random, nodeCount, intervalMs } = context;
   // Unless the user chose an interval, it is short enough that each kind gets its turn.
   const wantedMs = intervalMs || Math.min(defaultIntervalMs, timeLimitMs / (2 * kinds.length + 2));
-  // Even a short run gets a fault.
+  // The mean is at most 40 % of the load, so that a quiet time and a fault fit even into a short run.
   const meanMs = Math.max(shortestIntervalMs, Math.min(wantedMs, timeLimitMs / 2.5));
   const drawIntervalMs = (): number => Math.round(meanMs * (0.5 + random.unit()));
   const order = random.shuffle(kinds);
@@ -96,8 +102,8 @@ function drawInTurn(kinds: readonly string[], context: DrawContext, timeLimitMs:
 }
 
 /**
- * Draws one long partition, followed by ordinary ones. A partition of Maelstrom lasts up to twice the interval, and
- * the long one is from the upper half of that range.
+ * Draws one long partition, followed by ordinary ones. Maelstrom's own partitions last up to twice the interval. So the
+ * long one lasts between one interval and two, if the load has room for that.
  */
 function drawPartitions(context: DrawContext, timeLimitMs: number): DrawnFault[] {
   const { random, intervalMs, endsInPartition } = context;

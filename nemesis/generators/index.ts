@@ -1,5 +1,6 @@
 // All generators of faults. Each is a `Nemesis`, which draws a schedule from a seed. They share no algorithm, because
-// the draws of each are tuned to find bugs in its own setting:
+// each is tuned to find bugs in its own setting. A *preset* is a nemesis with a name, and a *hunt* is a search through
+// many short runs.
 //
 // - `timetable/`: most presets, such as `standard`. One disturbance at a time, at fixed times.
 // - `paced/`: `deep`, `explore` and others. Each fault begins as soon as the system serves again. A hunt on real nodes
@@ -73,7 +74,7 @@ export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDef
  */
 export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis {
   const names = asked.map((entry) => (typeof entry === "string" ? entry : entry.kind));
-  // The names after `explore` are its families of faults.
+  // The names after `explore` are not kinds, but the families of faults that it shall draw from, such as `churn`.
   if (names[0] === "explore") return explore(...names.slice(1));
 
   const preset = presets.find(({ name }) => asked.includes(name));

@@ -25,17 +25,24 @@ export interface Nemesis<Limits = ScheduleLimits> {
   /** The same seed and limits must give the same schedule. Throws an Error if there can be none. */
   draw(seed: number, limits: Limits): Schedule;
   /**
-   * The further test-strength requirements that these faults cannot meet, each with the reason. A run must meet the
-   * other ones. If this is absent, the nemesis promises none of the further requirements.
+   * Long runs of a preset have stricter test-strength requirements (`isOfPresets` in checker/strength/requirements.ts).
+   * This lists those that these faults cannot meet, each with the reason, and the rest apply. If this field is absent,
+   * none of them applies.
    */
   readonly requirementsBeyond?: RequirementsBeyond;
-  /** The seed also draws a value for each of the system's `thresholds`. Default: false. */
+  /** Whether the seed also draws the system's `thresholds`, such as how often it takes a snapshot. Default: false. */
   readonly drawsThresholds?: boolean;
-  /** The faults' times count from the start of the load. Default: on real nodes, from the first acknowledged write. */
+  /**
+   * Whether the faults' times count from the start of the load. By default, on real nodes, they count from the first
+   * acknowledged write.
+   */
   readonly keepsTimes?: boolean;
 }
 
-/** A hunt's nemesis needs only these limits, so the plan of a seed can be drawn without making a cluster. */
+/**
+ * The nemesis of a hunt, a search through many short runs, needs only these limits. So the plan for a seed can be drawn
+ * without making a cluster.
+ */
 export type HuntLimits = Pick<ScheduleLimits, "system" | "nodes" | "timeLimitMs">;
 export type HuntNemesis = Nemesis<HuntLimits>;
 
@@ -43,7 +50,8 @@ export type HuntNemesis = Nemesis<HuntLimits>;
 export function drawSchedule(nemesis: Nemesis, seed: number, limits: ScheduleLimits): Schedule {
   const schedule = nemesis.draw(seed, limits);
 
-  // Anybody may write a nemesis, so its result is validated like a file. The stored plan must be readable again.
+  // A user may have written the nemesis, so its result is validated like a file. Otherwise a run could store a plan
+  // that Minos later refuses to read.
   if (!timings.includes(Object(schedule).timing))
     throw new Error(`the nemesis ${nemesis.name} must draw { timing, faults }, with a timing of ${timings.join(", ")}`);
   parseListed(schedule.faults, limits);
@@ -84,6 +92,6 @@ export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimi
   return "its schedule is empty on this cluster: name faults that the cluster can do (docs/faults.md)";
 }
 
-/** A time limit with room for any fault. */
+/** A length of the load that has room for any single fault, with its gaps. */
 export const ampleTimeLimitMs = (limits: ScheduleLimits): number =>
   20_000 + 4 * (limits.operationTimeoutMs + 2 * limits.electionTimeoutMs);
