@@ -13,14 +13,16 @@ export interface ArchiveEntry {
   readonly path: string;
   /** The content of a file, or null for a directory. */
   readonly content: Buffer | null;
+  /** The permission bits, such as 0o644. */
   readonly mode: number;
   readonly uid?: number;
   readonly gid?: number;
 }
 
-/** The files of a program and of a node's disk are read into memory whole, so their size is limited. */
+// The files of a program and of a node's disk are read into memory whole, so their size is limited.
 const maxProgramBytes = 512 * 1024 * 1024;
 const maxProgramFiles = 20_000;
+/** The limit for the content of one archive that comes from a container. */
 const maxCollectedBytes = 1024 * 1024 * 1024;
 
 /** Packs entries with time 0, so that equal entries give equal archives. */
@@ -52,7 +54,7 @@ export function addEntries(archive: Pack, entries: readonly ArchiveEntry[]): voi
   }
 }
 
-/** Reads all files below a directory into entries under `prefix`. Sorts them and follows links. */
+/** Reads all files below a directory, in the order of their names, into entries under `prefix`. Follows links. */
 export async function readTree(directory: string, prefix: string): Promise<readonly ArchiveEntry[]> {
   const entries: ArchiveEntry[] = [];
   let bytes = 0;
@@ -85,7 +87,7 @@ export async function readTree(directory: string, prefix: string): Promise<reado
 /** Returns a mode with which every user may read a file, and may run it if anybody may. */
 export const publicMode = (mode: number): number => ((mode & 0o111) === 0 ? 0o644 : 0o755);
 
-/** Returns a hash of the salt, and of the paths, modes and contents of the entries. */
+/** Returns a hash of the paths, modes and contents of the entries. `salt` is any further text that must affect it. */
 export function hashEntries(entries: readonly ArchiveEntry[], salt: string): string {
   const hash = createHash("sha256").update(salt);
   for (const { path, content, mode } of entries) {
@@ -95,6 +97,7 @@ export function hashEntries(entries: readonly ArchiveEntry[], salt: string): str
   return hash.digest("hex");
 }
 
+/** A regular file that was read from an archive. */
 export interface FileEntry extends ArchiveEntry {
   readonly content: Buffer;
   readonly uid: number;

@@ -1,19 +1,19 @@
 // Reads the state of a container's processes from this machine's kernel, through their control groups. That takes
-// microseconds, so it is done synchronously, and it confirms what the engine claims. The answers are null if this
-// machine cannot see the processes, as with an engine in a virtual machine.
+// microseconds, so it is done synchronously. Minos uses it to confirm what the Docker engine claims. The functions
+// return null if this machine cannot see the processes, as with an engine in a virtual machine.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { parseCgroups, parseThrottling, readProcess, readText, type Cgroups } from "../cluster/index.js";
 
 const cgroupRoot = "/sys/fs/cgroup";
-/** The limit of nested control groups to search. */
+/** A search for processes visits at most this many nested control groups. */
 const maxGroups = 1_000;
 
-/** The control groups of a process; null if it does not belong to this container. */
+/** Returns the control groups of a process, or null if the process does not belong to this container. */
 export function readCgroups(pid: number, containerId: string): Cgroups | null {
   const text = readText(`/proc/${pid}/cgroup`);
-  // If the engine runs on another kernel, this pid is an unrelated process.
+  // If the engine runs on another kernel, this pid names an unrelated process, whose groups lack the container's id.
   return text === null || !text.includes(containerId) ? null : parseCgroups(text);
 }
 
@@ -28,6 +28,7 @@ export function diskPathsOf(
 ): readonly string[] {
   const mounts = Mounts.filter(({ RW, Destination }) => RW && Destination !== filledPath);
   return [
+    // The engine keeps a container's /etc/hosts in DATA_ROOT/containers/ID/hosts.
     HostsPath.replace(/\/containers\/[^/]+\/hosts$/, ""),
     ...mounts.map(({ Source }) => Source),
     ...["/", ...mounts.map(({ Destination }) => Destination)].map((path) => `/proc/${State.Pid}/root${path}`),
@@ -37,6 +38,7 @@ export function diskPathsOf(
 /** Returns the folders in which the files of a controller may be, with control groups of version 1 or 2. */
 export function foldersOf(cgroups: Cgroups, controller: string): readonly string[] {
   const version1Path = cgroups.get(controller);
+  // Version 2 has one hierarchy for all controllers, which /proc/PID/cgroup lists with an empty name.
   const version2Path = cgroups.get("");
 
   const folders: string[] = [];
@@ -93,7 +95,7 @@ function listProcesses(root: string): readonly number[] {
       for (const entry of readdirSync(group, { withFileTypes: true }))
         if (entry.isDirectory()) unvisited.push(join(group, entry.name));
     } catch {
-      // The group has ended, or this machine has none there.
+      // The group has been removed meanwhile, or this machine mounts its control groups elsewhere.
     }
   }
   return processes;

@@ -10,7 +10,9 @@ import { isForeign, label, ownerOf, runOf, type Labels } from "./labels.js";
 import { listAll, removeCluster } from "./remove.js";
 
 interface FoundCluster {
+  /** The random id of the cluster (see `RunIdentity`). */
   readonly cluster: string;
+  /** The id of the run. */
   readonly run: string;
   /** Null if the labels of any of the cluster's objects name no owner. */
   readonly owner: Owner | null;
@@ -42,7 +44,8 @@ export async function cleanDocker(engine?: Docker, ended: readonly string[] = []
     else failed.push(...leftBehind.map((object) => `run ${run}: ${object}`));
   }
 
-  // Users share images, and a run needs some of them only for a later fault.
+  // Users share images, and a live run may need an image that no container uses yet. So while another user's run may
+  // be alive, no image is removed.
   if (clusters.some(({ foreign, owner }) => foreign && owner !== null && mayLive(owner)))
     kept.push("all images: another user's run may need them");
   else await removeImages(docker, removed, failed);
@@ -70,18 +73,21 @@ async function findClusters(docker: Docker): Promise<readonly FoundCluster[]> {
     if (cluster === undefined) continue;
     const owner = ownerOf(objectLabels);
     // One object without a readable owner protects the whole cluster.
-    const before = found.get(cluster);
+    const earlier = found.get(cluster);
     found.set(cluster, {
       cluster,
       run: runOf(objectLabels),
       foreign: isForeign(objectLabels),
-      owner: before === undefined ? owner : before.owner && owner,
+      owner: earlier === undefined ? owner : earlier.owner && owner,
     });
   }
   return [...found.values()];
 }
 
-/** Removes dead owners' images. Runs share images, but the engine protects those in use. */
+/**
+ * Removes the images of dead owners, and appends a line for each to `removed` or `failed`. A live run may use such an
+ * image too, but the engine refuses to remove an image that a container uses.
+ */
 async function removeImages(docker: Docker, removed: string[], failed: string[]): Promise<void> {
   const filters = { label: [`${label.role}=image`] };
   const images = await callEngine("list the images", (abortSignal) => docker.listImages({ filters, abortSignal }));
@@ -90,11 +96,11 @@ async function removeImages(docker: Docker, removed: string[], failed: string[])
     return owner !== null && !mayLive(owner) && !isForeign(image.Labels);
   });
 
-  // Newer images build on older ones, so they must go first.
+  // An image cannot be removed while another builds on it. So the newest goes first, and a child before its parent.
   for (const image of dead.sort((a, b) => b.Created - a.Created || (b.ParentId === a.Id ? -1 : 1))) {
     // Some engines list an untagged image as `<none>:<none>`, others without a name.
     const names = (image.RepoTags ?? []).filter((name) => name !== "<none>:<none>");
-    // A tag that the user gave to such an image has its labels too, so only the tags of Minos are removed.
+    // The user may have given the image a further tag. That tag must stay, so only the tags of Minos are removed.
     const references = names.length > 0 ? names.filter((tag) => tag.startsWith(`${repository}/`)) : [image.Id];
     for (const name of references) {
       try {

@@ -47,6 +47,7 @@ import { removeCluster } from "./remove.js";
 import { probeWrites } from "./slow-disk.js";
 import { volumeOf } from "./volumes.js";
 
+/** How often `#isEngineStopping` checks whether Toxiproxy has got a signal. */
 const enginePollMs = 25;
 /** An engine that shuts down signals all its containers within this time. */
 const engineStopMs = 1_000;
@@ -62,7 +63,7 @@ const helperNames: ReadonlyMap<string | null, string> = new Map([
 export const createDockerCluster = (options: DockerClusterOptions): Cluster => new DockerCluster(options);
 
 class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
-  /** The first connections to a container may lead nowhere while it starts. */
+  /** The first connections to a starting container may hang, so a question about readiness is given up early. */
   protected override readonly readyAnswerMs = 1_000;
   readonly #identity: RunIdentity;
   readonly #limits: ContainerLimits;
@@ -71,7 +72,10 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   #proxy: ProxyContainer | null = null;
   #disks: LimitedDisks | null = null;
   #packets: PacketRules | null = null;
-  /** Set if a node's image lacks Node.js. A test connection then starts beside Toxiproxy, and not inside the node. */
+  /**
+   * Minos confirms a cut by trying a connection over the link, which takes Node.js. If a node's image may lack Node.js,
+   * this is true, and such connections start in Toxiproxy's network namespace instead of inside the node.
+   */
   #dialsFromProxy = false;
   /** Minos signals Toxiproxy only at the teardown, so an earlier signal means that the engine is shutting down. */
   #hasProxyGotSignal = false;
@@ -95,7 +99,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       docker,
       identity.cluster,
       (event) => void this.#handleEvent(event),
-      // Without the event stream, the crash of a node would go unnoticed.
+      // If the event stream is lost, the crash of a node would go unnoticed, so the run must end.
       (detail) => this.emit({ type: "error", detail, endsRun: true }),
     );
     this.#events = events;
@@ -115,12 +119,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     });
     this.#proxy = proxy;
 
-    if (prepare.includes("disk-full")) {
-      this.#disks = await createLimitedDisks(run, this.nodes, images);
-    } else if (prepare.includes("power-cut")) {
-      const disks = await createLoopDisks(run, this.nodes, images, (event) => this.emit(event));
-      for (const [node, disk] of disks) this.loopDisks.set(node, disk);
-    }
+    await this.#createDisks(run, images);
 
     const startProxy = async () => {
       const image = await retryIfImageGone(async (isRetry) => {
@@ -141,6 +140,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     }
 
     await allOrFirstError([...this.realNodes.values()].map((container) => container.start()));
+
+    // These details are shown to the user, and stored with the run.
     const choices = new Set(nodeImages.map(({ choice }) => choice).filter((choice) => choice !== null));
     return {
       engine: `Docker ${engine.version} (API ${engine.apiVersion})`,
@@ -157,13 +158,24 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     };
   }
 
+  /** Creates special disks for the nodes, if the run's faults need them. */
+  async #createDisks(run: RunInEngine, images: Images): Promise<void> {
+    const { prepare = [] } = this.options;
+    if (prepare.includes("disk-full")) {
+      this.#disks = await createLimitedDisks(run, this.nodes, images);
+    } else if (prepare.includes("power-cut")) {
+      const disks = await createLoopDisks(run, this.nodes, images, (event) => this.emit(event));
+      for (const [node, disk] of disks) this.loopDisks.set(node, disk);
+    }
+  }
+
   /** Builds the nodes' images, and creates their containers without starting them. */
   async #createNodes(run: RunInEngine, images: Images, layout: ClusterLayout): Promise<readonly NodeImage[]> {
     const { stopSignal } = this.options.system;
     const { engine } = run;
     const limits = { ...this.#limits, cpus: Math.min(this.#limits.cpus, engine.cpus) };
 
-    // Nodes with the same program share one image.
+    // Nodes with the same program share one image. A retry builds it again, because it has disappeared.
     const built = new Map<string, Promise<NodeImage>>();
     const imageOf = ({ program }: Launch, isRetry: boolean): Promise<NodeImage> => {
       const key = JSON.stringify(program);
@@ -184,6 +196,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         );
         if ([firstImage, ...upgradeImages].some(({ program }) => program.kind === "image")) this.#dialsFromProxy = true;
 
+        // The data directory is on a disk of limited size, on a disk that can lose power, or else in the container.
         const loopDisk = this.loopDisks.get(node) ?? null;
         const volume = this.#disks === null ? loopDisk : "limited";
         const disk = volume === null ? null : volumeOf(run.identity, node);
@@ -211,10 +224,13 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     );
   }
 
+  /** Creates a proxy in Toxiproxy for each link, and for each node's client port and admin port. */
   #createMesh(layout: ClusterLayout, proxy: ProxyContainer, image: ToxiproxyImage): Promise<LinkMesh<NodeName>> {
     const { ports } = this.options.system;
     const addresses = addressesOf(layout, this.options.system);
     const tools = proxy.tools();
+
+    /** Returns the address at which Toxiproxy listens for one of its proxies. */
     const listen = (role: ProxyRole<NodeName>): Address => {
       if (role.kind === "link") return linkListen(layout, role.from, role.to, role.portIndex);
       const { clientPort, adminPort } = nodeLayout(layout, role.node);
@@ -239,7 +255,10 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     });
   }
 
-  /** Dials from inside the node if possible, because a fault may affect its path to Toxiproxy. */
+  /**
+   * Tries a connection over a link, whose proxy listens at `listen`. The connection starts inside the sending node if
+   * possible, so that it takes the same path to Toxiproxy as the node's own connections.
+   */
   async #attempt(layout: ClusterLayout, link: DirectedLink, listen: Address): Promise<"accepted" | "refused"> {
     if (!this.#dialsFromProxy) {
       const { host, port } = linkTarget(layout, link.to);
@@ -287,12 +306,15 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     probeWrites: async (node, bytes) =>
       probeWrites(this.member(node).options.docker, this.member(node).container(), bytes),
     fillDisk: async (node, full) => {
-      // A node may exit on a full disk, because it must not acknowledge what it cannot store.
+      // A node may exit on a full disk, because it must not acknowledge what it cannot store. Marking the node as
+      // damaged keeps such an exit from counting as a crash.
       if (!this.damaged.has(node)) this.markDamaged(node, "full");
       await requireBooted(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
       if (full || this.damaged.get(node) !== "full") return;
+
+      // The disk has room again. But the process that has met the full disk may still exit because of it, so its exit
+      // stays expected until the node restarts.
       this.damaged.delete(node);
-      // The process that has met the full disk may exit later, and that is still no crash.
       this.exits.expectExit(node, { ...exitOnDamage("full"), until: this.exits.untilRestart(node) });
     },
     observeDisk: (node) => requireBooted(this.#disks, "disks of a limited size")("measure", node),
@@ -325,6 +347,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     return leftBehind;
   }
 
+  /** Copies the files that the system names in `filesToCollect` from each node into the run's directory. */
   async #collectFiles(): Promise<void> {
     const { filesToCollect } = this.options.system;
     await Promise.all(

@@ -12,7 +12,10 @@ import {
 
 type ProgramWithArgs = Pick<Launch, "program" | "args">;
 
-/** Makes the main program need the files of its companions, so that its image holds them too. */
+/**
+ * Adds the files of the companions to the main program's `needs`, the list of this machine's files from which Minos
+ * builds the node's image. A launch whose programs all come from one named image, without a fallback, stays as it is.
+ */
 export function withFilesOfCompanions(launch: Launch): Launch {
   const { program, companions = [] } = launch;
   if (companions.length === 0) return launch;
@@ -34,7 +37,10 @@ export function withFilesOfCompanions(launch: Launch): Launch {
   return { ...launch, args: main.args, program: isOneImage ? { ...program, otherwise: withAllFiles } : withAllFiles };
 }
 
-/** Returns the command that starts all programs of a node. `launch.program` must be the one chosen with the image. */
+/**
+ * Returns the command that starts all programs of a node. `launch.program` must be the program that `chooseImage`
+ * (node-image.ts) has returned, which may be the fallback of an image.
+ */
 export function containerCommand(launch: Launch): readonly string[] {
   const argsOf = ({ program, args }: ProgramWithArgs): readonly string[] => [...commandOf(program), ...args];
   const { program, companions = [] } = launch;
@@ -42,6 +48,7 @@ export function containerCommand(launch: Launch): readonly string[] {
   return withCompanions(argsOf(launch), companionsToRun.map(argsOf));
 }
 
+/** Returns the command that starts a program in its container, without the arguments of the launch. */
 export function commandOf(program: Program): readonly string[] {
   if (program.kind === "node") return ["node", `/app/${program.entry}`];
   return program.kind === "image" ? program.command : [program.path];

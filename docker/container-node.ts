@@ -27,6 +27,7 @@ import { continueProcesses, stopProcesses } from "./signals.js";
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
   /** Watches the node's log for panics. */
   readonly follower: LogFollower;
+  /** The program that intercepts the node's system calls, in runs with crash points or faults of clocks. */
   readonly interceptor?: NodeInterceptor | undefined;
   /** The folder in the container whose disk a fault may fill. */
   readonly filledPath?: string | undefined;
@@ -37,11 +38,15 @@ export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container
 
 /** The state of a container from one start to its exit. */
 class Incarnation {
-  /** The signal that Minos has sent, or `out-of-memory`, or null. An exit that fits this is not a crash. */
-  asked: string | null = null;
+  /**
+   * How Minos has asked the container to end: the name of a signal, `out-of-memory`, or null if it has not asked.
+   * An exit that fits this request is not a crash.
+   */
+  endRequest: string | null = null;
   /** Whether the engine has reported that the kernel killed a process for lack of memory. */
   outOfMemory = false;
   /** Whether the engine has sent a signal that ends the container, for Minos or for anybody else. */
+  /** Resolves `reported`. */
   signalled = false;
   markReported = (): void => undefined;
   /** Resolves when the exit event has been emitted. */
@@ -51,20 +56,23 @@ class Incarnation {
 
   /** Whether an exit with this signal is the one that Minos has asked for. */
   isRequestedExit(signal: string | null, outOfMemory: boolean): boolean {
-    if (this.asked === "out-of-memory") return outOfMemory;
-    if (this.asked === "SIGKILL") return signal === "SIGKILL";
+    if (this.endRequest === "out-of-memory") return outOfMemory;
+    if (this.endRequest === "SIGKILL") return signal === "SIGKILL";
     // A program may end in any way after its stop signal.
-    return this.asked !== null;
+    return this.endRequest !== null;
   }
 
-  /** Names the cause of an exit if that lies outside the node's program, and is not a signal from Minos. */
+  /**
+   * Names the cause of an exit if that lies outside the node's program, and is not a signal from Minos.
+   * `hadRequest` says whether Minos had asked the container to end.
+   */
   outsideCause(outOfMemory: boolean, hadRequest: boolean): "out-of-memory" | "signal" | undefined {
     if (outOfMemory) return "out-of-memory";
     return this.signalled && !hadRequest ? "signal" : undefined;
   }
 }
 
-/** An exit event takes about 50 ms. After this time the event stream must be lost. */
+/** How long a start waits for the event of the previous exit. That takes about 50 ms, unless the stream is lost. */
 const reportWithinMs = 2_000;
 
 const pauseAttempts = 5;
@@ -76,7 +84,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   readonly limits: NodeLimits;
   #container: Docker.Container | null = null;
   #incarnation: Incarnation | null = null;
-  #closed = false;
+  #ignoresEvents = false;
   /** The control groups since the last start; null if the host cannot see them. */
   #cgroups: Cgroups | null = null;
   /** Whether `suspendNow` has sent SIGSTOP, and no SIGCONT has followed yet. */
@@ -91,10 +99,10 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     this.log = new ContainerLog(follower.path, onLogError, follower);
   }
 
-  /** Prepares the stopped container for its next start. It may replace the container. */
+  /** Prepares the stopped container for its next start. A subclass may replace the container here. */
   protected abstract beforeStart(): Promise<void>;
 
-  /** From now on the node lives in this container. Its exits count from `start` or `adopt` on. */
+  /** Makes this the node's container. Its exits are reported only after the next call of `start` or `adopt`. */
   protected use(container: Docker.Container): void {
     this.#container = container;
     this.#incarnation = null;
@@ -132,12 +140,13 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (incarnation !== null) this.options.emit({ type: "started", node: this.node, pid, incarnation });
   }
 
+  /** Sends the container a signal that ends it. Does not wait for the exit. */
   async end(signal: string): Promise<void> {
     const incarnation = this.#incarnation;
     if (incarnation === null) throw new ClusterError(`${this.node} has not been started`);
 
-    const earlierRequest = incarnation.asked;
-    incarnation.asked = signal;
+    const earlierRequest = incarnation.endRequest;
+    incarnation.endRequest = signal;
     this.options.follower.expectEnd();
     this.options.interceptor?.expectEnd(signal);
 
@@ -145,7 +154,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
       await callEngine(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
     } catch (error) {
       // Status 409 means that the container did not run, so this request has not caused its exit.
-      if (error instanceof EngineError && error.status === 409) incarnation.asked = earlierRequest;
+      if (error instanceof EngineError && error.status === 409) incarnation.endRequest = earlierRequest;
       throw error;
     }
   }
@@ -190,7 +199,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   async limitMemory(limit: "until-killed" | null): Promise<void> {
     if (limit === null) return this.limits.restoreMemory();
     if (this.#incarnation === null) throw new ClusterError(`${this.node} has not been started`);
-    this.#incarnation.asked = "out-of-memory";
+    this.#incarnation.endRequest = "out-of-memory";
     this.options.follower.expectEnd("out-of-memory");
     this.options.interceptor?.expectEnd("out-of-memory");
     await this.limits.exhaustMemory();
@@ -202,10 +211,12 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (state === "paused") await this.resume();
     await this.limits.restore();
 
-    const request = this.#incarnation?.asked ?? null;
-    const asked = request === "out-of-memory" ? null : request;
-    if (asked !== null) {
-      // The signal may not have had its effect yet.
+    // A memory limit has been lifted above, so only a signal can still end the node.
+    const request = this.#incarnation?.endRequest ?? null;
+    const requestedSignal = request === "out-of-memory" ? null : request;
+    if (requestedSignal !== null) {
+      // The signal may not have had its effect yet, so wait for the exit. A time-out (no HTTP status) is ignored here,
+      // because the check below then finds the node still running.
       await callEngine(`wait for the end of ${this.node}`, () => this.container().wait()).catch((error: unknown) => {
         if (!(error instanceof EngineError) || error.status !== null) throw error;
       });
@@ -213,9 +224,10 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
     const now = await this.observe();
     if (now.state !== "running") await this.start();
-    else if (asked !== null) throw new ClusterError(`${this.node} did not end after its stop signal`);
+    else if (requestedSignal !== null) throw new ClusterError(`${this.node} did not end after its stop signal`);
   }
 
+  /** Returns paths on this machine that lead to the node's disks (see `diskPathsOf`). */
   readonly diskPaths = (): readonly string[] => this.#diskPaths;
 
   async observe(inspection?: Docker.ContainerInspectInfo): Promise<ProcessObservation> {
@@ -225,7 +237,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const pid = State.Pid > 0 ? State.Pid : null;
     const cgroups = pid === null ? null : readCgroups(pid, Id);
 
-    // The kernel must confirm the engine's state, if we can see its control groups.
+    // The engine's word that the container is paused counts only if the kernel does not contradict it.
     const paused = State.Paused && (cgroups === null || isFrozen(cgroups) !== false);
     const signal = signalOfExitCode(State.ExitCode);
     const engineStats = pid !== null && cgroups === null ? await this.#stats() : null;
@@ -263,7 +275,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   /** Handles an engine event for this container. */
   async handleEvent(event: ContainerEvent): Promise<void> {
     const incarnation = this.#incarnation;
-    if (incarnation === null || this.#closed || event.containerId !== this.#container?.id) return;
+    if (incarnation === null || this.#ignoresEvents || event.containerId !== this.#container?.id) return;
 
     if (event.action === "oom") incarnation.outOfMemory = true;
     if (endsContainer(event)) incarnation.signalled = true;
@@ -277,7 +289,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
   async #reportEnd(incarnation: Incarnation, code: number | null): Promise<void> {
     const { node, emit, limits } = this.options;
-    // The kernel's OOM kill has the same exit code as our SIGKILL.
+    // The kernel's kill for lack of memory has the same exit code as SIGKILL from Minos, so the engine must be asked.
     const inspection = await this.inspect().catch(() => null);
     const outOfMemory = incarnation.outOfMemory || inspection?.State.OOMKilled === true;
     if (outOfMemory)
@@ -285,7 +297,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
     const signal = code === null ? null : signalOfExitCode(code);
     const isRequested = incarnation.isRequestedExit(signal, outOfMemory);
-    const hadRequest = incarnation.asked !== null;
+    const hadRequest = incarnation.endRequest !== null;
     const expected = isRequested || (incarnation.signalled && (await this.options.isEngineStopping()));
     const outside = incarnation.outsideCause(outOfMemory, hadRequest);
     const status = { code: signal === null ? code : null, signal };
@@ -296,7 +308,10 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     );
   }
 
-  /** Returns a command with which the user can enter the container's namespaces. `docker exec` fails while paused. */
+  /**
+   * Returns a shell command with which the user can run `program` in the container's namespaces. The command starts a
+   * second container, because `docker exec` fails while the node is paused. `dataPath` is shown as a hint.
+   */
   protected async attachLineFor(program: string, dataPath: string): Promise<string> {
     const { Name, Config } = await this.inspect();
     const name = Name.replace(/^\//, "");
@@ -317,13 +332,13 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     return requireBooted(this.#container, `a container for ${this.node}`);
   }
 
-  /** Stops reporting this container's exit. */
+  /** Stops reporting this container's exit, because the teardown is about to kill it. */
   expectEnd(): void {
-    this.#closed = true;
+    this.#ignoresEvents = true;
   }
 
   close(): void {
-    this.#closed = true;
+    this.#ignoresEvents = true;
     this.log.close();
   }
 

@@ -8,6 +8,7 @@ import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 import { nodeLayout, type ClusterLayout } from "./layout.js";
 import { hostConfig, type ContainerLimits } from "./limits.js";
 
+/** All that decides how the container of one node is created. */
 export interface NodePlan {
   readonly node: NodeName;
   readonly launch: Launch;
@@ -36,7 +37,8 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
     name: nameOf(identity, node),
     Hostname: node,
     Image: image,
-    // The image's entry point is skipped, because it may change owners and users, and the node has no capabilities.
+    // A program with a command skips the image's entry point. Entry points often change file owners or switch users,
+    // which would fail, because the container has no capabilities.
     ...(command.length === 0 ? {} : { Entrypoint: [] }),
     ...(program.kind === "image" ? {} : { User: `${containerUser}:${containerUser}`, WorkingDir: dataDirectory }),
     Cmd: [...containerCommand(launch)],
@@ -48,8 +50,8 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
       NetworkMode: network,
       Binds: [`${assertionsFile}:${assertionsInside}`],
       ...(disk === null ? {} : { Mounts: [{ Type: "volume" as const, Source: disk, Target: dataDirectory }] }),
-      // Each peer's name leads to Toxiproxy. The engine's DNS knows that too, but blocks for seconds if Toxiproxy is
-      // gone.
+      // Each peer's name must lead to Toxiproxy. The engine's DNS would say so too, but it blocks for seconds if
+      // Toxiproxy is gone, so the names are written into /etc/hosts.
       ExtraHosts: names.filter((other) => other !== node).map((other) => `${other}:${proxyAddress}`),
     },
     NetworkingConfig: { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: nodeAddress } } } },

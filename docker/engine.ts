@@ -9,7 +9,7 @@ export const engineTimeoutMs = 10_000;
 /** The time limit for starting a container. All nodes start at once, and the engine sets them up one by one. */
 export const startTimeout = { timeoutMs: 60_000 };
 
-/** Describes the engine's address. docker-modem reads DOCKER_HOST and ignores Docker contexts. */
+/** Describes the engine's address for a message. The Docker client reads DOCKER_HOST, and ignores Docker contexts. */
 function engineAddress(): string {
   return process.env["DOCKER_HOST"] ?? "the local Docker socket";
 }
@@ -20,7 +20,7 @@ export function connectEngine(): Docker {
   if (host !== null)
     throw new ClusterError(
       `the Docker engine at ${host} is on another machine`,
-      // Minos also could not check there whether the owners of containers are alive.
+      // A second reason: Minos could not check whether the processes that created containers there are still alive.
       "Minos reaches its containers by ports on 127.0.0.1, so it needs an engine on this machine: unset DOCKER_HOST, or run Minos there",
     );
 
@@ -44,7 +44,7 @@ export function remoteHost(dockerHost: string): string | null {
 /** Returns the message of an error, without the prefix that the Docker client adds. */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  // docker-modem writes, for example, "(HTTP code 404) no such container - No such container: x ".
+  // docker-modem, the HTTP layer of dockerode, writes "(HTTP code 404) no such container - No such container: x ".
   const text = error.message.replace(/^\(HTTP code \d+\) .*? - /s, "").trim();
   return text === "" ? ((error as NodeJS.ErrnoException).code ?? error.name) : text;
 }
@@ -95,7 +95,7 @@ export async function callEngine<T>(
     return await withLimit(signal, timeoutMs, async (limited) => {
       limitedSignal = limited;
       limited.throwIfAborted();
-      // docker-modem's own promise may stay open after an abort.
+      // The Docker client's promise may never settle after an abort, so the abort itself ends the wait.
       return unlessAborted(limited, call(limited));
     });
   } catch (error) {
@@ -125,7 +125,7 @@ export interface EngineInfo {
   readonly cpuLimit: boolean;
 }
 
-/** An engine that is silent for this long is there, but busy. A missing one refuses at once. */
+/** An engine that has neither answered nor refused after this time is busy. A missing engine refuses at once. */
 const busyAfterMs = 5_000;
 
 /**

@@ -31,12 +31,14 @@ const endingSignals: ReadonlySet<number | null> = new Set([
 export const endsContainer = ({ action, signal }: ContainerEvent): boolean =>
   action === "kill" && endingSignals.has(signal);
 
+/** An event as the engine sends it. */
 interface RawEvent {
   readonly Action?: string;
   readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> };
   readonly timeNano?: number;
 }
 
+/** The stream counts as lost for good when it breaks more often than this. */
 const maxReopens = 5;
 
 export class EngineEvents {
@@ -49,8 +51,10 @@ export class EngineEvents {
 
   constructor(
     private readonly docker: Docker,
+    /** The id of the cluster whose containers are watched. */
     private readonly cluster: string,
     private readonly onEvent: (event: ContainerEvent) => void,
+    /** Called with a message for the user if the stream cannot be reopened. */
     private readonly onLost: (detail: string) => void,
   ) {}
 
@@ -93,7 +97,8 @@ export class EngineEvents {
 
   #dispatch(event: RawEvent): void {
     const attributes = event.Actor?.Attributes ?? {};
-    // A JSON number loses the last digits of the time. One more microsecond keeps this event from coming again.
+    // A reopened stream must begin after this event. A JSON number loses the last digits of the nanoseconds, so a
+    // whole microsecond is added.
     if (event.timeNano !== undefined) this.#since = ((event.timeNano + 1_000) / 1e9).toFixed(6);
 
     const { exitCode: code, signal } = attributes;

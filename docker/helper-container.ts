@@ -33,7 +33,7 @@ const diskRights: Docker.HostConfig = {
   Devices: [{ PathOnHost: "/dev/loop-control", PathInContainer: "/dev/loop-control", CgroupPermissions: "rw" }],
   // Loop devices have the major number 7.
   DeviceCgroupRules: ["b 7:* rwm"],
-  // The default profiles forbid mounts.
+  // The default profiles of AppArmor and SELinux forbid mounts, so both are turned off.
   SecurityOpt: ["no-new-privileges", "apparmor=unconfined", "label=disable"],
 };
 

@@ -20,9 +20,9 @@ export const containerUser = 65_532;
 /** The path of a node's data directory in its container. */
 export const dataDirectory = "/data";
 
-/** A link to a folder such as /usr must not copy the whole machine. */
+/** The limit of files in an image, so that a link to a folder such as /usr does not copy the whole machine. */
 const maxFiles = 50_000;
-/** The engine mounts these folders into every container. */
+/** Matches /dev, /proc and /sys, which stay out of an image, because the engine mounts them into every container. */
 const providedByEngine = /^\/(?:dev|proc|sys)(?:\/|$)/;
 
 /** A file is no longer the one that `HostFiles.of` found. */
@@ -40,7 +40,9 @@ export class HostFiles {
   readonly #found = new Map<string, Stats>();
   /** The real paths whose dependencies have been added. */
   readonly #added = new Set<string>();
+  /** The ELF programs and libraries among the files, whose shared libraries `ldd` must list. */
   readonly #binaries: string[] = [];
+  /** The folders in which programs were found that were named without a path. */
   readonly #programFolders = new Set<string>();
 
   /** Finds files, folders and programs (by name), with all that they need. */
@@ -52,7 +54,7 @@ export class HostFiles {
           `an image needs ${name}, which is neither a readable absolute path nor a program on PATH`,
         );
 
-    // The loader needs its cache for libraries outside the standard folders.
+    // The dynamic loader needs /etc/ld.so.cache to find libraries outside the standard folders.
     for (const path of [...(await librariesOf(files.#binaries)), "/etc/ld.so.cache"])
       if (isReadable(path)) files.#recordPath(path);
     return files;
@@ -71,8 +73,8 @@ export class HostFiles {
   }
 
   /**
-   * A tar archive, which reads the files as it is consumed. It fails with FileChanged before it
-   * completes a file that differs from what `hash` stands for.
+   * Returns a tar archive, which reads the files as it is consumed. If a file has changed since it was found, and so no
+   * longer fits `hash`, the stream fails with FileChanged before that file's entry is complete.
    */
   archive(): Readable {
     const archive = pack();
@@ -83,7 +85,7 @@ export class HostFiles {
   async #write(archive: Pack): Promise<void> {
     addEntries(archive, skeleton);
     for (const [path, stats] of this.#found) {
-      // The engine refuses an archive that has a path twice.
+      // The engine refuses an archive that has a path twice, so what `skeleton` has written is skipped.
       if (skeleton.some((entry) => `/${entry.path}` === path)) continue;
       const header = { name: path.slice(1), mode: publicMode(stats.mode), mtime: stats.mtime };
       if (stats.isSymbolicLink()) archive.entry({ ...header, type: "symlink", linkname: targetOf(path, stats) });
@@ -121,7 +123,10 @@ export class HostFiles {
     return interpretersOf(path);
   }
 
-  /** Records each folder and link on the way to an existing path, and returns where it leads. */
+  /**
+   * Records each folder and link on the way to an existing path, and returns the real path.
+   * A relative path starts in the folder `from`.
+   */
   #recordPath(path: string, from = "/"): string {
     let real = isAbsolute(path) ? "/" : from;
     for (const name of path.split("/")) {
@@ -143,6 +148,7 @@ function assertUnchanged(path: string, found: Stats): void {
   if (current === undefined || versionOf(current) !== versionOf(found)) throw new FileChanged(path);
 }
 
+/** Returns the target of a link. Throws FileChanged if the link is no longer the one that was `found`. */
 function targetOf(path: string, found: Stats): string {
   try {
     return readlinkSync(path);
@@ -160,7 +166,7 @@ async function* contentOf(path: string, found: Stats): AsyncGenerator<Buffer> {
       yield chunk as Buffer;
     }
   } finally {
-    // A change also explains an error of the read.
+    // If the read has failed because the file changed, FileChanged replaces its error, and the import is retried.
     assertUnchanged(path, found);
   }
   if (bytes !== found.size) throw new FileChanged(path);
@@ -191,18 +197,22 @@ function interpretersOf(path: string): readonly string[] {
   if (first === undefined) return [];
   if (basename(first) !== "env") return [first];
 
-  // Options and assignments may come before the name.
+  // After `env`, options and assignments may come first. The name is the first word without a leading "-" or an "=".
   const name = args.find((arg) => /^\w[^=]*$/.test(arg));
   return name === undefined ? [first] : [first, name];
 }
 
+/** Matches the path in a line of `ldd`: `libc.so.6 => /lib/libc.so.6 (0x…)`, or a tab and `/lib/ld.so (0x…)`. */
+const pathInLddLine = /(?:=> |^\t)(\/.+) \(0x[0-9a-f]+\)$/gm;
+
 /** Parses the paths that `ldd` prints. */
 export function parseLdd(text: string): readonly string[] {
-  return [...text.matchAll(/(?:=> |^\t)(\/.+) \(0x[0-9a-f]+\)$/gm)].flatMap(([, path]) => path ?? []);
+  return [...text.matchAll(pathInLddLine)].map(([, path]) => path).filter((path) => path !== undefined);
 }
 
 /**
- * Lists the shared libraries of binaries. Skips those that `ldd` cannot find, as a plugin may get them from its host.
+ * Lists the shared libraries of binaries. A library that `ldd` cannot find is skipped, because the binary may be a
+ * plugin, which gets that library from the program that loads it.
  */
 async function librariesOf(binaries: readonly string[]): Promise<readonly string[]> {
   const text = await new Promise<string>((resolve, reject) => {
@@ -222,6 +232,7 @@ async function librariesOf(binaries: readonly string[]): Promise<readonly string
 
 /** The files in a jar's `Class-Path`. Debian's jars name their dependencies there. */
 function classPathOf(jar: string): readonly string[] {
+  // A manifest wraps long lines, and begins each continuation with a space.
   const unwrapped = unzip(readFileSync(jar), "META-INF/MANIFEST.MF").replaceAll(/\r?\n /g, "");
   const names = /^Class-Path:(.*)/m.exec(unwrapped)?.[1]?.match(/\S+/g) ?? [];
   return names.map((name) => resolve(dirname(jar), name));

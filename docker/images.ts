@@ -1,10 +1,11 @@
 // Builds and finds the images of a run. Each image that Minos builds is named after a hash of its files, so later runs
 // reuse it. Minos downloads only the images that the user or a system names, and the official Toxiproxy.
 //
+// The main images, by name:
 // - base: this machine's Node.js, `sh` and `ss` with their libraries, or the user's image
 // - node: base + the program of the system under test
-// - packets: base + this machine's packet filter
-// - toxiproxy: the official image, or base + the local toxiproxy-server or the built-in server
+// - packets: base + this machine's iptables
+// - toxiproxy: the official image, or base + the local toxiproxy-server or Minos' built-in proxy server
 import { resolve as absolute } from "node:path";
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
@@ -20,12 +21,13 @@ export const repository = "minos.local";
 const registryAnswerMs = 2_500;
 /** An import may take long, because the engine answers only when it has read and unpacked all files. */
 const importTimeoutMs = 300_000;
-/** A build or an update of a package may replace files during an import. */
+/** An import is tried this often, because a build or an update of a package may replace files while it runs. */
 const importAttempts = 3;
 export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.12.0";
 
 export interface ToxiproxyImage {
   readonly reference: string;
+  /** Whether this is Shopify's image, an image of this machine's toxiproxy-server, or one of Minos' own server. */
   readonly kind: "official" | "binary" | "builtin";
   /** Says in the run's details which proxy was used. */
   readonly description: string;
@@ -34,11 +36,13 @@ export interface ToxiproxyImage {
 }
 
 export class Images {
+  /** Caches the result of `hostBase`. */
   #base: Promise<string> | null = null;
 
   constructor(
     private readonly docker: Docker,
     private readonly engine: EngineInfo,
+    /** The labels of each image that is built. */
     private readonly labels: Readonly<Record<string, string>>,
     /** An image with Node.js that the user has named, or null. */
     private readonly userBaseImage: string | null,
@@ -52,6 +56,7 @@ export class Images {
     return this.userBaseImage;
   }
 
+  /** Returns the image with only this machine's Node.js, `sh` and `ss`. */
   hostBase(): Promise<string> {
     this.#base ??= this.fromHost("base", []);
     return this.#base;
@@ -77,6 +82,7 @@ export class Images {
   }
 
   /**
+   * Imports the files as an image, unless it exists already, and returns its reference. The tag is the files' hash.
    * If a file changes meanwhile, the archive fails and aborts the request, so no image gets a wrong hash as its tag.
    */
   async #import(name: string, files: HostFiles): Promise<string> {
@@ -96,8 +102,9 @@ export class Images {
     return reference;
   }
 
-  /** The host's programs run in a container only on the same operating system and processor. */
+  /** Throws ClusterError unless the engine has this machine's operating system and processor, as its programs need. */
   #requireSamePlatform(): void {
+    // Docker and Node.js have different names for some processors.
     const arch = { x64: "amd64", arm64: "arm64", ia32: "386", arm: "arm" }[process.arch as string] ?? process.arch;
     if (process.platform === this.engine.os && arch === this.engine.arch) return;
     throw new ClusterError(
@@ -115,7 +122,8 @@ export class Images {
   }
 
   /**
-   * Returns an image of `binary`. For null, tries the official image, this machine's binary, and the built-in proxy.
+   * Returns an image of the toxiproxy-server at the path `binary`; the word `PATH` searches for it. For null, returns
+   * the first that is available of the official image, this machine's binary, and Minos' built-in proxy server.
    */
   async toxiproxy(binary: string | null): Promise<ToxiproxyImage> {
     if (binary !== null) return this.#fromBinary(binary);
@@ -151,6 +159,7 @@ export class Images {
     };
   }
 
+  /** Throws ClusterError unless the `ss` of this machine can run in a container, to count the bytes of Toxiproxy. */
   #requireSs(): void {
     if (findProgram("ss") === null)
       throw new ClusterError(
@@ -207,7 +216,8 @@ export class Images {
   async #build(name: string, files: readonly ArchiveEntry[], copyInstruction: string): Promise<string> {
     for (let attempt = 1; ; attempt++) {
       const base = await this.#nodeBase();
-      // Minos' own base is named after its content. The user's tag may move, so the id of its image counts.
+      // The hash must change with the base. Minos' own base is named after its content, so its name will do. The user's
+      // tag may move to another image, so there the id of the image is hashed.
       const salt = (base === this.userBaseImage ? await this.#find(base) : null) ?? base;
       const tag = hashEntries(files, salt).slice(0, 16);
       const reference = `${repository}/${name}:${tag}`;
@@ -222,14 +232,14 @@ export class Images {
         await this.buildContext(reference, await packArchive([dockerfile, ...files]), {}, engineTimeoutMs);
         return reference;
       } catch (error) {
-        // A clean-up may have taken the base away since it was found.
+        // A concurrent `minos clean` may have removed the base since it was found. Then build the base again, once.
         if (attempt === 2 || (await this.#find(base)) !== null) throw error;
         this.#base = null;
       }
     }
   }
 
-  /** Builds an image from a tar archive with a Dockerfile, without a network. */
+  /** Builds the image `reference` from `context`, a tar archive with a Dockerfile. The build has no network. */
   async buildContext(
     reference: string,
     context: Buffer,

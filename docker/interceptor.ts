@@ -1,6 +1,6 @@
 // Puts the interceptor in front of the command of a container. The interceptor (cluster/real/interceptor/) is a small
-// program that starts the real command and intercepts its system calls, for crash points and faults of clocks. Its
-// folder is mounted into the container, so the image stays unchanged.
+// program that starts the real command and intercepts its system calls, to shift its clocks or to kill it at a crash
+// point, such as just before a write. Its folder is mounted into the container, so the image stays unchanged.
 import type Docker from "dockerode";
 import { interceptorInside, type NodeInterceptor } from "../cluster/index.js";
 import { callEngine } from "./engine.js";
@@ -21,7 +21,7 @@ export async function effectiveCommand(
 ): Promise<readonly string[]> {
   const command = listOf(Cmd);
   if (Entrypoint !== null) {
-    // An explicit entry point also discards the image's command. An empty one means that there is none.
+    // An explicit entry point makes the engine ignore the image's command too. [] and [""] both mean no entry point.
     const entrypoint = listOf(Entrypoint);
     return entrypoint.join("") === "" ? command : [...entrypoint, ...command];
   }

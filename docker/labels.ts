@@ -23,8 +23,11 @@ export const label = {
 const currentUser = (): string => String(process.getuid?.() ?? "unknown");
 
 /**
- * What an object is for. `sampler` reads Toxiproxy's socket counters, `disks` holds the nodes' special disks, and
- * `packets` drops packets. `filter` is a compose node's packet filter, and `service` a service that gets no faults.
+ * What an object is for. Besides the obvious roles:
+ * - `sampler` is a container that reads the byte counts of Toxiproxy's sockets.
+ * - `disks` is a container that keeps the nodes' special disks mounted, or the volume of such a disk.
+ * - `packets` is a container that sets the rules for the fault `packet-loss`.
+ * - `filter` is the packet filter of a compose file's service, and `service` is a service that gets no faults.
  */
 export type Role =
   | "node"
@@ -79,8 +82,8 @@ export function imageLabelsOf(identity: RunIdentity): Record<string, string> {
 }
 
 /**
- * The labels of an image that each run builds again. They are constant, so that the build cache gives the same image,
- * and they name a dead owner, so that `minos clean` may remove it.
+ * The labels of an image that each run builds again from a compose file. They are constant, so that the build cache
+ * gives the same image. They name a made-up owner that is always dead, so that `minos clean` may remove the image.
  */
 export const cachedImageLabels = (): Record<string, string> =>
   imageLabelsOf({ runId: "any", cluster: "", owner: { pid: 1, startTime: "never", bootId: "none" } });

@@ -15,14 +15,15 @@ import {
 } from "../cluster/index.js";
 import { formatAddress, formatSubnet, subnetOf, subnetsPerBlock, type Subnet } from "./subnets.js";
 
-/** Toxiproxy's ports, all below the ephemeral range, so that no outgoing connection can hold one. */
+// The ports on which Toxiproxy listens. All lie below the ephemeral range, so that no outgoing connection can hold one.
 export const apiPort = 8474;
 const firstLinkPort = 21_001;
-/** Each node has this many link ports in a row: one for each port that its peers dial. */
-export const maxPeerPorts = 10;
 const firstClientPort = 22_001;
 const firstAdminPort = 23_001;
+/** A node may have this many ports for its peers. So many consecutive link ports are set aside for each node. */
+export const maxPeerPorts = 10;
 
+/** Each node takes one subnet of the block, and the front network takes one more. */
 export const maxNodes = subnetsPerBlock - 1;
 
 export interface NetworkLayout {
@@ -83,7 +84,10 @@ export function nodeLayout(layout: ClusterLayout, name: NodeName): NodeLayout {
   return node;
 }
 
-/** Returns what a peer dials to reach `to`. In the peer's own network, that name resolves to Toxiproxy. */
+/**
+ * Returns what a peer dials to reach `to`. In the peer's own network, that name resolves to Toxiproxy.
+ * `portIndex` chooses among the node's ports for peers.
+ */
 export function linkTarget(layout: ClusterLayout, to: NodeName, portIndex = 0): Address {
   return { host: to, port: nodeLayout(layout, to).linkPort + portIndex };
 }
@@ -96,8 +100,9 @@ export function linkListen(layout: ClusterLayout, from: NodeName, to: NodeName, 
 /**
  * Returns the addresses at which nodes listen, and which they dial.
  *
- * Some systems need one address for each node that all nodes share, including the node itself. In a node's container,
- * its own name resolves to itself and not to Toxiproxy. So such a node listens on the very port that its peers dial.
+ * Some systems (`sharesAddresses`) need one address for each node that all nodes dial, including the node itself. For
+ * its peers, a node's name resolves to Toxiproxy, but for the node itself, it resolves to its own container. So that
+ * the same name and port work there too, such a node listens on the port number that its peers dial at Toxiproxy.
  */
 export function addressesOf(layout: ClusterLayout, system: System): Addresses {
   const peerPorts = peerPortsOf(system.ports);

@@ -17,7 +17,8 @@ export interface ContainerLimits {
 export const defaultNodeLimits: ContainerLimits = { memoryMb: 1024, pids: 2048, cpus: 2 };
 /**
  * Toxiproxy needs memory for a stack per connection, and for the bytes of stalled links. Its CPU weight is far above
- * the nodes', because only quick readings of its sockets can prove a delay.
+ * the nodes', because Minos confirms a delay by reading Toxiproxy's byte counts, and a slow reading would blur the
+ * time.
  */
 export const proxyLimits: ContainerLimits = { memoryMb: 1024, pids: 512, cpus: 2, cpuWeight: 32 };
 
@@ -37,7 +38,7 @@ export function hostConfig(limits: ContainerLimits, engine: EngineInfo): Docker.
     Ulimits: [{ Name: "nofile", Soft: openFiles, Hard: openFiles }],
     LogConfig: engineLog,
     RestartPolicy: { Name: "no" },
-    // The engine may refuse a limit that it cannot enforce. The run's details list those in force.
+    // The engine may refuse a limit that it cannot enforce, so such a limit is left out. `describeLimits` says which.
     ...(engine.memoryLimit ? { Memory: memory, MemorySwap: memory } : {}),
     ...(engine.pidsLimit ? { PidsLimit: limits.pids } : {}),
     ...(engine.cpuLimit && limits.cpuWeight !== undefined ? { CpuShares: 1024 * limits.cpuWeight } : {}),

@@ -6,6 +6,7 @@ import type Docker from "dockerode";
 import { LimitedFile, readTail, type LogFollower } from "../cluster/index.js";
 import { callEngine } from "./engine.js";
 
+/** An unfinished line that grows beyond this size is written as if it were complete. */
 const maxLineBytes = 1024 * 1024;
 /** How long to wait for the last lines after a container has ended. */
 const lastLinesMs = 500;
@@ -30,14 +31,14 @@ export class ContainerLog {
     this.#file.append(Buffer.alloc(0));
   }
 
-  /** Call this before the container starts, so that not one line is missed. */
+  /** Follows the container's output. Call this before the container starts, so that no line is missed. */
   async follow(docker: Docker, container: Docker.Container, name: string): Promise<void> {
     const options = { stream: true, stdout: true, stderr: true };
     const output = await callEngine(`read the output of ${name}`, () => container.attach(options));
     this.attach(docker, output as unknown as Readable);
   }
 
-  /** Follows a container that runs already, from the date `since` or from its beginning, until it exits. */
+  /** Follows a container that runs already, from the ISO date `since` or from its beginning, until it exits. */
   async followStarted(docker: Docker, container: Docker.Container, name: string, since?: string): Promise<void> {
     const options = { stdout: true, stderr: true, since: since === undefined ? 0 : Date.parse(since) / 1000 };
     const output = await callEngine(`read the log of ${name}`, () => container.logs({ ...options, follow: true }));
@@ -96,7 +97,8 @@ export class ContainerLog {
   }
 
   #write(lines: Buffer): void {
-    // The follower reads the file. Once the file is full, it must get the lines directly, or it would miss a crash.
+    // The follower looks for crashes by reading the file. When the file is full, `append` returns false, and the
+    // follower gets the lines directly, so that it misses no crash.
     if (!this.#file.append(lines))
       for (const line of lines.toString().trimEnd().split("\n")) this.follower?.judge(line);
   }

@@ -1,6 +1,7 @@
 // Gives the nodes disks that can lose power. Each is an ext4 file system on a loop device, which a "disk holder"
-// (cluster/scripts/disk-holder.pl) creates and cuts off. A helper container with the right to mount runs the holders,
-// so the user needs only access to the engine. Each node gets its loop device as a volume, and stays unprivileged.
+// (cluster/scripts/disk-holder.pl) creates, and whose power it cuts. A helper container with the right to mount runs
+// the holders, so the user needs only access to the engine. Each node gets its device as a volume, and stays
+// unprivileged.
 import { allOrFirstError } from "../common/index.js";
 import {
   diskHolderCommand,
@@ -15,7 +16,10 @@ import type { Images } from "./images.js";
 import { startInteractive } from "./run-inside.js";
 import { createVolume, volumeOf } from "./volumes.js";
 
-/** Creates the volumes that `disksOf` names for each node. Call this before creating the nodes' containers. */
+/**
+ * Creates the disks of each node, and a volume for each. Call this before creating the nodes' containers.
+ * `disksOf` returns the names of a node's disks. By default, a node has one disk, which is named after the node.
+ */
 export async function createLoopDisks(
   run: RunInEngine,
   nodes: readonly NodeName[],
@@ -37,7 +41,8 @@ export async function createLoopDisks(
   const disks = nodes.map(async (node) => {
     const holders = disksOf(node).map(async (diskName) => {
       const name = volumeOf(identity, diskName);
-      // This path to the device disappears with the helper container. /dev/loopN could later lead to another disk.
+      // The volume names its device by a path inside the helper container, which disappears with that container.
+      // A name such as /dev/loop3 could later lead to another disk.
       await createVolume(run, diskName, { type: "ext4", device: `/proc/${State.Pid}/root/dev/${name}` });
       const command = diskHolderCommand(`/${name}`, `/dev/${name}`);
       return startInteractive(docker, helper, { command, action: "start a disk holder", withErrors: true });

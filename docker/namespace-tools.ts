@@ -19,7 +19,9 @@ interface Request {
 }
 
 interface Answer {
+  /** The id that was sent with the request. */
   readonly id: number;
+  /** The output of `ss`, or "accepted" or "refused" for a connection. Missing if there is an `error`. */
   readonly output?: string;
   /** When `ss` ran, on the container's monotonic clock. */
   readonly read?: SsReading["read"];
@@ -61,7 +63,8 @@ export class NamespaceTools {
     clearTimeout(this.#idleTimer);
     this.#idleTimer = setTimeout(() => this.close(), this.idleMs).unref();
 
-    // The program ends when its container restarts, and its start may have failed.
+    // The program may have ended with a restart of its container, or its start may have failed. Then it is started
+    // again, unless a concurrent call has done so during the wait.
     const previous = this.#session;
     const isUsable = (await previous?.catch(() => null))?.ended === false;
     if (!isUsable && this.#session === previous) this.#session = null;
@@ -116,7 +119,7 @@ class Session {
 
   #read(line: string): void {
     const answer = parseAnswer(line);
-    // If Docker cannot start the program, it writes the reason here.
+    // A line that is no answer is Docker's reason why it could not start the program.
     if (answer === null) return this.close(`instead of an answer came "${line.slice(0, maxQuotedCharacters)}"`);
     const waiting = this.#waiting.get(answer.id);
     if (answer.output !== undefined) waiting?.resolve(answer);

@@ -10,6 +10,7 @@ import { layOut, type ClusterLayout, type NetworkLayout } from "./layout.js";
 import { removeCluster } from "./remove.js";
 import { addressPool, formatSubnet, freeBlocks, hostSubnets, parseSubnet, type Subnet } from "./subnets.js";
 
+/** The number of blocks of addresses (subnets.ts) that a run tries. */
 const maxTries = 8;
 
 /** Creates the networks in the first free block of addresses. Each is named after its node, or `front`. */
@@ -41,7 +42,8 @@ export async function createNetworks(
       return layout;
     } catch (error) {
       await removeCluster(docker, identity.cluster);
-      // Another run, or a route that Minos cannot see, may have the block. Only the text of the error shows that.
+      // Another run, or a route that Minos cannot see, may have taken the block. Only the text of the error shows
+      // that. In that case the next block is tried.
       if (!(error instanceof EngineError) || !/overlap|Pool/i.test(error.reason)) throw error;
       refusal = error.reason;
     }

@@ -29,7 +29,8 @@ export interface NodeContainerOptions extends ContainerNodeOptions {
 }
 
 /**
- * The program that tries connections ends after this idle time, because it is rarely needed once a cut is confirmed.
+ * The program that tries connections from inside the node (namespace-tools.ts) ends after this idle time, because it is
+ * rarely needed once a cut is confirmed.
  */
 const toolsIdleMs = 20_000;
 
@@ -39,6 +40,7 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
   #isDiskMissing = false;
   /** Set while the data directory holds only the configuration files, because the node has not run on it. */
   #isBlank = true;
+  /** The blueprint from which the current container was made. */
   #blueprint: Blueprint | null = null;
 
   /** Creates the container, in place of an earlier one. Its data directory holds only the configuration files. */
@@ -79,6 +81,7 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
 
     const next = await this.options.blueprint(false);
     if (this.#isBlank) {
+      // There is no data to keep, so any change simply creates the container and its files again.
       if (!isDeepStrictEqual(next, this.#blueprint)) await this.create();
     } else {
       if (!isDeepStrictEqual(next.container, this.#blueprint?.container)) await this.#moveToNewContainer();
@@ -97,7 +100,7 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
       try {
         return await this.#tools.dial(host, port);
       } catch (error) {
-        // The tools may have ended unnoticed when the container restarted.
+        // The program that dials may have ended unnoticed when the container restarted, so it gets a second attempt.
         if (attempt === 2 && (await isRunning())) throw error;
       }
     }

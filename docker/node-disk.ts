@@ -17,12 +17,15 @@ export class NodeDisk {
     private readonly directory = dataDirectory,
   ) {}
 
-  /** Creates the directory with the configuration files. They must be world-writable if the node's user is unknown. */
+  /**
+   * Creates the data directory with the configuration files. Set `isWorldWritable` for a node that runs in a foreign
+   * image, because Minos does not know the user as which it runs.
+   */
   async create(files: Launch["files"], isWorldWritable: boolean): Promise<void> {
     await this.#put(`write the files of ${this.node}`, await packArchive(dataEntries(files, isWorldWritable)), "/");
   }
 
-  /** Writes the configuration files again before a restart, except those that are written once. */
+  /** Writes the configuration files again before a restart, except those that are marked with `once`. */
   async renew({ files, program }: Launch): Promise<void> {
     const renewed = files.filter(({ once }) => once !== true);
     if (renewed.length > 0) await this.create(renewed, program.kind === "image");
@@ -47,7 +50,7 @@ export class NodeDisk {
     return wanted.map(({ path, content, ...access }) => ({ path, bytes: content, access }));
   }
 
-  /** Damages, removes or restores a file. */
+  /** Gives a file the content `after`, or removes it for null. Faults use this to damage a file and to restore it. */
   async writeDamage({ path, after, access }: DamagedFile): Promise<void> {
     const put = (archive: Buffer) => this.#put(`damage ${path} of ${this.node}`, archive, this.directory);
     // The request that removes a file always fails, as `packRemoval` explains.
@@ -74,7 +77,7 @@ export class NodeDisk {
   }
 }
 
-/** Reads the entries, and strips the directory's own name from their paths. */
+/** Reads the files in the archive of a directory. Their paths begin with the directory's name, which is removed. */
 async function filesOf(packed: Buffer): Promise<readonly FileEntry[]> {
   const files = await readArchive(Readable.from([packed]));
   return files.map((file) => ({ ...file, path: file.path.split("/").slice(1).join("/") }));

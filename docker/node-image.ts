@@ -11,7 +11,9 @@ export interface NodeImage {
   readonly choice: string | null;
 }
 
-/** `prepare` lists the capabilities that the run's faults need. */
+/**
+ * Returns the image for a program, which is pulled or built. `prepare` lists the kinds of faults that the run needs.
+ */
 export async function chooseImage(
   images: Pick<Images, "program" | "fromHost" | "pull">,
   program: Program,

@@ -11,6 +11,7 @@ import { limitWrites } from "./slow-disk.js";
 const minMemoryBytes = 6 * 1024 * 1024;
 /** The limits to try, as shares of the memory in use. The kernel may refuse the lower ones. */
 const memoryShares = [0.7, 0.85, 1] as const;
+/** How long `exhaustMemory` tries to get the node killed, and how often it lowers the limit meanwhile. */
 const exhaustWithinMs = 8_000;
 const exhaustPollMs = 100;
 
@@ -60,8 +61,8 @@ export class NodeLimits {
 
   /**
    * Lowers the memory limit until the kernel kills the node.
-   * The kernel may refuse a limit below the current usage, and kills only on a new allocation. So
-   * the limit follows the usage down.
+   * The kernel may refuse a limit below the current usage, and kills only when a process asks for more memory. So this
+   * measures the usage again and again, and each time sets the lowest of a few limits that the kernel accepts.
    */
   async exhaustMemory(): Promise<void> {
     const { container, node } = this.options;
@@ -89,6 +90,7 @@ export class NodeLimits {
       try {
         return await this.#setMemoryLimit(Math.max(minMemoryBytes, inUse * share));
       } catch (error) {
+        // An HTTP status means that the engine has refused this limit, so the next higher one is tried.
         if (!(error instanceof EngineError) || error.status === null) throw error;
       }
     }

@@ -22,8 +22,9 @@ export interface DockerClusterOptions extends RealClusterOptions, DockerOptions 
 }
 
 /**
- * Whether the links use Minos' built-in proxy in place of Toxiproxy. By default they do if the system needs it: only
- * the built-in proxy can wait for a port that refuses, or count the bytes of a link whose port also serves clients.
+ * Whether the links use Minos' built-in proxy in place of Toxiproxy. By default they do if the system needs one of the
+ * two things that only the built-in proxy can do: to keep dialling a node that refuses connections (`redialMs`), and
+ * to count the bytes of a link whose port also serves clients (`mixesTraffic`).
  */
 export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: DockerClusterOptions): boolean {
   const isNeeded = mixesTraffic(system.ports) || system.timing.redialMs !== undefined;

@@ -1,5 +1,6 @@
 // Finds out for `minos doctor` whether the engine's kernel can drop packets at random, as the fault `packet-loss`
 // needs.
+//
 // An installed iptables does not prove that, because the kernel may lack the modules for the rule. So the probe adds a
 // real rule in a temporary container with its own network namespace, sends datagrams through it, and counts them.
 import type Docker from "dockerode";
@@ -44,7 +45,7 @@ export async function probePackets(): Promise<Finding> {
   }
 }
 
-/** A rule works if it dropped some packets and all others, at least one, arrived. */
+/** Judges the rule. It works if some packets were dropped, some arrived, and together they are all that were sent. */
 export function judgePackets({ ruleRefused, sent, received, dropped }: PacketReading): Finding {
   const counted = `of ${sent} packets ${dropped} were dropped by the rule's counter and ${received} arrived`;
   if (ruleRefused !== null)

@@ -3,8 +3,8 @@
 // address and a port identify each link. The rules of this machine are never touched.
 //
 // Each link gets a chain that counts its packets and drops some at random. Two rules lead the packets of the link a>b
-// into that chain. One matches packets from a to b's port. The other matches packets to b from a's port, on connections
-// that b has opened. Both also match acknowledgements.
+// into that chain. One matches the packets that a sends on connections that a has opened to b. The other matches the
+// packets that Toxiproxy sends to b on connections that b has opened to a. Both also match acknowledgements.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
@@ -30,6 +30,7 @@ interface Command {
   /** Whether the command must succeed. */
   readonly must: boolean;
 }
+/** The start of each command. `-w 5` waits up to 5 seconds for the lock of iptables. */
 const iptables = ["iptables-nft", "-w", "5", "-t", "mangle"];
 const required = (...args: readonly string[]): Command => ({ args: [...iptables, ...args], must: true });
 const optional = (...args: readonly string[]): Command => ({ args: [...iptables, ...args], must: false });
@@ -46,7 +47,7 @@ export class PacketRules {
   readonly #activeLinks = new Map<string, DirectedLink>();
   #sidecar: Docker.Container | null = null;
   /** Lets only one change of the rules run at a time. */
-  readonly #inTurn = oneAtATime();
+  readonly #exclusively = oneAtATime();
 
   constructor(private readonly options: PacketRulesOptions) {}
 
@@ -62,6 +63,7 @@ export class PacketRules {
     });
 
     try {
+      // Create a chain with a rule that drops half, and then flush and delete the chain. No packet is led into it.
       await this.#run([required("-N", "minos-try"), required(...dropRule("minos-try", 50))]);
       await this.#run([required("-F", "minos-try"), required("-X", "minos-try")]);
     } catch (error) {
@@ -74,9 +76,10 @@ export class PacketRules {
 
   /** Makes the links drop this percentage of their packets, in place of any earlier one. Null removes their rules. */
   drop(links: readonly DirectedLink[], percent: number | null): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const active = links.filter((link) => this.#activeLinks.has(linkName(link)));
       if (active.length > 0) {
+        // `-nvxL` lists all rules with exact counters. A chain that is still listed has not been removed.
         const listing = await this.#run([...active.flatMap((link) => this.#commandsToRemove(link)), required("-nvxL")]);
         const remaining = active.filter((link) => listing.includes(`Chain ${chainOf(link)} `));
         for (const link of active) if (!remaining.includes(link)) this.#activeLinks.delete(linkName(link));
@@ -97,28 +100,32 @@ export class PacketRules {
 
   /** Reads the rules' counters for the links that have rules. */
   counts(): Promise<readonly PacketCounts[]> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       if (this.#activeLinks.size === 0) return [];
       const listing = await this.#run([required("-nvxL")]);
-      return [...this.#activeLinks.values()].flatMap((link) => {
+
+      const counts: PacketCounts[] = [];
+      for (const link of this.#activeLinks.values()) {
         const counted = countsOf(listing, link);
-        return counted === null ? [] : [{ link, ...counted }];
-      });
+        if (counted !== null) counts.push({ link, ...counted });
+      }
+      return counts;
     });
   }
 
+  /** Returns the commands that create a chain (`-N`), fill it (`-A`), and insert (`-I`) the rules that lead to it. */
   #commandsToAdd(link: DirectedLink, percent: number): readonly Command[] {
     const chain = chainOf(link);
     return [
       required("-N", chain),
-      // This rule only counts.
+      // A rule without a target only counts the packets that are offered.
       required("-A", chain),
       required(...dropRule(chain, percent)),
       ...this.#jumpRules(link).map(([hook, ...rule]) => required("-I", hook, ...rule, "-j", chain)),
     ];
   }
 
-  /** Each command of a removal may fail, because a failed change may have added only some of the rules. */
+  /** The commands are optional, because an earlier failure may have left only some of the link's rules in place. */
   #commandsToRemove(link: DirectedLink): readonly Command[] {
     const chain = chainOf(link);
     return [
@@ -150,26 +157,29 @@ export class PacketRules {
 }
 
 /**
- * The target that loses packets silently: a queue without a reader.
- * With DROP, the sender of an outgoing packet gets an error and resends at once.
+ * The iptables target that loses packets silently: a queue that no program reads.
+ * With the target DROP, the sender of an outgoing packet would get an error, and resend at once.
  */
 export const silentDropTarget = ["NFQUEUE", "--queue-num", "65535"] as const;
 
 const chainOf = ({ from, to }: DirectedLink): string => `minos-${from}-${to}`;
 
+/** Returns the arguments that append a rule to the chain, which drops this percentage of its packets at random. */
 const dropRule = (chain: string, percent: number): readonly string[] => {
   const share = (percent / 100).toFixed(6);
-  // At 100 %, let the sender know. After silent loss, TCP backs off as long as the loss lasted, and
-  // the healed link would look cut.
+  // At 100 %, DROP is used, which tells the sender. After a silent loss of all packets, TCP would back off for about as
+  // long as the loss has lasted, and the healed link would still look cut.
   const target = percent >= 100 ? ["DROP"] : silentDropTarget;
   return ["-A", chain, "-m", "statistic", "--mode", "random", "--probability", share, "-j", ...target];
 };
 
-/** Parses a link's chain: its first rule counts offered packets, its second dropped ones. */
+/** Finds a link's chain in the listing of iptables. Its first rule counts offered packets, its second dropped ones. */
 export function countsOf(listing: string, link: DirectedLink): Omit<PacketCounts, "link"> | null {
   const lines = listing.split("\n");
   const start = lines.findIndex((line) => line.startsWith(`Chain ${chainOf(link)} `));
   if (start < 0) return null;
+
+  // The chain's title and a line of column names come before its rules. A rule begins with its count of packets.
   const [offered, dropped] = lines.slice(start + 2, start + 4).map((line) => /^\s*(\d+)\s/.exec(line)?.[1]);
   if (offered === undefined || dropped === undefined) return null;
   return { offeredPackets: Number(offered), droppedPackets: Number(dropped) };
@@ -182,7 +192,7 @@ const pluginFolders = ["/usr/lib/x86_64-linux-gnu/xtables", "/usr/lib/aarch64-li
 export function packetToolFiles(): readonly string[] {
   const name = "iptables-nft";
   if (findProgram(name) === null) throw new ClusterError(`there is no ${name} on this machine (package iptables)`);
-  // The plugins that the packet filter loads at run time. `ldd` does not show them.
+  // iptables loads these plugins at run time, so `ldd` does not show them, and they must be listed here.
   const plugins = pluginFolders.map((folder) => pluginNames.map((match) => join(folder, match)));
   const found = plugins.find((paths) => paths.every((path) => existsSync(path)));
   if (found !== undefined) return [name, ...found];

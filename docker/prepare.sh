@@ -86,8 +86,8 @@ install_packages() {
   say "installed $*"
 }
 
-# Debian starts the service of a new package unless this program forbids it. A policy that the
-# machine has already stays in force.
+# Debian starts the service of a new package, unless /usr/sbin/policy-rc.d exits with code 101. So this function
+# installs such a program for the time of the installation. If the machine has one already, that stays in force.
 install_without_starting() (
   policy=/usr/sbin/policy-rc.d
   if [ ! -e "$policy" ] && [ ! -L "$policy" ]; then
@@ -123,7 +123,8 @@ start_engine() {
   local log=/var/log/minos-dockerd.log
   # Without a service manager, nobody may have mounted the control groups.
   grep -q '^cgroup' /proc/mounts || as_root mount -t cgroup2 cgroup2 /sys/fs/cgroup || true
-  # Without a service manager, all containers together would get the CPU share of one process.
+  # Without a service manager, all containers together would get the CPU share of one process. With --cgroup-parent=/,
+  # each container gets its own share.
   as_root sh -c "nohup setsid dockerd --cgroup-parent=/ >>'$log' 2>&1 </dev/null &"
   if ! wait_for_engine; then
     as_root tail -n 20 "$log" >&2 || true
@@ -195,7 +196,8 @@ prepare_toxiproxy() {
   say "built Toxiproxy $toxiproxy_version with $go ($(go_version_of "$go")) as $bin_dir/toxiproxy-server"
 }
 
-# Docker has brought containerd and runc. The tests find the other programs beside the kubelet.
+# Installs the programs of a Kubernetes. Only the kubelet is linked into bin_dir, and the tests find the others beside
+# it.
 prepare_kubernetes() {
   local home=${XDG_DATA_HOME:-$HOME/.local/share}/minos/kubernetes-$kubernetes_version
   have containerd || install_without_starting containerd runc
@@ -225,13 +227,13 @@ prepare_kubernetes_validate() {
   ln -sf "$home/bin/kubernetes-validate" "$bin_dir/kubernetes-validate"
 }
 
-# The nodes in test/clock-nodes and test/jar need them on PATH. cgo also needs the headers of the C library.
+# Installs the compilers and runtimes for the test programs in test/clock-nodes and test/jar.
 prepare_compilers() {
   local found
   have javac || install_packages default-jdk-headless
   have rustc || install_packages rustc
   have escript || install_packages erlang-base
-  # The image of test/jar has no C library.
+  # The image of test/jar has no C library, so its shell must be linked statically.
   dpkg -s busybox-static >/dev/null 2>&1 || install_packages busybox-static
   if ! have gcc || [ ! -e /usr/include/stdlib.h ]; then install_packages gcc libc6-dev; fi
   # cluster/real/interceptor/program/build.sh builds for both processors.
@@ -247,7 +249,8 @@ prepare_compilers() {
   fi
 }
 
-# A system that Debian lacks has a script, which installs it where Minos looks for further versions.
+# Takes the folder of a system. If Debian lacks that system, the folder has an install.sh, which this function runs to
+# put the system into Minos' cache of downloaded versions.
 prepare_outside_debian() {
   [ -e "$1/install.sh" ] || return 0
   local name=${1##*/} version file folder

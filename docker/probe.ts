@@ -30,6 +30,7 @@ export const probeEngine = (onProgress?: (line: string) => void): Promise<Findin
 
 /** Checks what `--on docker` needs besides an engine. The keys are the names that the user sees. */
 export async function probeDocker() {
+  /** Looks for a program on PATH. `missing` is the reason to show if there is none. */
   const programOf = (name: string, missing: string): Finding => {
     const path = findProgram(name);
     return path === null ? { works: false, reason: missing } : { works: true, detail: path };

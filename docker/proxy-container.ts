@@ -18,8 +18,9 @@ import { ContainerLog } from "./log.js";
 import { NamespaceTools } from "./namespace-tools.js";
 
 const apiPollMs = 20;
+/** How long Toxiproxy's API may take to answer after the start. */
 const apiReadyMs = 10_000;
-/** The counters are sampled several times a second, so the tools are never idle this long while the cluster lives. */
+/** The idle time after which `NamespaceTools` ends its program. It is long, so that the program lives with the run. */
 const toolsIdleMs = 600_000;
 const loopback = "127.0.0.1";
 
@@ -35,6 +36,7 @@ export interface ProxyContainerOptions extends RunInEngine {
 export class ProxyContainer {
   readonly #log: ContainerLog;
   #container: Docker.Container | null = null;
+  /** Whether Toxiproxy's own image has Node.js and `ss`, so that no sidecar is needed. */
   #hasTools = false;
   #tools: NamespaceTools | null = null;
   /** Maps each published port of the container to its port on this machine. */
@@ -80,6 +82,7 @@ export class ProxyContainer {
     await Promise.all(nodes.map((node) => this.#join(container, node, nodes)));
   }
 
+  /** Connects the container to a node's network, in which the names of all other nodes then lead to Toxiproxy. */
   async #join(container: Docker.Container, node: NodeLayout, nodes: readonly NodeLayout[]): Promise<void> {
     const { docker, identity } = this.options;
     const network = nameOf(identity, node.name);
@@ -130,6 +133,7 @@ export class ProxyContainer {
     }
   }
 
+  /** The URL at which this machine reaches Toxiproxy's API. */
   get api(): string {
     const { host, port } = this.published(apiPort);
     return `http://${host}:${port}`;

@@ -32,7 +32,8 @@ export async function removeCluster(
     await Promise.all(
       running
         .filter(({ State }) => State === "running" || State === "paused")
-        // The holder of the disks lives on, to keep the nodes' files readable and to release a disk that hangs.
+        // The container that holds the disks is spared for now. It keeps the nodes' files readable for `whenStopped`,
+        // and only it can release a disk on which a node hangs.
         .filter(({ Labels }) => Labels[label.role] !== "disks")
         .map(({ Id, Names }) => attempt(`kill ${Names[0]}`, () => docker.getContainer(Id).kill())),
     );

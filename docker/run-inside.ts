@@ -11,6 +11,7 @@ const maxQuotedCharacters = 400;
 
 /**
  * Starts a command. `stream` takes its input, and carries stdout and stderr together, for `demuxStream` to separate.
+ * `exitCode` asks for the command's exit code. `limit` has the time limit and the signal for each call of the engine.
  */
 export async function startInside(
   container: Docker.Container,
@@ -30,7 +31,10 @@ export async function startInside(
   return { stream, exitCode };
 }
 
-/** Starts a command that answers requests. `answers` carries its stdout, and also its stderr if `withErrors` is set. */
+/**
+ * Starts a command that keeps running and answers requests. The returned `requests` is its stdin. `answers` carries
+ * its stdout, and also its stderr if `withErrors` is set.
+ */
 export async function startInteractive(
   docker: Docker,
   container: Docker.Container,

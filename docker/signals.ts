@@ -10,7 +10,7 @@ const pollEveryMs = 1;
 
 /**
  * Stops all threads of a container. Returns false if that is not possible from here.
- * Only the wait is asynchronous, so that no other work delays the signals.
+ * The first signals are sent synchronously, so that no other work of Minos can delay them.
  */
 export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
   const giveUpMs = performance.now() + stopWithinMs;

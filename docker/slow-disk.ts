@@ -41,7 +41,9 @@ export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: n
   throw new ClusterError("the container's control group has no limit for a disk on this machine");
 }
 
-/** The "major:minor" of the engine's whole disk. The kernel cannot throttle a partition. */
+/**
+ * Returns "major:minor" of the whole disk that holds the containers, because the kernel cannot throttle a partition.
+ */
 async function deviceOf(docker: Docker): Promise<string> {
   const { DockerRootDir } = (await callEngine("ask where containers are stored", () => docker.info())) as {
     readonly DockerRootDir: string;
@@ -53,7 +55,7 @@ async function deviceOf(docker: Docker): Promise<string> {
   return isPartition ? readFileSync(`/sys/dev/block/${number}/../dev`, "utf8").trim() : number;
 }
 
-/** Measures how long a write with a sync takes in the container. Rejects if that is down or has no Node.js. */
+/** Measures how long writing and syncing `bytes` takes in the container. Rejects if it is down or has no Node.js. */
 export async function probeWrites(docker: Docker, container: Docker.Container, bytes: number): Promise<WriteProbe> {
   const script = [
     scriptText("docker/scripts/timed-write.cjs"),

@@ -10,7 +10,7 @@ export interface Subnet {
   readonly prefix: number;
 }
 
-/** 10.208.0.0/12 is rarely used by others. It has 4096 blocks. */
+/** The addresses from which runs take their blocks: 10.208.0.0/12, which others rarely use. It has 4096 blocks. */
 export const addressPool: Subnet = { base: (10 * 256 + 208) * 256 * 256, prefix: 12 };
 const blockPrefix = 24;
 const subnetPrefix = 29;
@@ -21,10 +21,12 @@ export const subnetsPerBlock = 2 ** (subnetPrefix - blockPrefix);
 export function parseSubnet(text: string): Subnet | null {
   const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(text);
   if (match === null) return null;
-  const numbers = match.slice(1).map(Number);
-  const prefix = numbers.pop() ?? 33;
-  if (prefix > 32 || numbers.some((number) => number > 255)) return null;
-  const address = numbers.reduce((sum, number) => sum * 256 + number, 0);
+
+  const bytes = match.slice(1, 5).map(Number);
+  const prefix = Number(match[5]);
+  if (prefix > 32 || bytes.some((byte) => byte > 255)) return null;
+
+  const address = bytes.reduce((sum, byte) => sum * 256 + byte, 0);
   return { base: address - (address % 2 ** (32 - prefix)), prefix };
 }
 
@@ -42,7 +44,7 @@ export function overlap(a: Subnet, b: Subnet): boolean {
   return a.base < b.base + sizeOf(b) && b.base < a.base + sizeOf(a);
 }
 
-/** Up to `limit` free blocks of the pool, searched from `start` (any non-negative integer). */
+/** Returns up to `limit` blocks of the pool that overlap nothing `taken`. The search begins at block number `start`. */
 export function freeBlocks(pool: Subnet, taken: readonly Subnet[], start: number, limit: number): readonly Subnet[] {
   if (pool.prefix > blockPrefix) throw new Error(`the pool ${formatSubnet(pool)} is smaller than one /${blockPrefix}`);
   const count = 2 ** (blockPrefix - pool.prefix);
@@ -65,7 +67,7 @@ export function hostSubnets(): readonly Subnet[] {
   const interfaces = Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     .map((address) => (address.family === "IPv4" && address.cidr !== null ? parseSubnet(address.cidr) : null));
-  // Without Linux's routing table, the interfaces must do.
+  // Only Linux has this routing table. Elsewhere, only the networks of the interfaces are known.
   const routes = parseRoutes(readText("/proc/net/route") ?? "");
   return [...interfaces, ...routes].filter((subnet) => subnet !== null);
 }
@@ -74,13 +76,18 @@ export function hostSubnets(): readonly Subnet[] {
 export function parseRoutes(text: string): readonly Subnet[] {
   const fromHex = (hex: string): number =>
     [6, 4, 2, 0].reduce((sum, offset) => sum * 256 + Number.parseInt(hex.slice(offset, offset + 2), 16), 0);
-  return text
-    .split("\n")
-    .slice(1)
-    .flatMap((line) => {
-      const [, destination, , , , , , mask] = line.trim().split(/\s+/);
-      if (destination === undefined || mask === undefined) return [];
-      const prefixLength = fromHex(mask).toString(2).replaceAll("0", "").length;
-      return prefixLength === 0 ? [] : [{ base: fromHex(destination), prefix: prefixLength }];
-    });
+
+  const routes: Subnet[] = [];
+  // The first line has the names of the columns.
+  for (const line of text.split("\n").slice(1)) {
+    const columns = line.trim().split(/\s+/);
+    const destination = columns[1];
+    const mask = columns[7];
+    if (destination === undefined || mask === undefined) continue;
+
+    // The length of the prefix is the number of 1 bits in the mask. The default route has none, and is left out.
+    const prefixLength = fromHex(mask).toString(2).replaceAll("0", "").length;
+    if (prefixLength > 0) routes.push({ base: fromHex(destination), prefix: prefixLength });
+  }
+  return routes;
 }

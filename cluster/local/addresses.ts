@@ -23,7 +23,7 @@ export interface PortPlan extends Addresses {
 export async function planPorts(system: System, nodes: readonly NodeName[]): Promise<PortPlan> {
   const peerPorts = peerPortsOf(system.ports);
   const peerEndpoints = nodes.flatMap((node) => peerPorts.map((port) => ({ node, port })));
-  const shared = sharesAddresses(system) ? peerEndpoints : [];
+  const sharedEndpoints = sharesAddresses(system) ? peerEndpoints : [];
   const purposes = new Set([
     "proxy-api",
     "router-api",
@@ -31,7 +31,7 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
     ...peerEndpoints.flatMap(({ node, port }) =>
       nodes.filter((from) => from !== node).map((from) => `link ${from} ${node} ${port}`),
     ),
-    ...shared.map(({ node, port }) => `shared ${node} ${port}`),
+    ...sharedEndpoints.map(({ node, port }) => `shared ${node} ${port}`),
   ]);
 
   const lease = await leasePorts(purposes.size);
@@ -42,13 +42,15 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
     return { host: "127.0.0.1", port };
   };
 
+  // `route` is where the bytes from one node to another must go. Usually a node dials that address itself. If all nodes
+  // must dial the same address for a peer, they dial the router, which then forwards to `route`.
   const listen: Addresses["listen"] = (node, port) => address(`listen ${node} ${port}`);
   const route: Addresses["dial"] = (from, to, port) =>
     from === to ? listen(to, port) : address(`link ${from} ${to} ${port}`);
   return {
     listen,
     dial: sharesAddresses(system) ? (_from, to, port) => address(`shared ${to} ${port}`) : route,
-    shared: shared.map(({ node, port }) => ({
+    shared: sharedEndpoints.map(({ node, port }) => ({
       node,
       address: address(`shared ${node} ${port}`),
       routeFrom: (caller) => route(caller, node, port),

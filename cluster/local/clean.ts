@@ -33,15 +33,18 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
     failed.push(...stubborn.map((child) => `${name}: ${describeChild(child)} did not go`));
     if (stubborn.length > 0) continue;
 
+    // The run's directory has a copy of the record. Another run may have used the directory since, so the copy is
+    // removed only if it has this run's random token.
     const ownerFile = join(record.directory, "owner.json");
-    // The directory may have been used by another run since.
     if (readOwnerFile(ownerFile)?.token === record.token) rmSync(ownerFile, { force: true });
     rmSync(path, { force: true });
     removed.push(`${name}: its record`);
   }
 
   const claims = removeDeadClaims();
-  if (claims > 0) removed.push(`${claims} port ${claims === 1 ? "claim" : "claims"}`);
+  const noun = claims === 1 ? "claim" : "claims";
+  if (claims > 0) removed.push(`${claims} port ${noun}`);
+
   const folders = removeDeadFolders();
   return {
     removed: [...removed, ...folders.removed],

@@ -40,24 +40,24 @@ import { RunProcesses } from "./run-processes.js";
 import type { LocalOptions } from "./backend.js";
 
 interface LocalClusterOptions extends RealClusterOptions, LocalOptions {
-  /** Default: /proc on Linux, and ps and lsof elsewhere. */
+  /** How Minos finds processes and sockets. Default: through /proc on Linux, and with ps and lsof elsewhere. */
   readonly os?: OperatingSystem;
 }
 
 /** Maps capabilities to the reason why this cluster lacks them. Null means that a capability is supported. */
 function unsupportedReasonsOf(options: LocalClusterOptions): UnsupportedReasons {
   const { toxiproxy = null, noPowerCuts = whyNoPowerCuts() } = options;
-  const withoutGroup = (consequence: string) =>
+  const needsControlGroup = (consequence: string) =>
     `a process on loopback has no control group of its own, so ${consequence}`;
   return {
     ...unsupportedOnRealNodes(options, toxiproxy === null),
     "count-lost-bytes": toxiproxy === null ? null : kernelCountsOnly,
     "packet-loss": "processes on loopback share one network with the whole machine",
-    "memory-limit": withoutGroup("its memory cannot be limited"),
-    "cpu-quota": withoutGroup("its CPU time cannot be limited"),
+    "memory-limit": needsControlGroup("its memory cannot be limited"),
+    "cpu-quota": needsControlGroup("its CPU time cannot be limited"),
     "disk-full": "processes on loopback share the machine's disk, and only root can mount a limited one for each",
     "power-cut": noPowerCuts,
-    "disk-slow": withoutGroup("its disk cannot be slowed"),
+    "disk-slow": needsControlGroup("its disk cannot be slowed"),
   };
 }
 
@@ -76,12 +76,13 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     onError: (error) => this.emit({ type: "proxy-died", detail: `callers cannot be identified: ${String(error)}` }),
   });
   #ports: PortPlan | null = null;
+  /** The record of the run's processes on disk. */
   #registration: RunProcesses | null = null;
   readonly #servers: RunningProxyServer[] = [];
 
   constructor(private readonly options: LocalClusterOptions) {
     super(options, unsupportedReasonsOf(options));
-    // If it cannot observe the processes, Minos can neither inject a fault nor notice a crash.
+    // If Minos cannot observe the processes, it can neither inject a fault nor notice a crash, so the run must end.
     this.#os = reportingFailure(options.os ?? operatingSystem, (detail) =>
       this.emit({ type: "error", detail, endsRun: true }),
     );
@@ -99,6 +100,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     await this.#createNodes();
     const server = await this.#startProxies();
     const { shared, routerApi } = requireBooted(this.#ports, "ports");
+    // `shared` has addresses only if all nodes must dial the same address for a peer. That takes a router (router.ts).
     if (shared.length > 0) {
       // A real Toxiproxy has no router, so a built-in server runs beside it for that.
       const routerServer =
@@ -112,11 +114,14 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       await member.start();
     }
 
-    const rights = [...this.realNodes.values()].map(({ warning }) => warning).find((warning) => warning !== null);
-    return { proxy: server.description, proxy_api: server.api, node: process.version, ...(rights && { rights }) };
+    const rightsWarning = [...this.realNodes.values()]
+      .map(({ warning }) => warning)
+      .find((warning) => warning !== null);
+    const details = { proxy: server.description, proxy_api: server.api, node: process.version };
+    return rightsWarning ? { ...details, rights: rightsWarning } : details;
   }
 
-  /** Clients dial a node directly. A fault of their connections brings its own relay (cluster/relay/). */
+  /** Clients dial a node directly. Only a fault of their connections puts a relay in between (cluster/relay/). */
   clientAddress(node: NodeName): Address {
     return requireBooted(this.#ports, "ports").listen(node, this.options.system.ports.client);
   }
@@ -136,14 +141,16 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   };
 
   protected async remove(): Promise<readonly string[]> {
-    await Promise.all([...this.realNodes.values()].map((process) => process.destroy()));
+    await Promise.all([...this.realNodes.values()].map((member) => member.destroy()));
     this.#router.close();
     // The nodes are gone, so the proxies can end with their server.
-    await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
+    const servers = this.#servers.splice(0);
+    await Promise.all(servers.map((server) => server.stop()));
     await this.proxies?.close();
 
     const leftBehind = (await this.#registration?.end()) ?? [];
     await this.closeLoopDisks();
+    // A process that is left behind may still use its ports, so they stay reserved in that case.
     if (leftBehind.length === 0) {
       this.#registration = null;
       this.#ports?.release();
@@ -166,7 +173,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
           "run it with --on docker",
         );
 
-      const process = new NodeProcess({
+      const member = new NodeProcess({
         node,
         os: this.#os,
         position: index + 1,
@@ -181,10 +188,11 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         stopTimeoutMs: system.timing.stopTimeoutMs ?? defaultStopTimeoutMs,
         emit: (event) => this.emit(event),
       });
-      this.realNodes.set(node, process);
+      this.realNodes.set(node, member);
     }
   }
 
+  /** Creates the node's disk if the run has power cuts. Otherwise returns null, and the node uses a plain folder. */
   async #diskFor(node: NodeName): Promise<PrivateDisk | null> {
     if (this.options.prepare?.includes("power-cut") !== true) return null;
     this.assertCapable("power-cut");

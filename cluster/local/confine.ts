@@ -23,7 +23,10 @@ export interface Confinement {
 }
 
 export interface ConfineOptions {
-  /** What the system asks for. With `never-root`, the node must not run as root, even without capabilities. */
+  /**
+   * What the system asks for. With `never-root`, the node must not run as root. With `if-possible`, it may run as root
+   * without capabilities, as the last resort.
+   */
   readonly level: NonNullable<System["confined"]>;
   readonly launch: Launch;
   /** The node's folder, `<run>/nodes/<n>`, in which `data` must exist already. */
@@ -32,8 +35,9 @@ export interface ConfineOptions {
   readonly enter: readonly string[];
 }
 
+/** One way to confine a node. */
 interface Method {
-  /** As in `Confinement`. */
+  /** The id of the node's user and group, or null to keep Minos' user. */
   readonly user: number | null;
   /** Whether the node gets its own mounts and its own System V shared memory. */
   readonly isIsolated: boolean;
@@ -55,12 +59,12 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
   if (process.platform !== "linux") return unconfined;
 
   const isRoot = process.getuid?.() === 0;
-  // Another user must be able to pass through the node's folder.
+  // The user `nobody` must be able to pass through the node's folder, so all users get the right to enter it.
   if (isRoot) await chmod(directory, (await stat(directory)).mode | 0o001);
   const files = filesOf(launch);
   const checkAccess = ["/bin/sh", "-c", scriptText("cluster/scripts/check-access.sh"), "sh", data, ...files];
 
-  // Why the node does not run as `nobody`. This first reason applies if that user is not even tried.
+  // The reason why the node does not run as `nobody`. This first value applies if `usersToTry` leaves that user out.
   let obstacle = "this root lacks CAP_SYS_PTRACE, as in most containers";
   for (const user of usersToTry(level, isRoot)) {
     for (const isIsolated of existsSync(sharedMemory) ? [true, false] : [false]) {
@@ -87,7 +91,7 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
 function usersToTry(level: ConfineOptions["level"], isRoot: boolean): readonly (number | null)[] {
   if (!isRoot) return [null];
   if (level === "never-root") return [nobody];
-  // Without this capability, Minos could not see the sockets of another user's processes.
+  // Without this capability, Minos could not see the sockets of another user's processes, so the node must stay root.
   return hasCapability("SYS_PTRACE") ? [nobody, 0] : [0];
 }
 
@@ -98,12 +102,14 @@ async function failureOf([file = "", ...args]: readonly string[]): Promise<strin
     return null;
   } catch (error) {
     const { stdout = "", stderr = "", signal } = error as { stdout?: string; stderr?: string; signal?: string };
-    // Ctrl-C reaches this child too, and must not make Minos choose a weaker method.
+    // Ctrl-C reaches this child too. That must not count as a failure of the method, or Minos would choose a weaker
+    // one.
     if (typeof signal === "string") throw new ClusterError(`${file} ended by ${signal}`);
     return `${stderr}${stdout}`.trim().split("\n").at(-1) || `${file} could not be started`;
   }
 }
 
+/** Returns the chain of programs that confines a node: `unshare` if it is isolated, confine.sh, and `setpriv`. */
 function argsOf({ user, isIsolated }: Method, directory: string, files: readonly string[]): readonly string[] {
   const script = scriptText("cluster/scripts/confine.sh");
   const steps = isIsolated ? viewSteps([directory, ...files], user === nobody) : [];

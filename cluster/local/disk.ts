@@ -13,9 +13,9 @@ export async function writeConfiguration(directory: string, files: Launch["files
     if (once && existsSync(target)) continue;
 
     await mkdir(dirname(target), { recursive: true });
-    // A node may have fewer rights than Minos, so Minos must not follow a link that the node has put here.
+    // The node may have put a link here, to a file that only Minos may write. So whatever is here is removed first.
     await rm(target, { force: true });
-    // A power cut must not leave an empty file that is never written again.
+    // A file with `once` is synced, because a power cut could leave it empty, and it would never be written again.
     await writeFile(target, content, { flag: "wx", flush: once });
   }
 }
@@ -32,7 +32,8 @@ export async function readFiles(directory: string, isWanted = (_path: string) =>
 }
 
 /**
- * Gives a file the content `after`, or removes it for null. A file that was missing `before` also gets its owner back.
+ * Gives a file the content `after`, or removes it for null. If `before` is null, the file is being restored after its
+ * removal, and also gets its owner and mode back.
  */
 export async function writeDamage(directory: string, { path, before, after, access }: DamagedFile): Promise<void> {
   const target = join(directory, path);

@@ -22,6 +22,7 @@ export function removeDeadDrafts(folder: string): CleanReport {
         }
 
         const fate = fateOfProcess(writer, () => startTimeOf(writer.pid) !== null);
+        // "hidden" means that Minos cannot tell from here whether the writer lives.
         if (fate.is === "hidden") kept.push(`unfinished file ${path}: ${fate.why}`);
         if (fate.is !== "dead") continue;
         rmSync(path, { force: true });

@@ -40,7 +40,8 @@ export const endsWithin = ({ ended }: Incarnation, ms: number): Promise<boolean>
   Promise.race([ended.then(() => true), elapse(ms, false, { ref: false })]);
 
 /**
- * Whether the processes that remain are a daemon. If the spawned process has failed, they get a moment to exit first.
+ * Whether the processes that remain after the spawned one count as a daemon. They do at once if it has exited with code
+ * 0. If it has failed, they first get a moment to exit too.
  */
 export function isOutlived({ exit }: Incarnation): boolean {
   return exit !== null && (exit.code === 0 || performance.now() - exit.atMs > daemonAfterMs);
@@ -48,8 +49,8 @@ export function isOutlived({ exit }: Incarnation): boolean {
 
 /**
  * Returns the exit code and signal of the node, and whether Minos has caused its end. After a stop signal, any exit is
- * expected. After SIGKILL, only that signal is, because a process that crashed just before shows its own code or
- * signal.
+ * expected. After SIGKILL, only a death by that signal is, because a process that has crashed just before shows its own
+ * code or signal.
  */
 export function classifyExit({ endRequested, exit, isOutlived }: Incarnation) {
   const wasRequested = endRequested !== null;
@@ -61,5 +62,5 @@ export function classifyExit({ endRequested, exit, isOutlived }: Incarnation) {
   return { code, signal, expected: wasKilled ? signal === "SIGKILL" : wasRequested };
 }
 
-/** Returns a unique name of a process. Pids are reused, and start times have a resolution of only 10 ms to 1 s. */
+/** Names a process uniquely. Neither part would do alone: pids are reused, and start times are too coarse. */
 export const incarnationOf = ({ pid, startTime }: ChildRecord | ProcessFacts): string => `${pid}.${startTime}`;

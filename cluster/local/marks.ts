@@ -7,7 +7,7 @@
 import type { ProcessFacts, ProcessTable } from "../index.js";
 
 export interface Mark {
-  /** The first hexadecimal digits of the run's random token. */
+  /** The first hexadecimal digits of the run's token, a random id (registry.ts). */
   readonly run: string;
   /** The node's position in its cluster, counted from 1, or 0 for a process that belongs to no node. */
   readonly node: number;
@@ -15,7 +15,9 @@ export interface Mark {
 
 const tokenVariable = "MINOS_RUN_TOKEN";
 const nodeVariable = "MINOS_NODE";
+/** A mark has this many hexadecimal digits of the token. */
 const runDigits = 10;
+/** The lowest bits of an encoded mark hold the node's position, and the bits above them the digits of the token. */
 const nodeBits = 12n;
 /** Every limit that encodes a mark is at least this large, far beyond any real memory. */
 const minLimitKb = 2n ** 52n;
@@ -28,7 +30,7 @@ export function markedEnvironment(token: string, node = 0): Readonly<Record<stri
   return { [tokenVariable]: token, ...(node === 0 ? {} : { [nodeVariable]: String(node) }) };
 }
 
-/** Wraps a command so that it runs with the limit that carries the mark, unless a lower limit is already set. */
+/** Wraps a command in a shell that sets the limit with the mark. That silently fails if a lower hard limit is set. */
 export function markedCommand(mark: Mark, command: readonly string[]): readonly [string, readonly string[]] {
   const script = process.platform === "linux" ? 'ulimit -m "$0" 2>/dev/null; exec "$@"' : 'exec "$@"';
   return ["/bin/sh", ["-c", script, String(limitOf(mark)), ...command]];
@@ -67,9 +69,14 @@ export interface Census {
 
 type CachedProcess = { readonly process: MarkedProcess; readonly readAtMs: number };
 
-/** How long an unmarked process stays cached. That is safe, because a pid is reused only after all others. */
+/**
+ * How long a process without a mark stays cached. The kernel does not reuse a pid so soon, as it assigns them in turn.
+ */
 const unmarkedCacheMs = 5_000;
-/** The last census of each table. This helps with /proc, whose table is always the same object. One from ps is new. */
+/**
+ * The processes of the last census, for each table. With /proc, the table is always the same object, so the cache
+ * works. With ps, each table is new, and nothing is reused.
+ */
 const cache = new WeakMap<ProcessTable, ReadonlyMap<number, CachedProcess>>();
 
 /** Lists all processes. To save time, it rereads unmarked ones only every few seconds. */
@@ -80,7 +87,8 @@ export function takeCensus(table: ProcessTable): Census {
 
   for (const pid of table.pids()) {
     const earlier = cache.get(table)?.get(pid);
-    // A child of Minos may get its mark later, because it has Minos' environment until it executes its program.
+    // A process without a mark stays unrelated, unless it is a child of Minos. Such a child may get its mark later,
+    // because it has Minos' environment until it executes its program.
     const isUnrelated = earlier?.process.mark === null && earlier.process.parent !== process.pid;
     if (isUnrelated && nowMs - earlier.readAtMs < unmarkedCacheMs) {
       next.set(pid, earlier);
@@ -93,8 +101,8 @@ export function takeCensus(table: ProcessTable): Census {
       continue;
     }
 
-    const isSame = earlier?.process.startTime === facts.startTime && facts.parent !== process.pid;
-    const mark = isSame
+    const isMarkKnown = earlier?.process.startTime === facts.startTime && facts.parent !== process.pid;
+    const mark = isMarkKnown
       ? earlier.process.mark
       : (markOfLimit(table.residentLimitOf(pid)) ?? markOfEnvironment(table.environmentOf(pid)));
     next.set(pid, { process: { ...facts, mark }, readAtMs: nowMs });

@@ -42,10 +42,12 @@ export interface NodeProcessOptions {
   readonly os: OperatingSystem;
   /** Returns the node's command and files. This is called before each start, because an upgrade changes them. */
   readonly launch: () => Launch;
+  /** Whether the system wants its nodes to run with fewer rights than Minos (confine.ts). */
   readonly confined: System["confined"];
   /** The node's folder, `<run>/nodes/<n>`, which holds `data` and `log.txt`. */
   readonly directory: string;
   readonly log: LogFollower;
+  /** The record of the run's processes on disk. */
   readonly registration: RunProcesses;
   /** The node's disk in a run with power cuts, or null if its data is on the machine's disk. */
   readonly disk: PrivateDisk | null;
@@ -93,7 +95,7 @@ export class NodeProcess {
     return this.#current?.record.pid ?? null;
   }
 
-  /** Null unless the node keeps more rights than its system asks for. */
+  /** A warning for the user if the node keeps more rights than its system asks for, and otherwise null. */
   get warning(): string | null {
     return this.#confinement?.warning ?? null;
   }
@@ -104,7 +106,7 @@ export class NodeProcess {
     return this.#processes.knownPids();
   }
 
-  /** Waits for a requested exit, and then spawns and records a process. Does not wait until the node is ready. */
+  /** Starts the node, after any exit that Minos has requested. Does not wait until the node is ready. */
   async start(): Promise<void> {
     if (this.#destroyed) throw new ClusterError(`${this.node} has been torn down`);
     if (this.#starting) throw new ClusterError(`${this.node} runs already`);
@@ -113,12 +115,12 @@ export class NodeProcess {
     try {
       await this.#waitForPreviousEnd();
       await this.options.disk?.check();
-      // The files of a confined node may hold passwords.
+      // The files of a confined node (confine.ts) may hold passwords, so only its own user may read them.
       await mkdir(this.dataDirectory, { recursive: true, mode: this.options.confined === undefined ? 0o777 : 0o700 });
       const launch = this.options.launch();
       await writeConfiguration(this.dataDirectory, launch.files);
 
-      // A confined node sees only the files of its own programs.
+      // A confined node sees only the files of its own programs, so a changed launch needs a new confinement.
       if (!isDeepStrictEqual(launch, this.#launch)) this.#confinement = await this.#confine(launch);
       this.#launch = launch;
 
@@ -180,7 +182,8 @@ export class NodeProcess {
 
   /**
    * Asks the node to end. SIGKILL goes to all its processes until none is left.
-   * A stop signal goes only to the topmost processes, and later to their orphans.
+   * Any other signal goes only to the processes whose parent is not part of the node, so that these can stop their
+   * children in order. A child gets the signal too once its parent has gone.
    */
   async end(signal: NodeJS.Signals): Promise<void> {
     const observation = await this.#processes.search();
@@ -198,6 +201,7 @@ export class NodeProcess {
     this.#watchEnd(current);
   }
 
+  /** Sends the requested signal to those of the living processes that must get it, and have not got it yet. */
   #signalEnd({ endRequested, signalled }: Incarnation, living: readonly ProcessFacts[]): void {
     if (endRequested === null) return;
     const pids = new Set(living.map(({ pid }) => pid));
@@ -209,7 +213,7 @@ export class NodeProcess {
     for (const facts of recipients) signalled.add(incarnationOf(facts));
   }
 
-  /** Resolves when all processes have stopped or the time is up. Check with `observe`. */
+  /** Sends SIGSTOP until all processes have stopped or the time is up. The caller checks the result with `observe`. */
   async pause(): Promise<void> {
     let observation = await this.#processes.search();
     this.#requireRunning(observation);
@@ -223,7 +227,7 @@ export class NodeProcess {
         running.filter(({ pid }) => recipients.includes(pid)),
       );
       await elapse(fastPollMs);
-      // A process may have started another before it stopped.
+      // A process may have started another before it stopped, so all processes are searched again.
       observation = await this.#processes.search();
     }
   }
@@ -242,7 +246,7 @@ export class NodeProcess {
     const observed = this.#current;
     const { state, living, cpuTimeMs, residentBytes } = await this.#processes.observe();
     const isGone = state === "exited";
-    // The kernel shows a zombie before Node.js has reaped it, and only then is its exit code known.
+    // The kernel shows a process as dead before Node.js has reaped it and knows its exit code, so wait for that.
     if (isGone && observed.exit === null) await endsWithin(observed, signalGraceMs);
 
     const { record, exit } = this.#current;
@@ -250,7 +254,7 @@ export class NodeProcess {
     return {
       node,
       state,
-      // A daemon runs under another pid.
+      // If the spawned process has left a daemon behind, the oldest living process is shown in its place.
       pid: isSpawnedPidShown ? record.pid : (living[0]?.pid ?? record.pid),
       incarnation: incarnationOf(record),
       cpuTimeMs: isGone ? null : cpuTimeMs,
@@ -277,7 +281,8 @@ export class NodeProcess {
   /** Kills the node, even if paused. The wait is limited, because the kernel may hold a process. */
   async destroy(): Promise<void> {
     this.#destroyed = true;
-    // A start that is under way ends before this search. If the search fails, the cluster kills the node's group.
+    // Checks of the processes run one at a time, so a start that has begun to track its process does so before this
+    // search. If the search fails, the cluster later kills the node's process group.
     const isNeverStarted = this.#current === null && !this.#starting;
     const observation = isNeverStarted ? null : await this.#processes.search().catch(() => null);
 
@@ -344,7 +349,7 @@ export class NodeProcess {
 
       this.#signalEnd(incarnation, living);
       if (incarnation.exit !== null && companions.length > 0) {
-        // The programs of a node start and end together.
+        // The spawned process has ended. A node's further programs ("companions") must end together with it.
         this.#processes.signal("SIGKILL", living);
       } else if (incarnation.endRequested === null && !incarnation.isOutlived && isOutlived(incarnation)) {
         incarnation.isOutlived = true;
@@ -355,14 +360,17 @@ export class NodeProcess {
       await elapse(incarnation.endRequested === null ? slowPollMs : fastPollMs);
     }
 
-    for (const pid of [incarnation.record.pid, ...this.#unmarkedPids.splice(0)]) this.#forget(pid);
+    this.#forget(incarnation.record.pid);
+    for (const pid of this.#unmarkedPids) this.#forget(pid);
+    this.#unmarkedPids = [];
+
     const { node, emit } = this.options;
     await this.log.endLife((logFindings) =>
       emit({ type: "exited", node, ...classifyExit(incarnation), ...logFindings }),
     );
   }
 
-  /** Records an unmarked process, because a clean-up cannot find it otherwise. */
+  /** Adds a process without a mark (marks.ts) to the run's record, because a clean-up cannot find it otherwise. */
   #recordUnmarked({ pid, startTime }: ProcessFacts): void {
     try {
       this.options.registration.add(`${this.node}, unmarked`, { pid, startTime });
@@ -373,6 +381,7 @@ export class NodeProcess {
     }
   }
 
+  /** Removes a process that has ended from the run's record. */
   #forget(pid: number): void {
     try {
       this.options.registration.remove(pid);

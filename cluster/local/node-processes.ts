@@ -6,8 +6,9 @@
 import { oneAtATime, sendSignal, type OperatingSystem, type ProcessFacts, type ProcessTable } from "../index.js";
 import { takeCensus, withDescendants, type Mark, type MarkedProcess } from "./marks.js";
 
-/** How often to scan for new processes, to count their CPU time and memory. */
+/** How often to scan for new processes of a running node, to count their CPU time and memory. */
 const refreshMs = 15_000;
+/** The first such scan comes this soon after the start, because most nodes start their other processes early. */
 const firstRefreshMs = 5_000;
 /** A search ends after this many scans, because on a busy machine every scan may miss a process. */
 const maxScans = 10;
@@ -25,7 +26,7 @@ export interface NodeObservation {
 export interface NodeProcessesOptions {
   readonly os: OperatingSystem;
   readonly mark: Mark;
-  /** The node's own ports. A newer process that listens on one belongs to the node. */
+  /** The node's own ports. A process that listens on one belongs to the node, unless it is older than the node. */
   readonly ports: readonly number[];
   /** Reports a process without a mark, which a clean-up would not find. */
   readonly onUnmarked: (process: ProcessFacts) => void;
@@ -37,9 +38,13 @@ export class NodeProcesses {
   /** The processes that were alive at the last check. */
   readonly #known = new Map<number, ProcessFacts>();
   /** Lets one check run at a time, so that an older table of processes cannot overwrite what a newer one has shown. */
-  readonly #inTurn = oneAtATime();
-  /** No older process can belong to the node. Infinity if the start time is unknown, so that none is taken for it. */
+  readonly #exclusively = oneAtATime();
+  /**
+   * The start time of the spawned process. No older process can belong to the node. If that time is unknown, this is
+   * Infinity, so that no process is taken for the node's only because it listens on its port.
+   */
   #firstStartTime = Infinity;
+  /** The CPU time of the node's processes that have ended. */
   #endedCpuMs = 0;
   /** Whether no process of the node has run since the last full scan, so that there can be no new ones. */
   #isListComplete = false;
@@ -51,7 +56,7 @@ export class NodeProcesses {
 
   /** Starts tracking a newly spawned process. Returns null if it is gone already. */
   begin(pid: number): Promise<ProcessFacts | null> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const first = (await this.options.os.processes([pid])).factsOf(pid);
       this.#known.clear();
       if (first !== null) this.#known.set(pid, first);
@@ -59,7 +64,7 @@ export class NodeProcesses {
       this.#endedCpuMs = 0;
       this.#isListComplete = false;
       this.#hasUnknownListener = false;
-      // Most nodes start their other processes soon.
+      // This makes the first refresh due after `firstRefreshMs`.
       this.#refreshedAtMs = performance.now() - refreshMs + firstRefreshMs;
       return first;
     });
@@ -72,7 +77,7 @@ export class NodeProcesses {
 
   /** Returns the state of the node. Scans all processes only if the known ones cannot show it, or a refresh is due. */
   observe(): Promise<NodeObservation> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       this.#hasUnknownListener = false;
       if (this.#known.size > 0) this.#update(await this.options.os.processes(this.knownPids()));
       const observation = this.#observation();
@@ -90,7 +95,7 @@ export class NodeProcesses {
    * One scan is enough if it finds a running process.
    */
   search(): Promise<NodeObservation> {
-    return this.#inTurn(() => this.#search());
+    return this.#exclusively(() => this.#search());
   }
 
   async #search(): Promise<NodeObservation> {
@@ -112,7 +117,9 @@ export class NodeProcesses {
     }
   }
 
-  /** Signals in the given order. Put the oldest first, so that a supervisor sees no child die. */
+  /**
+   * Sends a signal to processes, in their order. To kill, put the oldest first, so that no supervisor sees a child die.
+   */
   signal(signal: NodeJS.Signals, processes: readonly ProcessFacts[]): void {
     this.#isListComplete = false;
     for (const process of processes) sendSignal(process, signal);
@@ -130,7 +137,7 @@ export class NodeProcesses {
     }
   }
 
-  /** Tracks and returns the node's processes in the list. The result includes dead ones. */
+  /** Finds the node's processes in a list of all, and begins to track the new ones. The result includes dead ones. */
   #add(processes: readonly MarkedProcess[]): readonly ProcessFacts[] {
     const { mark, onUnmarked } = this.options;
     const isKnown = (facts: ProcessFacts): boolean => this.#known.get(facts.pid)?.startTime === facts.startTime;
@@ -147,7 +154,10 @@ export class NodeProcesses {
     return ours;
   }
 
-  /** Tracks processes that a service manager or the like started. Returns whether it found any. */
+  /**
+   * Begins to track unknown processes that listen on the node's ports, as one does that a service manager has started
+   * for the node. Returns whether it found any.
+   */
   async #addListeners(): Promise<boolean> {
     const { os, ports, onUnmarked } = this.options;
     const unknownSockets = (await os.listeners(ports)).filter(
@@ -157,11 +167,12 @@ export class NodeProcesses {
     if (!this.#hasUnknownListener) return false;
 
     const table = await os.processes();
-    const found = table.pids().flatMap((pid) => {
+    const found: ProcessFacts[] = [];
+    for (const pid of table.pids()) {
       const facts = table.factsOf(pid);
-      if (facts === null || pid === process.pid || Number(facts.startTime) < this.#firstStartTime) return [];
-      return unknownSockets.some((socket) => socket.isHeldBy(pid)) ? [facts] : [];
-    });
+      if (facts === null || pid === process.pid || Number(facts.startTime) < this.#firstStartTime) continue;
+      if (unknownSockets.some((socket) => socket.isHeldBy(pid))) found.push(facts);
+    }
 
     for (const facts of found) {
       this.#known.set(facts.pid, facts);
@@ -173,14 +184,14 @@ export class NodeProcesses {
 
   #observation(): NodeObservation {
     const living = [...this.#known.values()].toSorted(
-      (one, other) => Number(one.startTime) - Number(other.startTime) || one.pid - other.pid,
+      (a, b) => Number(a.startTime) - Number(b.startTime) || a.pid - b.pid,
     );
-    const runs = this.#hasUnknownListener || living.some(({ state }) => state === "running");
+    const isRunning = this.#hasUnknownListener || living.some(({ state }) => state === "running");
     const stateIfNotRunning = living.length === 0 ? "exited" : "paused";
     const sum = (valueOf: (facts: ProcessFacts) => number): number =>
       living.reduce((total, facts) => total + valueOf(facts), 0);
     return {
-      state: runs ? "running" : stateIfNotRunning,
+      state: isRunning ? "running" : stateIfNotRunning,
       living,
       cpuTimeMs: this.#endedCpuMs + sum(({ cpuTimeMs }) => cpuTimeMs),
       residentBytes: sum(({ residentBytes }) => residentBytes),

@@ -1,8 +1,9 @@
-// Refuses a run if the limit of open files is too low for it. Connections would fail, and a correct system would look
-// unavailable.
+// Refuses a run if the limit of open files is too low for it. Otherwise connections would fail, and a correct system
+// would look unavailable.
 import { spawnSync } from "node:child_process";
 import { ClusterError } from "../index.js";
 
+/** The size of a run: its numbers of nodes and of clients. */
 type Size = { readonly nodes: number; readonly concurrency: number };
 
 /** The descriptors for the files that every run opens, and for connections that are still closing. */
@@ -13,7 +14,7 @@ function openFilesNeeded({ nodes, concurrency }: Size): number {
   return 3 * nodes * (nodes - 1) + 3 * concurrency + reserve;
 }
 
-/** The output of `ulimit -n`. It is cached, because a hunt prepares many tests. */
+/** The output of `ulimit -n`. It is cached, because one Minos process may prepare thousands of runs. */
 let ulimitOutput: string | undefined;
 
 /** Returns the limit of open files of this process and its children, or null if it is unknown or unlimited. */

@@ -12,7 +12,7 @@ import { claimPortBlock, releasePortBlock } from "./registry.js";
 const blockSize = 64;
 /** A range outside the ephemeral one is used only if it has at least this many blocks. */
 const minBlocks = 32;
-/** Many servers have their default port below this. */
+/** No lower port is used, because many servers have their default port there. */
 const lowestPort = 12_288;
 const highestPort = 65_535;
 
@@ -25,17 +25,22 @@ export function rangeOutside(ephemeral: PortRange): PortRange {
   return size(best) >= minBlocks * blockSize ? best : { from: lowestPort, to: highestPort };
 }
 
-/** Claims `count` currently free ports of 127.0.0.1 against this user's other runs. */
+/** Reserves `count` free ports of 127.0.0.1. Returns them, with a function that releases them. Throws ClusterError. */
 export async function leasePorts(count: number) {
   const range = rangeOutside(operatingSystem.ephemeralPorts());
   const blockCount = Math.floor((range.to - range.from + 1) / blockSize);
   const blocks = Array.from({ length: blockCount }, (_, index) => range.from + index * blockSize);
   const claimedBlocks: number[] = [];
   const ports: number[] = [];
-  const release = () => claimedBlocks.splice(0).forEach(releasePortBlock);
+  const release = (): void => {
+    // The list is emptied, so that a second call cannot release a block that another run has claimed meanwhile.
+    const toRelease = claimedBlocks.splice(0);
+    for (const firstPort of toRelease) releasePortBlock(firstPort);
+  };
 
   while (ports.length < count && blocks.length > 0) {
-    // A random order keeps concurrent runs apart. No result depends on a port's number.
+    // The blocks are tried in random order, so that concurrent runs seldom want the same. This need not follow the
+    // run's seed, because no result depends on a port's number.
     const [firstPort] = blocks.splice(randomInt(blocks.length), 1);
     if (firstPort === undefined || !claimPortBlock(firstPort)) continue;
     claimedBlocks.push(firstPort);
@@ -54,7 +59,7 @@ export async function leasePorts(count: number) {
   return { ports: ports.slice(0, count), release };
 }
 
-/** Tries to bind a port on loopback only, so that it is never open to the network. */
+/** Whether a port can be bound. The test binds it on loopback only, so that it is never open to the network. */
 export function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

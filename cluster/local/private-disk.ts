@@ -1,6 +1,6 @@
 // The disk of a local node in a run with power cuts: an ext4 file system on a loop device, which a "disk holder"
-// (cluster/scripts/disk-holder.pl) creates and cuts off. The disk is mounted on `<node>/disk`, in a mount namespace
-// that only the holder and the node share. During the run, `<node>/data` is a link into it.
+// (cluster/scripts/disk-holder.pl) creates, and whose power it cuts. The disk is mounted on `<node>/disk`, in a mount
+// namespace that only the holder and the node share. During the run, `<node>/data` is a link into it.
 import { execFile, spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { rmdir, symlink, unlink } from "node:fs/promises";
@@ -18,6 +18,7 @@ import {
   type LoopDiskOptions,
 } from "../index.js";
 
+/** The time limit for copying the node's files off the disk at the end of the run. */
 const copyWithinMs = 60_000;
 
 /** Returns why this process cannot cut the power of local nodes, or null if it can. */
@@ -37,11 +38,13 @@ export class PrivateDisk extends LoopDisk {
   readonly enter: readonly string[];
   readonly #directory: string;
   readonly #reportLostFiles: (detail: string) => void;
+  /** Whether `<node>/data` is still a link into the disk. */
   #isLinked = false;
 
   /** Starts the disk holder. `nodeDirectory` is `<run>/nodes/<n>`. */
   constructor(nodeDirectory: string, { node, emit }: Pick<LoopDiskOptions, "node" | "emit">) {
-    // An absolute link in the path would lead out of the namespace.
+    // The folder is reached through /proc/PID/root below. An absolute link in its path would lead back out of the
+    // holder's namespace, so all links are resolved first.
     const directory = realpathSync(nodeDirectory);
     const holder = spawnDiskHolder(join(directory, "disk"));
     const answers = new PassThrough();
@@ -62,6 +65,7 @@ export class PrivateDisk extends LoopDisk {
     this.#isLinked = true;
   }
 
+  /** Cuts the power, and makes the paths of the changed files relative to the data directory. */
   override async cutPower(...args: Parameters<LoopDisk["cutPower"]>): Promise<CutResult> {
     const { marker, files } = await super.cutPower(...args);
     return { marker, files: files.map((change) => ({ ...change, file: relative("data", change.file) })) };
@@ -84,8 +88,9 @@ export class PrivateDisk extends LoopDisk {
 }
 
 /**
- * Starts the disk holder. It is detached and lacks the run's mark (marks.ts), so that no clean-up kills it while its
- * disk hangs. The holder ends by itself when Minos does, because its input closes.
+ * Starts the disk holder. A node may hang on its disk until the holder releases it, so no clean-up may kill the holder.
+ * That is why it is detached, and lacks the mark by which Minos finds a run's processes (marks.ts). The holder ends by
+ * itself when Minos does, because its input closes.
  */
 const spawnDiskHolder = (folder: string): ChildProcessWithoutNullStreams =>
   spawn(findProgram("unshare") ?? "unshare", ["--mount", "--propagation", "slave", ...diskHolderCommand(folder)], {

@@ -21,7 +21,7 @@ import {
 } from "../index.js";
 import { markedEnvironment, markOf, takeCensus, withDescendants } from "./marks.js";
 
-/** Shows a user which run a process belongs to. */
+/** The environment variable that shows a user which run a process belongs to. */
 export const runIdVariable = "MINOS_RUN_ID";
 
 const childSchema = v.object({
@@ -39,7 +39,7 @@ const recordSchema = v.object({
   owner: ownerSchema,
   /** The run's directory; its `owner.json` is a copy of this record. */
   directory: v.string(),
-  /** One damaged entry must not keep `minos clean` from the others. */
+  /** The run's processes. Damaged entries are dropped, so that `minos clean` can still kill the other processes. */
   children: v.pipe(
     v.array(v.unknown()),
     v.transform((all) => all.filter((child) => v.is(childSchema, child))),
@@ -53,7 +53,7 @@ function subdirectory(name: "runs" | "ports"): string {
   return directory;
 }
 
-/** The paths of all records or claims, in each private folder of the user. */
+/** Returns the paths of all records of runs, or of all claims of ports, in each of this user's private folders. */
 function pathsIn(name: "runs" | "ports"): readonly string[] {
   return privateFolders()
     .map((folder) => join(folder, name))
@@ -76,7 +76,7 @@ export class RunRegistration {
     try {
       this.#write();
     } catch (error) {
-      // A full disk may have taken only the first copy.
+      // On a full disk, only one of the two files may have been written. It is removed again.
       this.close();
       throw error;
     }
@@ -87,6 +87,7 @@ export class RunRegistration {
     return { ...markedEnvironment(this.token, node), [runIdVariable]: this.runId };
   }
 
+  /** Records a process. `what` describes it to the user. */
   add(what: string, { pid, startTime }: Omit<ChildRecord, "what">): ChildRecord {
     const child = { what, pid, startTime };
     this.#children.set(pid, child);
@@ -150,14 +151,15 @@ export interface StoredRun {
 }
 
 export function storedRuns(): readonly StoredRun[] {
-  return pathsIn("runs")
-    .filter((path) => path.endsWith(".json"))
-    .flatMap((path) => {
-      const text = readText(path);
-      return text === null ? [] : [{ path, record: parseRecord(text) }];
-    });
+  const runs: StoredRun[] = [];
+  for (const path of pathsIn("runs").filter((candidate) => candidate.endsWith(".json"))) {
+    const text = readText(path);
+    if (text !== null) runs.push({ path, record: parseRecord(text) });
+  }
+  return runs;
 }
 
+/** Reads the `owner.json` in a run's directory. Returns null if it is missing or is no record. */
 export function readOwnerFile(path: string): RunRecord | null {
   return parseRecord(readText(path) ?? "");
 }
@@ -168,8 +170,9 @@ function parseRecord(text: string): RunRecord | null {
 }
 
 /**
- * Claims a block of ports, unless a living process holds it.
- * The claim is a new hard link, so exactly one of two racing processes gets it.
+ * Claims a block of ports, unless a living process holds it. Returns whether that succeeded.
+ * The claim is written to a temporary file, and then linked to its name, so exactly one of two racing processes gets
+ * it.
  */
 export function claimPortBlock(firstPort: number): boolean {
   const path = join(subdirectory("ports"), String(firstPort));
@@ -194,9 +197,10 @@ export function removeDeadClaims(): number {
 }
 
 /**
- * Removes a claim if its owner is dead.
- * A rename picks one winner among racing processes. Otherwise the second could remove the first
- * one's new claim.
+ * Removes a claim if its owner is dead, and returns whether it did.
+ *
+ * Two processes may find the same dead claim. If both simply deleted it, the second could delete the new claim that the
+ * first has made meanwhile. So the claim is first renamed, and its owner is checked again under the new name.
  */
 function removeDeadClaim(path: string): boolean {
   const owner = parseOwner(readText(path) ?? "");

@@ -61,6 +61,7 @@ export class Callers {
   }
 }
 
+/** An address that all nodes dial to reach `node`. */
 export interface SharedAddress {
   readonly node: NodeName;
   readonly address: Address;
@@ -75,11 +76,12 @@ export interface RouterOptions {
   readonly onError: (error: unknown) => void;
 }
 
+/** Returns where a caller's connection to one shared address must go. */
 type Route = (caller: Caller) => Address;
 
 export class Router {
   /** Carries the connections of unknown callers, but only while their target has no fault on any link. */
-  readonly #guards = new TcpForwarder();
+  readonly #unknownCallers = new TcpForwarder();
 
   constructor(private readonly options: RouterOptions) {}
 
@@ -93,6 +95,7 @@ export class Router {
 
     await new Promise<void>((resolve, reject) => {
       channel.onMessage((message) => {
+        // A message is a new connection, or the answer to `listen` with its `problem`, or null when the server ends.
         if (message?.type === "caller") answer(message.id, routes[message.index], message.ends).catch(onError);
         else if (message?.problem === null) resolve();
         else reject(new Error(message?.problem ?? "the router was closed"));
@@ -102,17 +105,21 @@ export class Router {
   }
 
   close(): void {
-    this.#guards.close();
+    this.#unknownCallers.close();
   }
 
   async #routeTo({ node, address, routeFrom }: SharedAddress): Promise<Route> {
     // An unknown caller may be any node, such as one that wrote and hung up at once. So its bytes may pass only while
-    // those of every node would. Only this process knows that, so it carries these bytes itself.
+    // no link of the target has a fault. Only Minos' process knows that, so it forwards these connections itself.
     const mayPass = (): boolean => this.options.isUntouched(node);
-    const guard = await this.#guards.open({ ...address, port: 0 }, async () => routeFrom(node), mayPass);
+    const forwarderAddress = await this.#unknownCallers.open(
+      { ...address, port: 0 },
+      async () => routeFrom(node),
+      mayPass,
+    );
 
     return (caller) => {
-      if (caller.kind === "unknown") return guard;
+      if (caller.kind === "unknown") return forwarderAddress;
       // A client takes the direct route, as the node itself does.
       return routeFrom(caller.kind === "node" ? caller.node : node);
     };

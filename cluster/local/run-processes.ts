@@ -5,6 +5,7 @@ import { messageOf } from "../../common/index.js";
 import { operatingSystem, sendSignal, type OperatingSystem } from "../index.js";
 import { RunRegistration, survivorsOf, type ChildRecord, type RunRecord } from "./registry.js";
 
+/** How long killed processes may take to disappear. */
 const goneWithinMs = 5_000;
 const pollMs = 10;
 
@@ -17,7 +18,7 @@ export const describeChild = ({ what, pid }: ChildRecord): string => `${what}, p
  */
 export async function killSurvivors(record: RunRecord, os: OperatingSystem, node?: number) {
   const giveUpMs = performance.now() + goneWithinMs;
-  // Each process is remembered, because one without a mark can be recognised only while its parent lives.
+  // A process without the run's mark (marks.ts) is recognised only while its parent lives, so each is remembered here.
   const seen = new Map<number, ChildRecord>();
 
   for (let emptyScans = 0; ;) {
@@ -36,7 +37,7 @@ export async function killSurvivors(record: RunRecord, os: OperatingSystem, node
   }
 }
 
-/** The registration of a run that starts processes. If Minos exits before `end`, it kills them. */
+/** The record of a run's processes (registry.ts), with the means to kill them. If Minos exits before `end`, it does. */
 export class RunProcesses extends RunRegistration {
   /** The process groups that are killed as a last resort. */
   readonly #groups = new Set<number>();
@@ -63,6 +64,7 @@ export class RunProcesses extends RunRegistration {
     return survivorsOf({ ...this.record(), children: [] }, await this.os.processes(), node);
   }
 
+  /** Kills the processes that have the mark of the node at this position, and their descendants. */
   async killNode(node: number): Promise<void> {
     await killSurvivors(this.record(), this.os, node);
   }
@@ -83,6 +85,7 @@ export class RunProcesses extends RunRegistration {
   }
 
   #killGroups(): void {
+    // A negative pid stands for the whole process group.
     for (const pid of this.#groups) sendSignal({ pid: -pid }, "SIGKILL");
   }
 

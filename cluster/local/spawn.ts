@@ -38,19 +38,21 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   environment[assertionsVariable] ??= assertionsFileIn(directory);
   for (const name of inheritedVariables) if (!(name in environment)) environment[name] = process.env[name];
 
-  // The wrapping shell would report a missing program only in the log.
+  // The programs are checked here, because the wrapping shell would report a missing one only in the node's log.
   for (const [file] of [main, ...companions])
     if (!canRun(file, directory, environment["PATH"] ?? ""))
       throw new ClusterError(`${node}: ${file} could not be started: no such program, or it may not be run`);
 
   const wrapperArgs = [...options.enter, ...(confinement?.args ?? [])];
+  // A confined node runs as another user, who must be allowed to use the interceptor's files.
   if (typeof confinement?.user === "number") interceptor?.admit(confinement.user);
   wrapperArgs.push(...(interceptor?.args(join(directory, "data")) ?? []));
 
   const log = openSync(logPath, "a");
   try {
     const [command, args] = markedCommand(mark, [...wrapperArgs, ...withCompanions(main, companions)]);
-    // Detached, so that Ctrl-C reaches only Minos, which heals and saves before it ends nodes.
+    // The child is detached, so that Ctrl-C reaches only Minos, which heals faults and saves results before it ends
+    // nodes.
     const child = spawn(command, args, {
       cwd: directory,
       detached: true,

@@ -38,7 +38,8 @@ const foldersAbove = (path: string): readonly string[] =>
   dirname(path) === "/" ? [] : [...foldersAbove(dirname(path)), dirname(path)];
 
 /**
- * Returns the folder to show for a program, which may look for its other parts beside it, or beside its folder `bin`.
+ * Returns the folder that the node must see for a program to work. A program may look for its other parts beside it, or
+ * beside its folder `bin`. If other users may not enter those folders, only the file itself is returned.
  */
 function installationOf(file: string): string {
   const folder = dirname(file);
@@ -46,7 +47,9 @@ function installationOf(file: string): string {
   return candidates.find((candidate) => !isClosedToOthers(candidate)) ?? file;
 }
 
-/** Records each link on the way to an existing path, and returns where it leads. */
+/**
+ * Adds each link on the way to an existing path to `links`, and returns the real path. `from` is the working folder.
+ */
 function followLinks(path: string, links: Set<string>, from = "/"): string {
   let real = isAbsolute(path) ? "/" : from;
   for (const name of path.split("/")) {
@@ -59,7 +62,10 @@ function followLinks(path: string, links: Set<string>, from = "/"): string {
 }
 
 /**
- * What `cluster/scripts/confine.sh` creates at `path`. `from` is a cover's mode, a link's target or a mount's source.
+ * One thing that `cluster/scripts/confine.sh` creates at `path`. The meaning of `from` depends on the kind:
+ * - `cover` mounts an empty file system, and `from` is its mode.
+ * - `link` creates a symbolic link, and `from` is its target.
+ * - `file` and `folder` mount the original back, and `from` is its path relative to the covered folder.
  */
 type Step = readonly [kind: "cover" | "link" | "file" | "folder", from: string, path: string];
 
@@ -74,20 +80,21 @@ export function viewSteps(paths: readonly string[], isOtherUser: boolean): reado
     return [installationOf(real), installationOf(calledAs)];
   });
 
-  const memory = realpathSync(sharedMemory);
-  const needsCover = (folder: string): boolean => folder === memory || (isOtherUser && isClosedToOthers(folder));
+  const sharedMemoryPath = realpathSync(sharedMemory);
+  const needsCover = (folder: string): boolean =>
+    folder === sharedMemoryPath || (isOtherUser && isClosedToOthers(folder));
   const coverOf = (path: string): string | undefined => foldersAbove(path).find(needsCover);
   const isShownWithParent = (path: string): boolean =>
     foldersAbove(path).some((folder) => shown.includes(folder) && coverOf(folder) !== undefined);
-  const hidden = [...new Set([...shown, ...links])].filter(
+  const belowCovers = [...new Set([...shown, ...links])].filter(
     (path) => coverOf(path) !== undefined && !isShownWithParent(path),
   );
-  const covers = new Set([memory, ...hidden.map(coverOf).filter((cover) => cover !== undefined)]);
+  const covers = new Set([sharedMemoryPath, ...belowCovers.map(coverOf).filter((cover) => cover !== undefined)]);
 
   const steps: Step[] = [];
   for (const cover of covers) {
-    steps.push(["cover", cover === memory ? "1777" : "755", cover]);
-    for (const path of hidden.filter((candidate) => coverOf(candidate) === cover)) {
+    steps.push(["cover", cover === sharedMemoryPath ? "1777" : "755", cover]);
+    for (const path of belowCovers.filter((candidate) => coverOf(candidate) === cover)) {
       if (links.has(path)) steps.push(["link", readlinkSync(path), path]);
       else steps.push([isFile(path) ? "file" : "folder", `./${relative(cover, path)}`, path]);
     }

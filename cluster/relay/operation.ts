@@ -1,24 +1,24 @@
-// The object through which a run and a client's relay (relay.ts) talk about one operation: where the relay must break
-// the connection, and what the relay has seen.
+// The object through which a run and a client's relay talk about one operation: where the relay must break the
+// connection, and what the relay has seen. A relay (relay.ts) forwards the TCP connections of a single client.
 //
 // A relay knows no protocol. For it, a "request" is the bytes that a client sends on one connection until the server
 // sends some back. One operation may consist of several requests, such as BEGIN, UPDATE and COMMIT.
 
 /** The ways in which a relay breaks a connection. */
 export type Breakage =
-  /** The connection is closed in place of the answer. */
+  /** The server gets the request, but the relay discards the answer and closes the connection. */
   | "answer-lost"
-  /** The connection is closed in place of the request. */
+  /** The relay discards the request and closes the connection. */
   | "request-lost"
-  /** The connection is closed right after the answer, and so before the next request of the operation. */
+  /** The relay passes the answer on and closes the connection, before the next request of the operation. */
   | "closed-after-answer"
-  /** The connection is closed when the operation has ended. The break is recorded in the client's next operation. */
+  /** The relay closes the connection when the operation has ended. The client's next operation records the break. */
   | "closed-while-idle"
-  /** The connection is closed towards the client, and the request is kept, to be delivered late. */
+  /** The relay closes the connection towards the client, and keeps the request, to deliver it late. */
   | "request-held"
-  /** Nothing passes from this request on, until an operation has failed because of that. */
+  /** The connections go silent: from this request on, nothing passes until an operation fails or the fault ends. */
   | "request-withheld"
-  /** The same, from the answer to this request on. */
+  /** The server gets the request, and the connections go silent from its answer on. */
   | "answer-withheld";
 
 /** Where and how the connection of an operation is broken. The requests of an operation count from 1. */
@@ -46,6 +46,7 @@ export class RelayedOperation {
   connections = 0;
   /** How many of those connections were opened after the break. */
   newConnections = 0;
+  /** The request that the relay has kept for the breakage `request-held`, or null. */
   held: HeldRequest | null = null;
   /**
    * Whether the client may have had to connect first, so that some requests may be a greeting, such as a login.
@@ -55,8 +56,9 @@ export class RelayedOperation {
   /** Why the client has no relay or has never dialled it, or null if the relay works. */
   problem: string | null = null;
   /**
-   * A "rival" is another client that writes the same key. The run calls this when one has done so.
-   * The relay sets this function while it waits for a rival before it closes the connection.
+   * A "rival" is another client that writes the same key. Some breaks do harm only if a rival writes in between, so the
+   * relay may wait for one before it closes the connection. While it waits, it sets this function, which the run calls
+   * when a rival has written.
    */
   onRival: () => void = () => undefined;
   /** The run sets this. The relay calls it when a later operation uses the connection that went silent in this one. */
@@ -69,7 +71,7 @@ export class RelayedOperation {
     public planned: BreakPoint | null,
     /** Aborts when the fault ends. */
     readonly faultOver: AbortSignal,
-    /** For at most this long, the relay keeps the answer back and waits for `onRival`. */
+    /** The longest time for which the relay waits for `onRival` before it closes the connection. */
     readonly rivalMs = 0,
   ) {}
 }

@@ -13,8 +13,8 @@ import type { Address } from "../names.js";
 import type { Breakage, HeldRequest, RelayedOperation } from "./operation.js";
 
 /**
- * The relay waits this long after the first bytes of an answer before it closes a connection. Those bytes may only
- * acknowledge the request, and a server may cancel a request when its connection ends.
+ * To lose an answer, the relay waits this long after the answer's first bytes before it closes the connection. Those
+ * bytes may only acknowledge the request, and a server may cancel an unfinished request when its connection ends.
  */
 const answerGraceMs = 50;
 /** The relay waits this long for the rest of a request that it holds, because a request may come in several parts. */
@@ -25,8 +25,8 @@ const lateAnswerMs = 1_000;
 interface Connection {
   readonly client: Socket;
   readonly server: Socket;
-  /** The request that waits for its answer. */
-  asked: { readonly operation: RelayedOperation; readonly request: number } | null;
+  /** The request that waits for its answer, as its operation and its number in that operation. */
+  pending: { readonly operation: RelayedOperation; readonly request: number } | null;
   /** Null until the connection is broken. From then on nothing passes, and this gathers what the client still sends. */
   kept: Buffer[] | null;
   /** Whether a request is held, so that the socket to the server must outlive that of the client. */
@@ -36,20 +36,32 @@ interface Connection {
 }
 
 export class Relay {
-  /** Explains the client's errors until it has dialled the relay. */
+  /**
+   * Why the relay has no effect, or null once the client has dialled it. The run shows this text if the client never
+   * does.
+   */
   problem: string | null = "the client opens no TCP connection to the addresses that Minos gave it";
   readonly #listeners: Server[] = [];
   readonly #connections = new Set<Connection>();
+  /** The operation that the client is carrying out, or null. */
   #operation: RelayedOperation | null = null;
-  /** While the relay is silent, the writes and closes that it carries out when it resumes. Otherwise null. */
+  /**
+   * The relay is "silent" while it passes nothing on, but keeps the connections open. During a silence, this has the
+   * writes and closes that the relay will carry out when it resumes. Otherwise it is null.
+   */
   #withheld: (() => void)[] | null = null;
+  /** Whether the relay has closed the connections after the last operation, which the next one must record. */
   #wasClosedIdle = false;
-  /** Whether the client may still have to connect and log in, as no operation has succeeded since the last break. */
-  #mayGreet = true;
+  /**
+   * Whether the client may still have to connect and log in, because no operation has succeeded since the start or the
+   * last break. The relay could not tell such a greeting from the operation's own requests, so it breaks nothing then.
+   */
+  #mayStillConnect = true;
 
   /** Listens at `address` and forwards to `target`. Returns the address with its port, or rejects if that is taken. */
   async listen(target: Address, address: Address = { host: "127.0.0.1", port: 0 }): Promise<Address> {
-    // Some clients end their side of the connection after the request, and then wait for the answer.
+    // Some clients end their side of the connection after the request, and then wait for the answer. `allowHalfOpen`
+    // keeps the other direction open for that.
     const listener = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.#accept(client, target));
     this.#listeners.push(listener);
     await once(listener.listen(address.port, address.host), "listening");
@@ -61,25 +73,27 @@ export class Relay {
     this.#operation = operation;
     if (this.#wasClosedIdle) operation.broken = { how: "closed-while-idle", request: 0 };
     this.#wasClosedIdle = false;
-    operation.mayGreet = this.#mayGreet;
-    if (this.#mayGreet) operation.planned = null;
+    operation.mayGreet = this.#mayStillConnect;
+    if (this.#mayStillConnect) operation.planned = null;
     operation.end = (isOk) => this.#endOperation(operation, isOk);
   }
 
   #endOperation(operation: RelayedOperation, isOk: boolean): void {
     if (this.#operation === operation) this.#operation = null;
     operation.problem = this.problem;
-    // A client may answer from its cache without the network, so a silence lasts until it has cost an operation.
-    if (isOk) this.#mayGreet = false;
+    // A failed operation ends a silence. A successful one does not, because the client may have answered from its cache
+    // without noticing the silence.
+    if (isOk) this.#mayStillConnect = false;
     else this.#resume();
 
+    // After a break, the client must connect again, unless it has already done so within this operation.
     const hasReconnected = isOk && operation.newConnections > 0;
-    if (operation.broken !== null && !hasReconnected) this.#mayGreet = true;
+    if (operation.broken !== null && !hasReconnected) this.#mayStillConnect = true;
 
     if (operation.planned?.how !== "closed-while-idle" || operation.faultOver.aborted) return;
     const open = [...this.#connections].filter(({ kept, client }) => kept === null && client.readable);
     this.#wasClosedIdle = open.length > 0;
-    this.#mayGreet = open.length > 0;
+    this.#mayStillConnect = open.length > 0;
     for (const connection of open) cut(connection);
   }
 
@@ -91,13 +105,13 @@ export class Relay {
 
   #accept(client: Socket, target: Address): void {
     const server = connect({ ...target, noDelay: true });
-    const connection: Connection = { client, server, asked: null, kept: null, isHeld: false };
+    const connection: Connection = { client, server, pending: null, kept: null, isHeld: false };
     this.#connections.add(connection);
     this.problem = null;
     if (this.#operation !== null) this.#operation.connections += 1;
     if (this.#operation?.broken) this.#operation.newConnections += 1;
 
-    // `close` follows each error.
+    // Errors are ignored, because each is followed by the event `close`, which is handled below.
     for (const socket of [client, server]) socket.on("error", () => undefined);
     client.on("data", (bytes) => this.#onClientBytes(connection, bytes));
     server.on("data", (bytes) => this.#onServerBytes(connection, bytes));
@@ -117,40 +131,46 @@ export class Relay {
     if (connection.kept !== null) return void connection.kept.push(bytes);
 
     const operation = this.#operation;
-    if (operation !== null && connection.asked?.operation !== operation) {
-      const request = operation.requests.push(bytes);
-      connection.asked = { operation, request };
+    // These bytes begin a new request, unless the connection already waits for an answer in this operation.
+    if (operation !== null && connection.pending?.operation !== operation) {
+      operation.requests.push(bytes);
+      const request = operation.requests.length;
+      connection.pending = { operation, request };
       connection.silentIn?.onReuse();
       connection.silentIn = undefined;
 
-      const breaks = breakerOf(operation, request);
-      if (breaks("request-lost")) return cut(connection);
-      if (breaks("request-held")) {
+      const breaksBy = breakerOf(operation, request);
+      if (breaksBy("request-lost")) return cut(connection);
+      if (breaksBy("request-held")) {
         operation.held = hold(connection, bytes);
         return;
       }
-      if (breaks("request-withheld")) this.#silence(connection, operation);
+      if (breaksBy("request-withheld")) this.#silence(connection, operation);
     }
     this.#passOrWithhold(() => connection.server.write(bytes));
   }
 
   #onServerBytes(connection: Connection, bytes: Buffer): void {
-    const { client, asked, kept } = connection;
+    const { client, pending, kept } = connection;
     if (kept !== null) return;
-    connection.asked = null;
-    if (asked?.operation !== this.#operation) return this.#passOrWithhold(() => client.write(bytes));
+    connection.pending = null;
+    // Only the first bytes of an answer to the current operation can cause a break. All others just pass.
+    if (pending?.operation !== this.#operation) return this.#passOrWithhold(() => client.write(bytes));
 
-    const breaks = breakerOf(asked.operation, asked.request);
-    if (breaks("answer-lost")) {
+    const breaksBy = breakerOf(pending.operation, pending.request);
+    if (breaksBy("answer-lost")) {
+      // From now on, nothing passes on this connection.
       connection.kept = [];
-      return void setTimeout(() => afterRival(asked.operation, () => cut(connection)), answerGraceMs);
+      return void setTimeout(() => afterRival(pending.operation, () => cut(connection)), answerGraceMs);
     }
 
-    const closesAfterAnswer = breaks("closed-after-answer");
-    if (closesAfterAnswer || breaks("answer-withheld")) this.#silence(connection, asked.operation);
+    // For `closed-after-answer`, the answer too is withheld until a rival has written. It is then delivered together
+    // with the close, so that the client cannot send its next request in between.
+    const closesAfterAnswer = breaksBy("closed-after-answer");
+    if (closesAfterAnswer || breaksBy("answer-withheld")) this.#silence(connection, pending.operation);
     this.#passOrWithhold(() => client.write(bytes));
     if (!closesAfterAnswer) return;
-    afterRival(asked.operation, () => {
+    afterRival(pending.operation, () => {
       this.#resume();
       cut(connection);
     });
@@ -177,8 +197,8 @@ export class Relay {
 }
 
 /**
- * Returns a function that says whether this request must be broken in a certain way now, and if so records that.
- * An operation is broken only once, so a retry gets through.
+ * Returns a function that says whether this request must now be broken in a given way. If so, the function also records
+ * the break in the operation. An operation is broken only once, so a retry gets through.
  */
 const breakerOf =
   (operation: RelayedOperation, request: number) =>
@@ -190,8 +210,8 @@ const breakerOf =
   };
 
 /**
- * Runs `action` when another client has written the operation's key, or after `rivalMs`.
- * A retry or a lost lock does harm only if another client has used the key in between.
+ * Runs `action` when a "rival", another client, has written the operation's key, or at the latest after `rivalMs`.
+ * The relay waits for that, because a repeated write or a lost lock shows only if another write comes in between.
  */
 function afterRival(operation: RelayedOperation, action: () => void): void {
   const proceed = (): void => {
@@ -209,10 +229,10 @@ function cut(connection: Connection): void {
   for (const socket of [connection.client, connection.server]) socket.destroySoon();
 }
 
-/** Keeps a request that begins with the bytes `first` from the server, and closes the client's side. */
-function hold(connection: Connection, first: Buffer): HeldRequest {
+/** Withholds a request from the server, for later delivery, and closes the client's side of the connection. */
+function hold(connection: Connection, firstBytes: Buffer): HeldRequest {
   const { client, server } = connection;
-  const kept = [first];
+  const kept = [firstBytes];
   connection.kept = kept;
   connection.isHeld = true;
   setTimeout(() => client.destroy(), requestGraceMs);
@@ -220,6 +240,7 @@ function hold(connection: Connection, first: Buffer): HeldRequest {
   return {
     deliver(onDone) {
       if (!server.writable) return onDone(false);
+      // If the server neither answers nor closes in time, the request's fate is unknown, and `onDone` is not called.
       const timer = setTimeout(() => server.removeAllListeners("close").destroy(), lateAnswerMs).unref();
       let isAnswered = false;
       server.once("data", () => {
@@ -238,7 +259,10 @@ function hold(connection: Connection, first: Buffer): HeldRequest {
   };
 }
 
-/** Creates a client that reaches `node` through a relay of its own. Rejects as `connectAt` does. */
+/**
+ * Creates a client that reaches the address `node` through a relay of its own. `connectAt` creates the real client for
+ * the relay's address. Rejects as `connectAt` does.
+ */
 export async function relayedClient(node: Address, connectAt: (relay: Address) => Promise<Client>): Promise<Client> {
   const relay = new Relay();
   const client = await relay
@@ -251,7 +275,8 @@ export async function relayedClient(node: Address, connectAt: (relay: Address) =
 
   return {
     invoke(invocation, hooks) {
-      // A client that cannot connect never calls the hook.
+      // The relay learns of an operation in the hook `called`, which a client that cannot connect never calls. So the
+      // relay's problem is recorded beforehand.
       if (invocation.relayed !== undefined) invocation.relayed.problem = relay.problem;
       const called = (): void => {
         hooks.called();

@@ -2,7 +2,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-/** Returns the path of the compiled main.js, as seen from dist/chunks, or null when Minos runs from its sources. */
+/**
+ * Returns the path of the compiled main.js, or null when Minos runs from its sources. The path is relative to
+ * dist/chunks, where the build puts this code.
+ */
 export function compiledEntry(): string | null {
   const path = join(import.meta.dirname, "../cluster/toxiproxy/main.js");
   return existsSync(path) ? path : null;
@@ -13,7 +16,7 @@ export async function bundleProxyServer(): Promise<string> {
   // esbuild is loaded only here, because a local run of the compiled Minos never needs it.
   const { build } = await import("esbuild");
   const { outputFiles } = await build({
-    // The default is the working folder of the time when esbuild was loaded, which may be gone.
+    // By default, esbuild uses the folder that was current when it was loaded, and that folder may be gone.
     absWorkingDir: import.meta.dirname,
     entryPoints: [compiledEntry() ?? join(import.meta.dirname, "main.ts")],
     bundle: true,

@@ -3,11 +3,13 @@
 // Toxiproxy, the counts come from the kernel (counters-kernel.ts).
 import type { Link, LinkCounters, MeshProxy, Stream } from "./types.js";
 
-/** What a counter source must know of the mesh at the moment of a sample. */
+/** What a counter source must know of the mesh, the set of all proxies (mesh.ts), at the moment of a sample. */
 export interface MeshView<Node extends string = string> {
   /** The proxies between nodes. */
   readonly links: readonly MeshProxy<Node>[];
-  /** Whether a stream forwards bytes at once: no cut, no shape, and its proxy is enabled. */
+  /**
+   * Whether one direction of a proxy forwards bytes at once: it is neither cut nor slowed, and the proxy is enabled.
+   */
   passes(proxyName: string, stream: Stream): boolean;
 }
 

@@ -18,13 +18,14 @@ export function builtinCounters(api: string): CounterSource {
       const getCounters = (signal: AbortSignal) => getJson({ host, port: Number(port) }, "/minos/counters", signal);
       const report = (await withLimit(neverAborted, readTimeoutMs, getCounters)) as CountersReport;
 
-      // The proxies of a mesh never change their names.
+      // The proxies of a mesh never change their names, so the names for each link are computed only once.
       if (cached?.view !== view) cached = { view, links: linksIn(view).map((link) => namesOf(view, link)) };
       return cached.links.map((linkNames) => countersOf(linkNames as LinkNames<Node>, report));
     },
   };
 }
 
+/** A directed link, with the names of the proxies that carry its bytes. */
 interface LinkNames<Node extends string = string> {
   readonly link: Link<Node>;
   /** The proxies that the link's sender dials. */
@@ -39,7 +40,10 @@ const namesOf = (view: MeshView, link: Link): LinkNames => ({
   backward: proxiesOf(view, { from: link.to, to: link.from }),
 });
 
-/** A link's bytes are those that go upstream on the sender's connections, and downstream on the receiver's. */
+/**
+ * Adds up the counts of a link. Its bytes are the requests on connections that the sender has opened (upstream), and
+ * the answers on connections that the receiver has opened (downstream).
+ */
 function countersOf<Node extends string>(
   { link, forward, backward }: LinkNames<Node>,
   report: CountersReport,
@@ -57,7 +61,7 @@ function countersOf<Node extends string>(
     lostBytes: bytes("lostBytes"),
     openConnections,
     acceptedConnections: total(forward, (counters) => counters.acceptedConnections),
-    // The server counts a connection as open until both of its sockets are closed.
+    // The server counts a connection as open until both of its sockets are closed, so the two numbers are the same.
     heldConnections: openConnections,
     refusedConnections: null,
     certainty: "exact",

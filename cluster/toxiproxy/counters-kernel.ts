@@ -16,8 +16,8 @@ export interface SsReading {
 /**
  * Returns a source that counts bytes by sampling sockets. `runSs` runs `ss -4tineHO` in Toxiproxy's network namespace.
  *
- * A closed socket keeps the counts of its last sample, so samples must be frequent. Only links may lead to a node's
- * peer port, because the bytes of clients on the same port could not be told apart.
+ * What a socket carries between its last sample and its close is never counted, so samples must be frequent. Only links
+ * may lead to a node's peer port, because the bytes of clients on the same port could not be told apart.
  */
 export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 400): CounterSource {
   const tracker = new TrafficTracker();

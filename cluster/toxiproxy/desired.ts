@@ -9,10 +9,13 @@ import type { CutMode, LinkShape, Stream } from "./types.js";
 
 /** The desired state of one directed link. */
 export interface LinkState {
+  /** How the link is cut, or null if it is not. */
   readonly cut: CutMode | null;
+  /** The link's delay, bandwidth and the like, or null for none. */
   readonly shape: LinkShape | null;
 }
 
+/** The state of a link without any fault. */
 export const untouched: LinkState = { cut: null, shape: null };
 
 export interface DesiredToxic {
@@ -40,10 +43,10 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
   const { latencyMs = 0, jitterMs = 0, bandwidthKbPerS, slicing, limitBytes, resetAfterMs, closeAfterMs } = shape;
   if (latencyMs > 0 || jitterMs > 0)
     add("latency", "latency", { latency: toWholeNumber(latencyMs), jitter: toWholeNumber(jitterMs) });
-  // Rate 0 would be a stall, which is a cut and not a shape.
+  // The rate is at least 1, because 0 would stall the link, which is a kind of cut.
   if (bandwidthKbPerS !== undefined)
     add("bandwidth", "bandwidth", { rate: Math.max(1, toWholeNumber(bandwidthKbPerS)) });
-  // A size of 0 would crash Toxiproxy.
+  // The size is at least 1, because 0 would crash Toxiproxy. The delay is in microseconds.
   if (slicing !== undefined)
     add("slicer", "slicer", {
       average_size: Math.max(1, toWholeNumber(slicing.pieceBytes)),
@@ -57,7 +60,8 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
 
 function cutToxics(cut: CutMode | null, stream: Stream): readonly DesiredToxic[] {
   if (cut === "stall") return [{ name: `stall-${stream}`, type: "bandwidth", stream, attributes: { rate: 0 } }];
-  // A reset of a>b disables the proxy that a dials. Answers on b's connections must stop too.
+  // The toxic `timeout` with the value 0 discards all bytes. A reset of a>b needs it too: disabling the proxy that a
+  // dials stops only a's own connections, but a's answers on the connections that b has opened must stop as well.
   if (cut === "drop" || (cut === "reset" && stream === "downstream"))
     return [{ name: `drop-${stream}`, type: "timeout", stream, attributes: { timeout: 0 } }];
   return [];

@@ -3,7 +3,8 @@
 //   node main.js [--host 127.0.0.1] [--port 0] [--exit-with-parent]
 //
 // The process prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT. With --exit-with-parent,
-// it also ends when its standard input closes. Over an IPC channel, its parent can use the router of server/router.ts.
+// it also ends when its standard input closes. Over an IPC channel, its parent can make it listen at further addresses,
+// and say where each connection to them must go (server/router.ts).
 import { parseArgs } from "node:util";
 import { messageOf } from "./message-of.js";
 import { ProxyServer } from "./server/api.js";
@@ -51,5 +52,6 @@ async function main(): Promise<void> {
 
 main().catch((error: unknown) => {
   process.stderr.write(`proxy server: ${messageOf(error)}\n`);
+  // Minos uses this exit code for its own errors.
   process.exit(254);
 });

@@ -37,45 +37,49 @@ export interface LinkMeshOptions<Node extends string = string> {
 }
 
 /** One proxy of the mesh: its description, and the object that changes it on the server. */
-interface Member<Node extends string> {
+interface ManagedProxy<Node extends string> {
   readonly proxy: MeshProxy<Node>;
   readonly remote: RemoteProxy;
 }
 
-/** This is enough to isolate one of five nodes in one round trip. With more, a call may time out on a busy machine. */
+/** The limit of concurrent API calls. It lets one of five nodes be isolated at once. More could cause time-outs. */
 const maxConcurrentCalls = 16;
 const attemptTimeoutMs = 2000;
 
 const linkKey = (link: Link): string => `${link.from}>${link.to}`;
-const linkProxyName = ({ from, to }: Link, portIndex: number): string =>
-  `link-${from}-${to}${portIndex === 0 ? "" : `_${portIndex}`}`;
+
+function linkProxyName({ from, to }: Link, portIndex: number): string {
+  const name = `link-${from}-${to}`;
+  return portIndex === 0 ? name : `${name}_${portIndex}`;
+}
 
 export class LinkMesh<Node extends string = string> {
   /** All proxies, as the server created them. */
   readonly proxies: readonly MeshProxy<Node>[];
   /** The faults of the links, by `linkKey`. A link without an entry has none. */
   private readonly states = new Map<string, LinkState>();
-  private readonly byName = new Map<string, Member<Node>>();
+  private readonly byName = new Map<string, ManagedProxy<Node>>();
   /** The names of the proxies that are being changed. Until the change succeeds, they do not count as passing bytes. */
   private readonly changing = new Set<string>();
   /** Lets only one change run at a time. */
-  private readonly changes = oneAtATime();
+  private readonly queueChange = oneAtATime();
   /** Lets only one sample of the counters run at a time. */
-  private readonly samples = oneAtATime();
+  private readonly queueSample = oneAtATime();
   /** Takes samples in the background, if the source of the counts needs that. */
   private readonly sampler: NodeJS.Timeout | undefined;
   private readonly view: MeshView<Node>;
-  /** Whether a caller has taken a sample since the sampler's last turn, which makes the next one unnecessary. */
+  /** Whether `observeLinks` has taken a sample since the timer last fired. The timer then skips its next sample. */
   private isObserved = false;
+  /** Whether a sample that the timer has started is under way. */
   private isSampling = false;
 
   private constructor(
     private readonly server: RemoteServer,
     private readonly options: LinkMeshOptions<Node>,
-    members: readonly Member<Node>[],
+    managedProxies: readonly ManagedProxy<Node>[],
   ) {
-    this.proxies = members.map(({ proxy }) => proxy);
-    for (const member of members) this.byName.set(member.proxy.name, member);
+    this.proxies = managedProxies.map(({ proxy }) => proxy);
+    for (const managed of managedProxies) this.byName.set(managed.proxy.name, managed);
     this.view = {
       links: this.proxies.filter(({ role }) => role.kind === "link"),
       passes: (name, stream) => this.passes(name, stream),
@@ -87,42 +91,45 @@ export class LinkMesh<Node extends string = string> {
   /** Creates every proxy on the server. Proxies are never deleted, even if this rejects, but end with their server. */
   static async create<Node extends string>(options: LinkMeshOptions<Node>): Promise<LinkMesh<Node>> {
     const server = new RemoteServer(options.api);
-    const members: Member<Node>[] = [];
+    const managedProxies: ManagedProxy<Node>[] = [];
     await forEachConcurrently([...planProxies(options.nodes).entries()], async ([index, { name, role, upstream }]) => {
       const redialMs = role.kind === "link" ? options.redialMs : 0;
       const remote = await RemoteProxy.create(server, name, options.listen(role), upstream, redialMs);
-      members[index] = { proxy: { name, role, upstream, listen: remote.listen }, remote };
+      managedProxies[index] = { proxy: { name, role, upstream, listen: remote.listen }, remote };
     });
-    return new LinkMesh(server, options, members);
+    return new LinkMesh(server, options, managedProxies);
   }
 
   /** What `link.from` must dial to reach the first peer port of `link.to`. */
   linkAddress(link: Link<Node>): Address {
-    return this.member(link).proxy.listen;
+    return this.proxyOfLink(link).proxy.listen;
   }
 
   clientAddress(node: Node): Address {
-    return this.named(`client-${node}`).proxy.listen;
+    return this.proxyNamed(`client-${node}`).proxy.listen;
   }
 
   adminAddress(node: Node): Address {
-    return this.named(`admin-${node}`).proxy.listen;
+    return this.proxyNamed(`admin-${node}`).proxy.listen;
   }
 
-  private named(name: string): Member<Node> {
-    const member = this.byName.get(name);
-    if (member === undefined) throw new Error(`the mesh has no proxy ${name}`);
-    return member;
+  private proxyNamed(name: string): ManagedProxy<Node> {
+    const managed = this.byName.get(name);
+    if (managed === undefined) throw new Error(`the mesh has no proxy ${name}`);
+    return managed;
   }
 
-  private member(link: Link<Node>, portIndex = 0): Member<Node> {
-    return this.named(linkProxyName(link, portIndex));
+  private proxyOfLink(link: Link<Node>, portIndex = 0): ManagedProxy<Node> {
+    return this.proxyNamed(linkProxyName(link, portIndex));
   }
 
   /** Returns the proxies that carry the link's bytes: those of all ports that either end dials to reach the other. */
-  private carriers({ from, to }: Link<Node>): readonly Member<Node>[] {
+  private proxiesCarrying({ from, to }: Link<Node>): readonly ManagedProxy<Node>[] {
     const ports = this.options.nodes[0]?.peerPorts ?? [];
-    return ports.flatMap((_, index) => [this.member({ from, to }, index), this.member({ from: to, to: from }, index)]);
+    return ports.flatMap((_, index) => [
+      this.proxyOfLink({ from, to }, index),
+      this.proxyOfLink({ from: to, to: from }, index),
+    ]);
   }
 
   /** Whether all links from and to a node pass bytes as they come. */
@@ -138,8 +145,9 @@ export class LinkMesh<Node extends string = string> {
 
   /**
    * Cuts links. Rejects without any change if one is already cut.
-   * A real Toxiproxy hangs while a receiver does not read. Such a proxy is recreated and reported,
-   * and loses the bytes that it held.
+   *
+   * A real Toxiproxy cannot change a proxy while that is blocked on a receiver that does not read. Such a proxy is
+   * recreated, which loses the bytes that it held. The result of each change lists the recreated proxies.
    */
   async cut(links: readonly Link<Node>[], mode: CutMode): Promise<Recreated> {
     return this.change(links, (state, link) => {
@@ -161,18 +169,18 @@ export class LinkMesh<Node extends string = string> {
   /** Reads the byte counts of all directed links. */
   observeLinks(): Promise<readonly LinkCounters<Node>[]> {
     this.isObserved = true;
-    return this.samples(() => this.options.counters.sample(this.view));
+    return this.queueSample(() => this.options.counters.sample(this.view));
   }
 
   /** Tries a connection from `link.from` to `link.to`, and closes it without sending. */
   async attempt(link: Link<Node>): Promise<"accepted" | "refused"> {
-    const { listen } = this.member(link).proxy;
+    const { listen } = this.proxyOfLink(link).proxy;
     return this.options.attempt === undefined ? attemptTcp(listen) : this.options.attempt(link, listen);
   }
 
-  /** Heals every link. It reads the server's actual state first, and recreates lost proxies. */
+  /** Heals every link. Reads the server's actual state first, and recreates the proxies that the server has lost. */
   healEverything(): Promise<Recreated> {
-    return this.changes(async () => {
+    return this.queueChange(async () => {
       this.states.clear();
       const all = [...this.byName.values()];
       const lost = await this.refresh(all);
@@ -181,16 +189,17 @@ export class LinkMesh<Node extends string = string> {
   }
 
   /**
-   * Reads the server's state, and returns the names of lost proxies with the reason. If the server hangs, all are lost.
+   * Updates the known state of each proxy from the server. Returns the names of the proxies that the server has lost,
+   * each with a reason. If the server does not answer, all count as lost.
    */
-  private async refresh(members: readonly Member<Node>[]): Promise<ReadonlyMap<string, string>> {
+  private async refresh(managedProxies: readonly ManagedProxy<Node>[]): Promise<ReadonlyMap<string, string>> {
     const lost = new Map<string, string>();
     const serverProxies = await this.server.list().catch((error: unknown) => {
       if (error instanceof ProxyServerError && error.timedOut) return null;
       throw error;
     });
 
-    for (const { remote } of members) {
+    for (const { remote } of managedProxies) {
       const proxy = serverProxies?.get(remote.name) ?? null;
       if (proxy === null) lost.set(remote.name, serverProxies === null ? "the server did not answer" : "it was gone");
       else remote.refresh(proxy);
@@ -201,20 +210,23 @@ export class LinkMesh<Node extends string = string> {
   /** Stops sampling, and waits for the calls that are under way. Never rejects. */
   async close(): Promise<void> {
     clearInterval(this.sampler);
-    await this.samples(async () => undefined);
-    await this.changes(async () => undefined);
+    // An empty task ends only when all earlier ones in its queue have.
+    await this.queueSample(async () => undefined);
+    await this.queueChange(async () => undefined);
   }
 
-  /** Sets the links' states and updates the proxies. On failure it tries to restore them. */
+  /**
+   * Gives each link the state that `next` returns, and updates the proxies. If that fails, tries to undo the change.
+   */
   private change(
     links: readonly Link<Node>[],
     next: (state: LinkState, link: Link<Node>) => LinkState,
   ): Promise<Recreated> {
-    return this.changes(async () => {
+    return this.queueChange(async () => {
       const planned = new Map<string, LinkState>();
-      const affected = new Set<Member<Node>>();
+      const affected = new Set<ManagedProxy<Node>>();
       for (const link of links) {
-        for (const member of this.carriers(link)) affected.add(member);
+        for (const managed of this.proxiesCarrying(link)) affected.add(managed);
         planned.set(linkKey(link), next(planned.get(linkKey(link)) ?? this.stateOf(link), link));
       }
 
@@ -232,11 +244,14 @@ export class LinkMesh<Node extends string = string> {
   }
 
   /** Brings the proxies into the state that their links demand. Those in `lost` are created again. */
-  private async reconcile(members: readonly Member<Node>[], lost?: ReadonlyMap<string, string>): Promise<Recreated> {
+  private async reconcile(
+    managedProxies: readonly ManagedProxy<Node>[],
+    lost?: ReadonlyMap<string, string>,
+  ): Promise<Recreated> {
     const recreated: { proxy: string; reason: string }[] = [];
-    for (const { proxy } of members) this.changing.add(proxy.name);
+    for (const { proxy } of managedProxies) this.changing.add(proxy.name);
 
-    await forEachConcurrently(members, async ({ proxy, remote }) => {
+    await forEachConcurrently(managedProxies, async ({ proxy, remote }) => {
       const { role } = proxy;
       const desired =
         role.kind === "link"
@@ -252,12 +267,14 @@ export class LinkMesh<Node extends string = string> {
 
   /** Whether this stream passes bytes as they come. */
   private passes(proxyName: string, stream: Stream): boolean {
-    const { role } = this.named(proxyName).proxy;
+    const { role } = this.proxyNamed(proxyName).proxy;
     if (role.kind !== "link") return true;
-    const back = { from: role.to, to: role.from };
-    const carried = stream === "upstream" ? role : back;
+
+    // A reset of the link disables this proxy, which stops both of its streams.
     if (this.stateOf(role).cut === "reset") return false;
-    const { cut, shape } = this.stateOf(carried);
+
+    const carriedLink = stream === "upstream" ? role : { from: role.to, to: role.from };
+    const { cut, shape } = this.stateOf(carriedLink);
     return cut === null && shape === null && !this.changing.has(proxyName);
   }
 
@@ -266,15 +283,17 @@ export class LinkMesh<Node extends string = string> {
     this.isObserved = false;
     if (!isNeeded) return;
     this.isSampling = true;
-    // A lasting failure shows at the next call of `observeLinks`.
-    await this.samples(() => this.options.counters.sample(this.view)).catch(() => undefined);
+    // An error is ignored here. If the failure lasts, the next call of `observeLinks` reports it.
+    await this.queueSample(() => this.options.counters.sample(this.view)).catch(() => undefined);
     this.isSampling = false;
   }
 }
 
 type PlannedProxy<Node extends string> = Omit<MeshProxy<Node>, "listen">;
 
-/** `link-<from>-<to>` for each ordered pair, and where wanted `client-<node>` and `admin-<node>`. */
+/**
+ * Lists the proxies to create: `link-<from>-<to>` for each ordered pair, and where wanted those for clients and admins.
+ */
 function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): readonly PlannedProxy<Node>[] {
   const planned: PlannedProxy<Node>[] = [];
   for (const { name, peerPorts, client, admin } of nodes) {
@@ -296,7 +315,7 @@ function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): rea
   return planned;
 }
 
-/** Runs `act` on all items with limited concurrency, then throws the first failure. */
+/** Runs `action` on all items with limited concurrency, and then throws the first failure, if there was one. */
 async function forEachConcurrently<T>(items: readonly T[], action: (item: T) => Promise<unknown>): Promise<void> {
   const waiting = [...items];
   const failures: unknown[] = [];

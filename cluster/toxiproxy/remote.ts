@@ -1,6 +1,6 @@
 // Controls the proxies on a server through the package toxiproxy-node-client. That client has no time-outs, does not
-// encode names, loses the texts of errors and does not track toxics, so this file makes up for all four. A request
-// cannot be aborted, so after a time-out its answer is ignored.
+// encode names, loses the texts of errors and does not track a proxy's "toxics", Toxiproxy's word for its faults. This
+// file makes up for all four. A request cannot be aborted, so after a time-out its answer is ignored.
 import { Proxy, Toxic, Toxiproxy } from "toxiproxy-node-client";
 import { within } from "../../common/index.js";
 import { messageOf } from "./message-of.js";
@@ -71,6 +71,7 @@ export class RemoteServer {
     return new Map(Object.entries(data));
   }
 
+  /** Creates a proxy from `listen` to `upstream`. `redialMs` is how long it keeps dialling an upstream that refuses. */
   create(
     name: string,
     listen: string,
@@ -127,6 +128,7 @@ export class RemoteProxy {
     this.toxics.clear();
     this.enabled = actual.enabled;
     for (const { name, type, attributes } of actual.toxics) {
+      // These objects serve only to compare attributes and to remove the toxic, so any stream will do.
       const body = { name, type: type as Toxic<unknown>["type"], stream: "upstream" as const, toxicity: 1, attributes };
       this.toxics.set(name, new Toxic(this.proxy.api, this.proxy.getPath(), body));
     }
@@ -176,7 +178,7 @@ export class RemoteProxy {
     this.enabled = enabled;
   }
 
-  /** Retries, because another program may briefly hold the port of a disabled proxy. */
+  /** Enables the proxy. Retries, because another program may briefly hold the port of a disabled proxy. */
   private async enable(): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
@@ -189,7 +191,7 @@ export class RemoteProxy {
     }
   }
 
-  /** Deletes the proxy and creates it with the same name and address. Resolves to the reason. */
+  /** Deletes the proxy and creates it again, with the same name and address. Returns `reason`, why this was needed. */
   async recreate(desired: DesiredProxy, reason: string): Promise<string> {
     await this.server
       .call(`delete ${this.name}`, () => this.proxy.remove())

@@ -44,6 +44,7 @@ export interface RouterChannel {
   onMessage(listener: (message: FromRouter | null) => void): void;
 }
 
+/** How long the server may take to end after SIGTERM. */
 const stopGraceMs = 3000;
 const keptLogLines = 50;
 
@@ -74,7 +75,7 @@ class Child {
     }
   }
 
-  /** Rejects when the program cannot be started at all. */
+  /** Starts a program. `hasChannel` gives it an IPC channel. Rejects when the program cannot be started at all. */
   static async spawn(
     command: string,
     args: readonly string[],
@@ -82,7 +83,7 @@ class Child {
     hasChannel = false,
   ): Promise<Child> {
     const stdio: StdioOptions = hasChannel ? ["pipe", "pipe", "pipe", "ipc"] : "pipe";
-    // Detached, so that Ctrl-C reaches only Minos, which heals and stops in its own order.
+    // The child is detached, so that Ctrl-C reaches only Minos, which must heal the links before it stops the server.
     const child = spawn(command, args, {
       detached: true,
       stdio,
@@ -116,6 +117,7 @@ class Child {
     clearTimeout(killTimer);
   }
 
+  /** Returns the last lines of the output, for an error message. */
   tail(): string {
     // Skip the built-in server's start-up line.
     const notable = this.lines.filter((line) => !line.startsWith('{"listening":'));
@@ -154,6 +156,7 @@ export async function startProxyServer(
   }
 }
 
+/** The text of the bundled server, which is built only once. */
 let bundle: Promise<string> | null = null;
 
 /** Returns the compiled main.js, or else writes a bundle to a temporary `directory` that the caller must remove. */
@@ -183,7 +186,7 @@ async function waitForApi(child: Child, port: number): Promise<string> {
       const answer = await getText({ host: "127.0.0.1", port }, "/version", AbortSignal.timeout(1000)).catch(
         () => null,
       );
-      // Old releases of Toxiproxy answer with plain text.
+      // Old releases of Toxiproxy answer with plain text and not with JSON. Their version stays empty.
       if (answer !== null) return /"version": "([^"]*)"/.exec(answer)?.[1] ?? "";
     }
     await elapse(40);

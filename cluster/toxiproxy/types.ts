@@ -1,5 +1,5 @@
-// The types that the mesh of proxies shares with its users. The type parameter `Node` is the caller's type of node
-// names.
+// The types that the mesh, the set of all proxies between nodes (mesh.ts), shares with its users. The type parameter
+// `Node` is the caller's type of node names.
 
 import type { Address, CutMode, LinkObservation, LinkShape } from "../index.js";
 
@@ -17,8 +17,9 @@ export interface Link<Node extends string = string> {
 /**
  * How reliable a link's count of delivered bytes is.
  * - `exact`: both sockets of every connection are known, as always with the built-in server.
- * - `conservation-bound`: some connections to one target cannot be told apart. The count is then the bytes that this
- *   target has received beyond those that its links without a fault were offered.
+ * - `conservation-bound`: some connections to one target cannot be told apart, so the count is an estimate. It rests on
+ *   the rule that a proxy delivers only what it was offered: whatever the target has received beyond the bytes of its
+ *   links without a fault must have come through a link with a fault.
  */
 export type Certainty = NonNullable<LinkObservation["certainty"]>;
 
@@ -27,12 +28,12 @@ export interface LinkCounters<Node extends string = string> extends Omit<LinkObs
   readonly link: Link<Node>;
   /** The connections for which the proxy still has a socket, including those that are closing. */
   readonly heldConnections: number;
-  /** Always null, because the kernel refuses connections to a disabled proxy. Use `attempt`. */
+  /** Always null, because the kernel refuses connections to a disabled proxy unseen. `LinkMesh.attempt` tests that. */
   readonly refusedConnections: null;
   readonly certainty: Certainty;
 }
 
-/** An interval on the reader's monotonic clock. Only differences are meaningful. */
+/** When a reading of counts began and ended, on the reader's monotonic clock. Only differences are meaningful. */
 export type ReadTime = NonNullable<LinkObservation["read"]>;
 
 /** The addresses at which the proxy server reaches one node. */

@@ -37,8 +37,8 @@ export const startIn =
       return (await exitCode().catch(() => null)) ?? "code unknown";
     });
 
-    // The engine cannot signal a process of `docker exec`. The client ends when its input closes, or with its
-    // container.
+    // The engine cannot signal a process of `docker exec`, so a kill only closes its input. The client then ends by
+    // itself, or at the latest when its container is removed.
     const kill = (): void => {
       isKilled = true;
       input.destroy();
@@ -47,8 +47,8 @@ export const startIn =
   };
 
 /**
- * Starts only the client's service, without a network, calls `use`, and removes the service again.
- * Minos does this before any run, to ask the client what it can do.
+ * Starts only the client's service, without a network, calls `use` with a function that starts client processes in it,
+ * and removes the service again. Minos does this before any run, to ask the client which operations it supports.
  */
 export async function withLoneClient<T>(
   project: Project,
@@ -61,7 +61,8 @@ export async function withLoneClient<T>(
   const model = deriveLoneClient({ project, identity, clientCommand: argsOf(command) });
   const name = shortNameOf(identity, "client");
 
-  // Before a run begins, Ctrl-C ends Minos at once. A handler of "exit" cannot await, so it calls the program `docker`.
+  // Before a run begins, Ctrl-C ends Minos at once, and the `finally` below would not run. So a handler of "exit"
+  // removes the container. Such a handler cannot await the engine's API, so it runs the program `docker` synchronously.
   const volumes = Object.keys(model.volumes ?? {}).map((key) => shortNameOf(identity, `volume-${key}`));
   const removeNow = (): void => {
     spawnSync("docker", ["rm", "--force", "--volumes", name], { timeout: 10_000 });

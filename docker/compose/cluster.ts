@@ -36,7 +36,7 @@ export interface ComposeClusterOptions extends ClusterOptions {
   readonly project: Project;
   /** The command that the service of `x-minos.client` runs. */
   readonly client?: string | undefined;
-  /** Whether idle links get a datagram now and then, so that faults on them can be confirmed. Default: true. */
+  /** Whether idle links get a datagram now and then, so that byte counts can confirm their faults. Default: true. */
   readonly probes?: boolean;
 }
 
@@ -47,17 +47,19 @@ const megabyte = 1024 * 1024;
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
   readonly #identity: RunIdentity;
-  /** Resolves when the services run, and rejects at the teardown. */
+  /** Resolves when the services run. Rejects if the teardown comes first. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
-  /** Resolves after the boot, with the function that puts a relay between a client and a service. */
+  /** Resolves after the boot, with the function that puts a relay between a client and a service (relays.ts). */
   readonly #relays: Deferred<RelayTo>;
   /** The IP address at which clients reach each service. The map is empty until all services are ready. */
   readonly #hosts = new Map<string, string>();
+  /** The services that have a packet filter, each with the connection to that filter. */
   readonly #endpoints: Endpoint[] = [];
   /** The logs of the services that are not nodes. */
   readonly #serviceLogs = new Map<string, ContainerLog>();
   #docker: Docker | null = null;
   #events: EngineEvents | null = null;
+  /** Minos signals the filters only at the teardown, so an earlier signal means that the engine is shutting down. */
   #isEngineStopping = false;
   /** Aborts the boot. If a service has failed, the reason of the abort is that ClusterError. */
   readonly #bootAbort = new AbortController();
@@ -65,6 +67,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   constructor(private readonly options: ComposeClusterOptions) {
     const { nodes, client } = options.project.roles;
     const { servers = [] } = options.system;
+
+    // The base class needs functions for the clients now, but these can work only after the boot. So they await
+    // promises.
     const running = deferred<{ readonly docker: Docker; readonly started: StartedProject }>();
     const clientContainer = async () => {
       const { docker, started } = await running.promise;
@@ -143,13 +148,16 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     for (const [node, disk] of disks) this.loopDisks.set(node, disk);
 
     const clientCommand = client === undefined ? null : argsOf(client);
+    // The project is completed in three steps. `unfilled` has the run's names and the filters, but its volumes for
+    // private copies of the user's folders are still empty. `filled` has those copies, and `derived` the interceptors.
     const unfilled = deriveProject({
       project,
       identity,
       filter: { image, command: filterCommand() },
       clientCommand,
       hasLoopDisks,
-      // Watching begins before the start, because a node that restarts during the boot may empty this file.
+      // `watchOf` begins to follow the file of the node's assertions. That must happen before the start, because a node
+      // that restarts during the boot may empty the file.
       assertionsFileOf: (node) => this.watchOf(node).assertions.path,
     });
     const filled = await withFilledCopies(unfilled, project, run, { signal, onProgress });
@@ -188,6 +196,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
   }
 
+  /** Connects to the packet filter of each service that has one, and tells the filters each other's addresses. */
   async #connectLinks(docker: Docker, { filters }: StartedProject): Promise<void> {
     const { project, probes = true } = this.options;
     const ends = await allOrFirstError(
@@ -211,6 +220,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
   }
 
+  /** Follows the log of a started service. If the service is a node, also creates its ServiceNode. */
   async #watchService(
     { docker, engine }: RunInEngine,
     name: string,
@@ -220,18 +230,24 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (node === undefined) return this.#followServiceLog(docker, name, inspection.Id);
 
     // The engine cannot remove a limit. So after a fault, a service that had none gets the size of the machine.
-    const { Memory: memory = 0, NanoCpus: cpus = 0 } = inspection.HostConfig;
+    const { Memory: memoryBytes = 0, NanoCpus: nanoCpus = 0 } = inspection.HostConfig;
+    const limits = {
+      memoryMb: Math.floor((memoryBytes || totalmem()) / megabyte),
+      cpus: nanoCpus / 1e9 || engine.cpus,
+    };
+
     const member = new ServiceNode({
       docker,
       node,
       inspection,
-      limits: { memoryMb: Math.floor((memory || totalmem()) / megabyte), cpus: cpus / 1e9 || engine.cpus },
+      limits,
       graceMs: graceMsOf(this.options.project.model.services[node] ?? {}),
       disk: this.loopDisks.get(node) ?? null,
       data: dataMountsOf(this.options.project, node),
       interceptor: this.interceptors.of(node),
       follower: this.watchOf(node).log,
       emit: (event) => this.emit(event),
+      // A node may exit before any filter gets its signal from the engine, so a "no" must wait a moment.
       isEngineStopping: () => elapse(this.#isEngineStopping ? 0 : engineStopMs).then(() => this.#isEngineStopping),
     });
 
@@ -247,6 +263,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     await log.followStarted(docker, docker.getContainer(id), name);
   }
 
+  /** Returns the path of a service's log. */
   #logOf(name: string): string {
     const node = this.nodes.find((candidate) => candidate === name);
     return node === undefined ? serviceLog(resolve(this.options.directory), name) : this.member(node).log.path;
@@ -266,12 +283,16 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (this.stage === "booting") this.#bootAbort.abort(endedAtBoot(name, exitCode ?? 1, this.#logOf(name), tail));
   }
 
+  /** Aborts the boot if the node's container has ended for good. */
   async #checkBoot(member: ServiceNode): Promise<void> {
     const failure = await member.bootFailure(this.#mayBeJob(member)).catch(() => null);
     if (failure !== null) this.#bootAbort.abort(failure);
   }
 
-  /** Turns the node's restart policy off. If the node turns out to be a job that has ended, reports its exit. */
+  /**
+   * Turns the node's restart policy off. The node may turn out to be a job, a service that does one task and exits with
+   * code 0. If it has ended in that way, this reports the exit, with the evidence that the node never listened.
+   */
   async #takeOver(member: ServiceNode): Promise<void> {
     if (await member.takeOver(this.#mayBeJob(member))) return;
     this.exits.addEvidence((node) => (node === member.node ? { hasListened: false } : {}));
@@ -281,7 +302,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   /** Whether nothing in the file says that the node is a server, so that it may be a job that ends by design. */
   readonly #mayBeJob = ({ node }: ServiceNode): boolean => this.exitsByDesignOf(node).isDeclaredServer === false;
 
-  /** Returns what the file says about the node's exits. `judgeEnd` uses this to decide whether an exit is a crash. */
+  /** Returns what the file says about the node's exits, from which Minos decides whether an exit is a crash. */
   protected override exitsByDesignOf(node: NodeName): Evidence {
     const { model, roles } = this.options.project;
     const service = model.services[node] ?? {};
@@ -312,7 +333,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     return this.#addressOf(name, this.options.system.ports.admin);
   }
 
-  /** `port` is 0 if only a client describes the system. Then the first port of the service applies. */
+  /**
+   * Returns the address of a service's port. `port` is 0 if the system names none, because the user has given only a
+   * client command. Then the first port that the service publishes or exposes applies.
+   */
   #addressOf(name: NodeName, port: number): Address {
     const host = requireBooted(this.#hosts.get(name), `an address for ${name}`);
     return { host, port: port || firstPortOf(this.options.project.model.services[name] ?? {}) };
@@ -323,7 +347,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const { status } = this.clients ?? {};
     if (status === undefined) return super.status(node, signal);
-    // A client may be unable to tell a status before its set-up, which runs only when all nodes are ready.
+    // The user's client may be unable to tell a status before its set-up, which runs only when all nodes are ready. So
+    // during the boot, the health check above is enough.
     if (this.stage === "booting") return { node, ready: true, groups: [] };
     return this.withoutUntrustedLog(await unlessAborted(signal, status(node, signal)));
   }

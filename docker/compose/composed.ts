@@ -42,8 +42,8 @@ export interface ComposeOptions extends ServiceChoice {
   /** The shell command of a client that speaks JSON lines (docs/clients.md). */
   readonly client?: string | undefined;
   /**
-   * A description whose client, status and timing apply; its `launch` is not used. If this is a function, it is called
-   * with the settings that neither the file nor `client` knows.
+   * A description of the system, of which the client, the status and the timing apply, but not `launch`. If this is a
+   * function, it is called with those `settings` that neither the file nor `client` uses.
    */
   readonly system?: SystemDescription | ((settings: Settings) => Promise<SystemDescription>) | undefined;
   /** Variables for the file, and for the client's environment. */
@@ -52,6 +52,7 @@ export interface ComposeOptions extends ServiceChoice {
   readonly isDryRun?: boolean | undefined;
 }
 
+/** The two parts of a test that come from a compose file: the system, and the backend on which it runs. */
 export interface Composed {
   readonly system: System;
   readonly on: Backend;
@@ -71,17 +72,19 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
     );
 
   const project = await readProject(options.file, options, settings);
+  // Secrets in the project and in the client's command are masked in all that Minos writes.
   hideVariables(project.files, project.model, settings);
   hideCommand(client ?? "");
-  const described = client === undefined ? null : await describeProjectClient(project, client, settings, isDryRun);
+  const describedClient =
+    client === undefined ? null : await describeProjectClient(project, client, settings, isDryRun);
 
-  const declared = described?.settings ?? [];
+  const settingsOfClient = describedClient?.settings ?? [];
   // The settings that neither the client nor the file knows can only be meant for the user's system.
-  const unclaimed = await project.unused(Object.keys(settings).filter((key) => !declared.includes(key)));
+  const unclaimed = await project.unused(Object.keys(settings).filter((key) => !settingsOfClient.includes(key)));
   const { system: systemOption } = options;
   const [unknownSetting] = unclaimed;
   if (unknownSetting !== undefined && typeof systemOption !== "function") {
-    const clientSettings = declared.length === 0 ? "no settings" : `only ${either(declared)}`;
+    const clientSettings = settingsOfClient.length === 0 ? "no settings" : `only ${either(settingsOfClient)}`;
     throw new UsageError(
       `--set ${unknownSetting}: ${file} has no such variable, and the client declares ${clientSettings}`,
       `write \${${unknownSetting}} in the file, or add "${unknownSetting}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
@@ -89,30 +92,24 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
   }
 
   const systemSettings = Object.fromEntries(Object.entries(settings).filter(([key]) => unclaimed.includes(key)));
+  // The other settings may be secrets, which Minos must mask in its output.
   for (const [key, value] of Object.entries(settings)) if (!unclaimed.includes(key)) hideSetting(key, value);
   const userSystem = typeof systemOption === "function" ? await systemOption(systemSettings) : systemOption;
-  const base = systemWithClient(userSystem && completeSystem(userSystem), described, name);
+  const base = systemWithClient(userSystem && completeSystem(userSystem), describedClient, name);
 
   const { nodes, allowed, thresholds } = project.roles;
   // A copied folder or an external volume may hold keys already, so the clients then use keys with a prefix.
   const mayHaveOldData = Object.keys(project.copies).length > 0 || allowed.includes("external-volumes");
+  /** Returns the project as it is with these further variables. */
   const projectWith = async (values: Readonly<Record<string, number>>): Promise<Project> =>
     Object.keys(values).length === 0
       ? project
       : readProject(options.file, options, { ...settings, ...mapValues(values, String) });
 
-  // A threshold is a variable whose value the seed draws. One that reaches no service would wrongly count as tested.
-  for (const [variable, [value = 0]] of Object.entries(thresholds)) {
-    const [low, high] = await Promise.all([projectWith({ [variable]: value }), projectWith({ [variable]: value + 1 })]);
-    if (isDeepStrictEqual(low.model, high.model))
-      throw new UsageError(
-        `${file}: x-minos.thresholds: the file has no variable ${variable}`,
-        `use \${${variable}:-DEFAULT}`,
-      );
-  }
+  await assertThresholdsHaveEffect(thresholds, projectWith, file);
 
   const system = adaptToProject(mayHaveOldData ? withKeyPrefix(base) : base, project, settings);
-  assertAdminActionsFit(described?.admin_actions, system, project.roles);
+  assertAdminActionsFit(describedClient?.admin_actions, system, project.roles);
   return {
     system,
     on: {
@@ -126,7 +123,31 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
   };
 }
 
-/** Throws UsageError if no node could be asked for one of the client's admin actions, which would then test nothing. */
+/**
+ * A "threshold" is a variable of the file, such as the number of writes between snapshots, whose value each run draws
+ * from a list. If the variable reached no service, its values would wrongly count as tested. So this throws UsageError
+ * unless two different values give different projects.
+ */
+async function assertThresholdsHaveEffect(
+  thresholds: Roles["thresholds"],
+  projectWith: (values: Readonly<Record<string, number>>) => Promise<Project>,
+  file: string,
+): Promise<void> {
+  for (const [variable, [value = 0]] of Object.entries(thresholds)) {
+    const [low, high] = await Promise.all([projectWith({ [variable]: value }), projectWith({ [variable]: value + 1 })]);
+    if (isDeepStrictEqual(low.model, high.model))
+      throw new UsageError(
+        `${file}: x-minos.thresholds: the file has no variable ${variable}`,
+        `use \${${variable}:-DEFAULT}`,
+      );
+  }
+}
+
+/**
+ * Checks the client's "admin actions", the operator's commands that a fault may send to a node, such as a compaction.
+ * Throws UsageError if an action names unknown nodes, names only a part of a tier (see `tiersOf`), or needs a leader
+ * that Minos cannot find.
+ */
 export function assertAdminActionsFit(offered: DescribedClient["admin_actions"], system: System, roles: Roles): void {
   for (const [name, { on, nodes = [] }] of Object.entries(offered ?? {})) {
     const errorPrefix = `the client's admin action ${name}: `;
@@ -145,6 +166,7 @@ export function assertAdminActionsFit(offered: DescribedClient["admin_actions"],
   }
 }
 
+/** Combines the user's description of the system and the client command into one system. Either may be missing. */
 function systemWithClient(userSystem: System | undefined, described: DescribedClient | null, name: string): System {
   if (described !== null)
     return userSystem === undefined ? systemOfClient(name, described) : withClient(userSystem, described);
@@ -160,7 +182,10 @@ export function describeProjectClient(project: Project, command: string, environ
   return withLoneClient(project, command, (start) => describeClient(command, { environment, start }));
 }
 
-/** Returns a time limit of at least 30 s into which three faults of the preset `standard` fit, and so a partition. */
+/**
+ * Returns the default duration of a run: 14 election timeouts and 5 s, rounded up to a multiple of 5 s, and at least
+ * 30 s. That leaves room for three faults of the nemesis `standard`, one of which is a partition.
+ */
 export const defaultTimeLimitMs = (electionTimeoutMs: number): number =>
   Math.max(30_000, 5_000 * Math.ceil((14 * electionTimeoutMs) / 5_000 + 1));
 
@@ -169,6 +194,7 @@ export const defaultTimeLimitMs = (electionTimeoutMs: number): number =>
  * A client library that routes requests itself may discover any of them.
  */
 function withReplicas(servers: readonly NodeName[], { model: { services }, roles }: Project): readonly NodeName[] {
+  // A program is known by its image and the first word of its command, unless that word is an option.
   const programOf = (name: string): string => {
     const { image, entrypoint, command } = services[name] ?? {};
     const [first] = [entrypoint ?? [], command ?? []].flat();
@@ -182,12 +208,24 @@ function withReplicas(servers: readonly NodeName[], { model: { services }, roles
 
 /** Adapts a system to the project: the compose file decides the nodes, and `x-minos` overrides the timing. */
 function adaptToProject(system: System, project: Project, settings: Settings): System {
-  const { nodes, servers, client, recoveryBoundMs, leaseMs, claimsDurability, needsSurvivor, ...times } = project.roles;
-  const { electionTimeoutMs = system.timing.electionTimeoutMs, bootTimeoutMs = system.timing.bootTimeoutMs } = times;
+  const { nodes, servers, client, recoveryBoundMs, leaseMs, claimsDurability, needsSurvivor } = project.roles;
+  const electionTimeoutMs = project.roles.electionTimeoutMs ?? system.timing.electionTimeoutMs;
+  const bootTimeoutMs = project.roles.bootTimeoutMs ?? system.timing.bootTimeoutMs;
   const text = settingsText(Object.entries(settings));
-  const made: System = {
+
+  // Only a client that is a command has `clientsAt`. It knows no groups of replicas, so all nodes form one.
+  const hasCommandClient = system.clientsAt !== undefined;
+  const whySizeIsRefused: System["refuses"] = (count, replication) => {
+    const fitsFile = count === nodes.length && (replication === count || !hasCommandClient);
+    if (fitsFile) return system.refuses(count, replication);
+    return `${project.file} decides the nodes, which form one group: ${nodes.join(", ")}; choose others with --targets`;
+  };
+  // Clients have a packet filter, and so can be cut off, only if they run in a service.
+  const clientFaults = client !== null && hasCommandClient ? [clientPartition(client)] : [];
+
+  const adapted: System = {
     ...system,
-    // The images decide what runs, whichever release of the system this machine has.
+    // The compose file's images decide what runs, so the version of the system on this machine says nothing.
     version: "",
     buildHash: project.hash,
     ...(text === undefined ? {} : { settings: text }),
@@ -195,13 +233,14 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
     routesTo: withReplicas(servers, project),
     crashPatterns: [...system.crashPatterns, ...project.roles.crashPatterns],
     services: tiersOf(project.model, [...nodes, ...servers], project.roles.tiers),
-    // The file decides the settings, so only it can say that they are durable.
+    // The compose file decides how the system is configured, so only its `x-minos` can claim that writes are durable.
     claimsDurability: claimsDurability ?? false,
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),
     clockTolerance: project.roles.clockTolerance ?? system.clockTolerance,
-    // The file decides where the data is.
+    // The compose file decides where the data is, so only its `x-minos` can name the files.
     dataFiles: project.roles.dataFiles,
-    // Only `launch` could apply those of a description. A variable of `--set` keeps its value.
+    // The thresholds of a system's description are dropped, because only its `launch`, which is not used, could apply
+    // them. Of the file's thresholds, those that the user has fixed with `--set` are not drawn.
     thresholds: without(project.roles.thresholds, ...Object.keys(settings)),
     watchThresholds: {},
     upgradeTo: upgradeToImage(system, project),
@@ -214,7 +253,8 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
     },
     defaults: {
       time_limit_ms: defaultTimeLimitMs(electionTimeoutMs),
-      // Three clients of a single server would all hang in the first fault, and seldom meet on a key.
+      // Each server gets three clients, but there are at least nine. With only three, all would hang in the first
+      // fault, and they would seldom use the same key at the same time.
       concurrency: 3 * Math.max(3, servers.length),
       ...system.defaults,
       nodes: nodes.length,
@@ -222,15 +262,11 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
       ...project.roles.promise,
       ...(recoveryBoundMs === undefined ? {} : { recovery_bound_ms: recoveryBoundMs }),
     },
-    faults: [
-      ...(system.faults ?? []),
-      ...(client === null || system.clientsAt === undefined ? [] : [clientPartition(client)]),
-    ],
-    refuses: (count, replication) =>
-      count === nodes.length && (replication === count || system.clientsAt === undefined)
-        ? system.refuses(count, replication)
-        : `${project.file} decides the nodes, which form one group: ${nodes.join(", ")}; choose others with --targets`,
+    faults: [...(system.faults ?? []), ...clientFaults],
+    refuses: whySizeIsRefused,
   };
-  delete made.deterministic;
-  return made;
+
+  // Containers cannot run in Minos' deterministic simulation, even if the system's description could.
+  delete adapted.deterministic;
+  return adapted;
 }

@@ -1,7 +1,8 @@
 // Fills the volumes that file/isolate.ts has put in place of the user's bind mounts.
 //
-// A temporary container copies each path from /from/KEY to /to/KEY, because only root can read all files and keep their
-// owners. The volumes have the run's labels, so they are removed with everything else.
+// A temporary container, which runs as root, makes the copies, because only root can read all files and keep their
+// owners. For the volume with the key KEY in the file, it mounts the user's path at /from/KEY and the volume at
+// /to/KEY. The volumes have the run's labels, so they are removed with everything else.
 import { join } from "node:path";
 import { scriptText } from "../../common/index.js";
 import { ClusterError, requireBooted } from "../../cluster/index.js";
@@ -10,7 +11,10 @@ import { maxCopy, statsOf } from "./file/host-paths.js";
 import { escapeDollars, mapValues, type Model, type Mount } from "./file/model.js";
 import { maxQuotedLines, type Project, type ProgressOptions } from "./file/project.js";
 
-/** Makes the copies that a derived project mounts, and returns the project to start. Rejects with ClusterError. */
+/**
+ * Makes the copies that the run's project (`derived`, from file/derive.ts) mounts, and returns the project to start.
+ * Rejects with ClusterError.
+ */
 export async function withFilledCopies(
   derived: Model,
   project: Project,
@@ -24,30 +28,32 @@ export async function withFilledCopies(
   /** Returns the path within a copy, if the mount shows only that part of it. */
   const subpathOf = ({ source = "", volume }: Mount) => (source in project.copies ? volume?.subpath : undefined);
   const partialMounts = mounts.filter((mount) => subpathOf(mount) !== undefined);
-  const parts = partialMounts.map((mount) => `/to/${mount.source}/${subpathOf(mount)}`);
+  const partPaths = partialMounts.map((mount) => `/to/${mount.source}/${subpathOf(mount)}`);
 
   const { signal = new AbortController().signal } = progress;
   const images = new Images(docker, await readEngine(docker), imageLabelsOf(identity), null, signal);
-  const copy = {
+  const copyService = {
     image: await images.withOnly("copy", ["/bin/sh", "cp", "du", "realpath"]),
     entrypoint: ["/bin/sh", "-c", escapeDollars(scriptText("docker/scripts/copy-binds.sh")), "sh"],
-    command: [String(maxCopy.bytes), ...parts],
+    command: [String(maxCopy.bytes), ...partPaths],
     labels: labelsOf(identity, "volume"),
     network_mode: "none",
     volumes: copies.flatMap(([key, path]) => {
       const to = { type: "volume", source: key, target: `/to/${key}` };
       const from = { type: "bind", source: escapeDollars(path), target: `/from/${key}`, read_only: true };
-      return statsOf(path) === undefined ? to : [from, to];
+      // A path that does not exist is not mounted, and its volume stays empty.
+      return statsOf(path) === undefined ? [to] : [from, to];
     }),
   };
 
   const args = ["run", "--rm", "-T", "--interactive=false", "copy"];
-  const { isOk, errors } = await project.call(args, { ...derived, services: { copy } }, progress);
+  const { isOk, errors } = await project.call(args, { ...derived, services: { copy: copyService } }, progress);
   const legend = copies.map(([key, path]) => `${key} is ${path}`).join(", ");
   const hint = `stop what changes these files meanwhile, or mount them with :ro; ${legend}`;
   if (!isOk) throw new ClusterError("the bind mounts could not be copied", hint, errors.slice(-maxQuotedLines));
 
-  // Before version 26, the engine cannot mount a part of a volume. But it can bind that part's path on this machine.
+  // Before version 26, the engine cannot mount a part of a volume. So such a mount becomes a bind mount of that part's
+  // path on this machine, below the volume's mount point.
   const mountpoints = new Map<string | undefined, string>();
   for (const [key] of copies) {
     const volume = docker.getVolume(requireBooted(derived.volumes?.[key]?.name, key));

@@ -21,7 +21,7 @@ import { describeRoles, type Roles } from "./file/roles.js";
 import { hideVariables } from "./file/secrets.js";
 import { describeProjectClient, type ComposeOptions } from "./composed.js";
 
-/** How long the services are watched after the boot. Jobs end in this time, and slower replicas come up. */
+/** How long the services are watched after the boot. In this time, one-off tasks end and slower replicas come up. */
 const watchMs = 10_000;
 
 /**
@@ -45,19 +45,20 @@ export async function writeRoles(
 
   const isDryRun = client === undefined;
   const described = await describeProjectClient(project, client ?? "", {}, isDryRun);
-  const seen = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
+  const observations = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
     if (!(error instanceof ClusterError) || progress.signal.aborted) throw error;
-    progress.onProgress?.([`the guess rests on the file alone: ${error.message}`, error.hint ?? []].flat().join("; "));
+    const note = `the guess rests on the file alone: ${error.message}`;
+    progress.onProgress?.([note, error.hint ?? []].flat().join("; "));
     return {};
   });
 
-  const roles = project.rolesAfter(seen);
-  writeFileSync(path, rolesFileText(roles, seen), { flag: "wx" });
+  const roles = project.rolesAfter(observations);
+  writeFileSync(path, rolesFileText(roles, observations), { flag: "wx" });
   return [...describeRoles(roles), `wrote    ${path}`];
 }
 
 /**
- * Boots the project, and observes its services. None of them counts as a node, so that any of them may end.
+ * Boots the project, and observes its services. The trial cluster has no nodes, so that no exit counts as a crash.
  * Rejects with ClusterError if the boot fails or an image is missing.
  */
 async function observe(
@@ -70,6 +71,8 @@ async function observe(
   const baseSystem = systemOfClient("init", client);
   const hasClient = client.command !== "";
   const services = without(original.model.services, original.roles.client ?? "");
+
+  // The trial must not pull images, so it fails here if one is missing.
   for (const { image = "" } of Object.values(services).filter(({ build }) => build === undefined))
     await callEngine(`find the image ${image}`, () => docker.getImage(image).inspect());
 
@@ -77,13 +80,16 @@ async function observe(
   const roles = { ...original.roles, nodes: [], servers: [], client: hasClient ? original.roles.client : null };
   const project = { ...original, roles, model: hasClient ? original.model : { ...original.model, services } };
   const nodes = Object.keys(services).map(nodeName);
-  // Not every service answers the client. With `onlyLeaderServes`, the boot ends as soon as one does.
+  // Every service is offered to the client as a server, but not every one will answer. With `onlyLeaderServes`, the
+  // boot ends as soon as one does.
   const timing = { ...baseSystem.timing, bootTimeoutMs: roles.bootTimeoutMs ?? baseSystem.timing.bootTimeoutMs };
-  const { clientsAt, ...plain } = { ...baseSystem, timing, servers: nodes, onlyLeaderServes: true };
+  const { clientsAt, ...withoutClient } = { ...baseSystem, timing, servers: nodes, onlyLeaderServes: true };
+  // A client that routes requests itself may get its answers from any service, so they would show nothing about the
+  // service that it was given. Such a client is not tried.
   const tryClientsAt = hasClient && !client.routes ? clientsAt : undefined;
   const system: typeof baseSystem = tryClientsAt
-    ? { ...plain, clientsAt: (site) => tryClientsAt({ ...site, nodes }) }
-    : plain;
+    ? { ...withoutClient, clientsAt: (site) => tryClientsAt({ ...site, nodes }) }
+    : withoutClient;
 
   // The folder stays after a failure, because the error points to a log in it.
   const run = { runId: `init-${process.pid}`, directory: mkdtempSync(join(tmpdir(), "minos-init-")), replication: 0 };
@@ -112,7 +118,10 @@ async function observe(
 /** Writes an IPv4 address as /proc/net/tcp does: in hexadecimal, with the last byte first. */
 const hexOf = (address: string): string => Buffer.from(address.split(".").map(Number).toReversed()).toString("hex");
 
-/** Reads the sockets of each container. The kernel lists a closed connection for a minute, so short ones show too. */
+/**
+ * Derives the observations from the sockets of each container. The kernel lists a closed connection for a minute, so
+ * short ones show too. `answeringClient` names the services that have answered the user's client.
+ */
 function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, answeringClient: readonly string[]) {
   const sockets = mapValues(states, ({ State }) => (State.Running ? allTcpSockets(State.Pid) : []));
   const listening = mapValues(sockets, (all) =>
@@ -139,19 +148,24 @@ function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, ans
 }
 
 /** Returns the content of compose.minos.yml for these roles. */
-export function rolesFileText({ nodes, servers, client, reasons }: Roles, seen: ObservedServices): string {
+export function rolesFileText({ nodes, servers, client, reasons }: Roles, observations: ObservedServices): string {
   const entry = (name: string): string => {
-    const { ports = [], dials = [], volumes = [] } = seen[name] ?? {};
+    const { ports = [], dials = [], volumes = [] } = observations[name] ?? {};
     const facts = Object.entries({ "listens on": ports, "talks to": dials, "keeps data in": volumes });
     const shown = facts.filter(([, list]) => list.length > 0).map(([verb, list]) => `${verb} ${list.join(", ")}`);
-    return `    - ${JSON.stringify(name)} # ${[reasons.get(name), ...shown].join("; ")}\n`;
+    const comment = [reasons.get(name), ...shown].join("; ");
+    return `    - ${JSON.stringify(name)} # ${comment}\n`;
   };
 
   const withRole = new Set<string | null>([...nodes, ...servers, client]);
-  const alone = [...reasons.keys()].filter((name) => !withRole.has(name));
+  const leftAlone = [...reasons.keys()].filter((name) => !withRole.has(name));
+  const listOf = (names: readonly string[]): string => names.map(entry).join("");
+  // In YAML, a key without entries would be null, and not an empty list.
+  const emptyList = leftAlone.length === 0 ? " []" : "";
+
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
-  serve: # These get clients.\n${servers.map(entry).join("")}
-  nodes: # These get faults.\n${nodes.map(entry).join("")}
-  exclude:${alone.length === 0 ? " []" : ""} # These are left alone, and may end.\n${alone.map(entry).join("")}`;
+  serve: # These get clients.\n${listOf(servers)}
+  nodes: # These get faults.\n${listOf(nodes)}
+  exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;
 }

@@ -1,6 +1,6 @@
 // Puts the interceptor in front of the command of each node's service. The interceptor (cluster/real/interceptor/) is
-// a small program that starts the real command and intercepts its system calls, for crash points and faults of clocks.
-// The folder with that program is mounted into the container, so the image stays unchanged.
+// a small program that starts the real command and intercepts its system calls, to shift its clocks or to kill it at a
+// crash point, such as just before a write. Its folder is mounted into the container, so the image stays unchanged.
 import { ClusterError, interceptorInside, type NodeInterceptor, type NodeName } from "../../cluster/index.js";
 import { effectiveCommand } from "../index.js";
 import { dataDirectoryOf, dataMountsOf } from "./file/data.js";
@@ -25,15 +25,16 @@ export async function behindInterceptors(
     const { image, entrypoint, command, volumes = [] } = service;
     const readCommand = () =>
       effectiveCommand(docker, { Image: image, Entrypoint: entrypoint, Cmd: command }, escapeDollars);
-    // Compose would pull a missing image only at the start.
+    // The command is read from the image. Compose would pull a missing image only at the start, so it is pulled now.
     const pullAndRead = async () => {
       const { isOk, errors } = await project.call(["pull", node], derived, { signal, onProgress });
       if (!isOk) throw new ClusterError(`Docker Compose could not pull ${image}`, null, errors.slice(-maxQuotedLines));
       return readCommand();
     };
 
-    // Many servers switch to another user. The interceptor then needs SYS_PTRACE to read their time-outs from their
-    // memory. Minos adds ("lends") that capability, unless the service shares the processes of another namespace.
+    // To shift a node's clocks, the interceptor reads the time-outs of system calls from the node's memory. Many
+    // servers switch to another user, and then that takes the capability SYS_PTRACE. So Minos adds ("lends") it, unless
+    // the service has it already, or could trace foreign processes with it because it shares their namespace (`pid`).
     const addedCapabilities = [service["cap_add"] ?? []].flat();
     const addsPtrace = /"(?:(?:CAP_)?SYS_PTRACE|ALL)"/i.test(JSON.stringify(addedCapabilities));
     const hasPtrace = service["privileged"] === true || addsPtrace;

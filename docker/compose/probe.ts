@@ -9,6 +9,7 @@ import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import type { ComposeOptions } from "./composed.js";
 
+/** Runs the checks. The keys of the result are the names that the user sees. */
 export const probe = async (options?: ComposeOptions): Promise<Readonly<Record<string, Finding>>> => ({
   program: await findingOf(async () => `Docker Compose ${(await findCompose()).version}`),
   "packet filters": await findingOf(tryFilter),
@@ -47,6 +48,7 @@ async function tryFilter(): Promise<string> {
     );
     const filter = await attachFilter(docker, container, nodeName("a-check"));
     await callEngine("start a filter", (abortSignal) => container.start({ abortSignal }));
+    // Any address will do for this one peer. RFC 5737 reserves this one for examples.
     await filter.request("peers", "192.0.2.1").finally(() => filter.close());
     return "tried in a container: the kernel queues packets for a filter";
   } finally {

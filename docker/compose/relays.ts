@@ -1,4 +1,5 @@
-// Puts a relay (cluster/relay/) between a client and a service, for the faults that break a client's connections.
+// Puts a relay between a client and a service. A relay (cluster/relay/) forwards the connections of one client, and can
+// break them at a chosen request.
 //
 // Minos does not know which port the client dials. So the client gets an IP address that belongs to its relay alone,
 // and the relay covers each port on which the service listens:
@@ -11,8 +12,8 @@ import type { Filter } from "./links/filter.js";
 import type { StartedProject } from "./start.js";
 
 /**
- * Whether a socket listens on 127.x.x.x, where no other container reaches it, as the engine's name server does in each
- * container. The kernel prints the first byte of an address last.
+ * Whether a socket listens on 127.x.x.x, where no other container reaches it. The engine's name server does so in each
+ * container. The kernel prints an address in hexadecimal with its first byte last, and 127 is 7F.
  */
 export const isOnLoopback = ({ localHex }: { readonly localHex: string }): boolean => localHex.endsWith("7F");
 
@@ -39,7 +40,7 @@ export function relaysTo(
     const targets = (ports.get(node) ?? []).map((targetPort) => ({ host, port: targetPort }));
     if (client === null) {
       const relayHost = randomHostIn(`127.${randomInt(1, 256)}`);
-      // The relay must get every port. At a port that it lacks, the client could reach the user's own project.
+      // Failing to get one port is an error, because the client might then reach the user's own project at that port.
       for (const target of targets)
         await relay.listen(target, { ...target, host: relayHost }).catch((error: unknown) => {
           throw new ClusterError(

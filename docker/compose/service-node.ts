@@ -41,10 +41,12 @@ export interface ServiceNodeOptions extends ContainerNodeOptions {
   readonly data: readonly Mount[] | string;
 }
 
+/** The time limit of a health check that names none. This is also Docker's default. */
 const defaultHealthLimitMs = 30_000;
+/** How long a pause waits for a health check that is under way. */
 const checkStartsWithinMs = 2_000;
 /** How long to wait until a restarted node listens on all its ports, and how often to look. */
-const listen = { withinMs: 10_000, pollMs: 50 } as const;
+const portWait = { withinMs: 10_000, pollMs: 50 } as const;
 
 export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements RealNode {
   /** The engine's first description of the current container. An upgrade replaces the container. */
@@ -56,11 +58,12 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
    */
   #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
   #stateBeforePause: "healthy" | "starting" = "healthy";
+  /** The health check that is under way. It resolves to why the node is not ready, or to null. */
   #runningCheck: Promise<string | null> | null = null;
   /** Kills the node when its grace period is over. */
   #killTimer: NodeJS.Timeout | undefined;
-  /** Counts the starts. */
-  #incarnation = 0;
+  /** Counts the starts, so that a health check from before a restart cannot mark the new process as healthy. */
+  #startCount = 0;
   /** The number of sockets on which the node listens when it is up. */
   #expectedPortCount = 0;
 
@@ -71,7 +74,10 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     await this.log.followStarted(docker, this.container(), node);
   }
 
-  /** Returns the boot's failure if the container has ended for good, and otherwise null. A job may end with code 0. */
+  /**
+   * Returns the boot's failure if the container has ended for good, and otherwise null. With `mayBeJob`, the service
+   * may be a job, which does one task and exits, so code 0 is no failure.
+   */
   async bootFailure(mayBeJob: boolean): Promise<SystemFailed | null> {
     const { Running, ExitCode } = (await this.inspect()).State;
     if (Running || (mayBeJob && ExitCode === 0)) return null;
@@ -89,6 +95,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     await this.adopt();
 
     const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
+    // The restart policy has started the container again during the boot, and the log must follow the new process.
     if (StartedAt !== inspection.State.StartedAt) {
       await this.options.follower.beginLife();
       await this.log.followStarted(docker, container, node, StartedAt);
@@ -107,19 +114,21 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   }
 
   /**
-   * Waits until the node listens as before, and returns null, or else its state if that changes meanwhile.
+   * Waits until the node listens on as many ports as before, or until the time is up, and returns null. If the node is
+   * paused or stopped meanwhile, returns a sentence that says so.
    * Without this wait, a node would count as ready at once, and faults that aim at its start would miss it.
    */
   async #whyNotListening(): Promise<string | null> {
-    const giveUpMs = performance.now() + listen.withinMs;
+    const giveUpMs = performance.now() + portWait.withinMs;
     while (this.#state === "starting") {
       const portCount = await this.#countPorts().catch(() => 0);
       if (portCount >= this.#expectedPortCount || performance.now() >= giveUpMs) {
-        // The node may have needed a port only in an earlier role, such as that of the leader.
+        // The node may have needed a port only in an earlier role, such as that of the leader. So if the time ran out,
+        // later starts wait only for the ports that it has now.
         this.#expectedPortCount = Math.min(this.#expectedPortCount, portCount);
         return null;
       }
-      await elapse(listen.pollMs);
+      await elapse(portWait.pollMs);
     }
     return `${this.node} is ${this.#state}`;
   }
@@ -143,12 +152,13 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   override async start(): Promise<void> {
     await super.start();
-    this.#incarnation += 1;
+    this.#startCount += 1;
     this.#state = "starting";
   }
 
   /**
-   * For any signal but SIGKILL, acts like `docker stop`: sends the service's stop signal, and kills after its grace.
+   * Sends SIGKILL, or for any other signal acts like `docker stop`: sends the service's own stop signal, and kills the
+   * node when its grace period is over.
    */
   override async end(signal: string): Promise<void> {
     const { inspection } = this;
@@ -160,7 +170,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     if (this.#state === "stopped") return;
     this.#state = "stopped";
     clearTimeout(this.#killTimer);
-    // A program that is process 1 ignores a signal for which it has no handler.
+    // A program that is process 1 ignores a signal for which it has no handler, so the stop signal may have no effect.
     if (!isKill) this.#killTimer = setTimeout(() => void this.#killAfterGrace(), graceMs).unref();
   }
 
@@ -180,7 +190,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
       this.#state = "paused";
     }
 
-    // A check that is just starting must not freeze with the container.
+    // A health check that is just starting would freeze with the container, so it gets a moment to finish first.
     if (this.#runningCheck !== null) await within(checkStartsWithinMs, this.#runningCheck);
     await super.pause().catch((error: unknown) => {
       if (this.#state === "paused") this.#state = before;
@@ -219,8 +229,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     const { inspection } = this;
     const { docker } = this.options;
     const command = healthCommandOf(inspection);
-    const incarnation = this.#incarnation;
-    const limitMs = (inspection.Config.Healthcheck?.Timeout ?? 0) / 1e6 || defaultHealthLimitMs;
+    const startCountAtBegin = this.#startCount;
+    const timeoutNs = inspection.Config.Healthcheck?.Timeout ?? 0;
+    const limitMs = timeoutNs / 1e6 || defaultHealthLimitMs;
 
     const failure =
       command === null
@@ -229,8 +240,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
             whyUnhealthy(docker, this.container(), command, limited),
           ).catch((error: unknown) => `its health check failed: ${messageOf(error)}`);
 
+    // The pause after a failure keeps the polls of the status from running checks back to back.
     if (failure !== null) await elapse(healthEveryMs);
-    else if (incarnation === this.#incarnation && this.#state === "starting") this.#state = "healthy";
+    else if (startCountAtBegin === this.#startCount && this.#state === "starting") this.#state = "healthy";
     return failure;
   }
 
@@ -258,7 +270,8 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     if (typeof data === "string") throw new ClusterError(data);
 
     const lists = data.map(async ({ target }) => {
-      // The archive of a volume includes all that is mounted inside it.
+      // The engine's archive of a volume includes all that is mounted inside it. Those files are not the node's data,
+      // so they are left out.
       const mountPaths = this.inspection.Mounts.map(({ Destination }) => Destination);
       const otherMounts = mountPaths.filter((path) => !isWithin(target, path));
       const isInVolume = (path: string): boolean =>

@@ -54,11 +54,12 @@ export async function startProject(options: StartOptions): Promise<StartedProjec
     for (const { name, isFilter, inspection } of ready) (isFilter ? filters : services).set(name, inspection);
     return { services, filters };
   } finally {
-    // One failure ends the other waits.
+    // If one service has failed, this ends the waits for the others.
     failed.abort();
   }
 }
 
+/** Starts the services wave by wave. While none can start, waits until another condition of a `depends_on` is met. */
 async function startInOrder(start: StartOptions): Promise<void> {
   const { derived } = start;
   const started = new Set<string>();
@@ -82,7 +83,8 @@ async function startInOrder(start: StartOptions): Promise<void> {
       const container = requireBooted(service, `a container for ${awaited.name}`);
       const goal = awaited.condition === "service_healthy" ? "ready" : "done";
       const wait = waitUntil(start, container, goal).then(() => met.add(keyOf(awaited)));
-      // The wait may fail while Compose starts other services. The race above then reports the failure.
+      // The wait may fail while Compose starts other services, which must not count as an unhandled rejection.
+      // `Promise.race` above reports the failure later.
       wait.catch(() => undefined);
       waits.set(keyOf(awaited), wait);
     }
@@ -99,11 +101,13 @@ async function composeUp(start: StartOptions, services: readonly string[]): Prom
 }
 
 /**
- * Returns the IP address at which clients reach a service. Clients in the service `client` get a network they share.
+ * Returns the IP address at which clients reach a service. If the clients run in the service `client`, this prefers an
+ * address in a network that both services share.
  */
 export function hostOf(name: string, { services, filters }: StartedProject, client: string | null): string {
   const networksOf = (service: string) => {
     const inspection = filters.get(service) ?? services.get(service);
+    // A service that shares the network namespace of another container has the addresses of that container.
     const namespaceOwnerId = /^container:(.*)/.exec(inspection?.HostConfig.NetworkMode ?? "")?.[1];
     const owner = [...filters.values(), ...services.values()].find(({ Id }) => Id === namespaceOwnerId) ?? inspection;
     return owner?.NetworkSettings.Networks ?? {};
@@ -127,8 +131,8 @@ async function containersOf({ docker, identity }: RunInEngine): Promise<readonly
 }
 
 /**
- * Waits until a container is healthy ("ready"), or until a job has ended with code 0 ("done").
- * Such an end also counts as ready, except for servers, filters and the client's service.
+ * Waits until a container runs and is healthy (the goal "ready"), or until it has exited with code 0 (the goal "done").
+ * Such an exit also counts as ready, except for servers, filters and the client's service, which must keep running.
  */
 function waitUntil(
   start: StartOptions,
@@ -140,8 +144,11 @@ function waitUntil(
   const { name, container } = found;
   const isEssential = found.isFilter || name === client || servers.some((server) => server === name);
   const mustRun = goal === "ready" && isEssential;
+  const missedGoal = goal === "ready" ? "was not ready" : "did not end";
+  const late = `${missedGoal} within ${bootTimeoutMs / 1000} s`;
 
   return withLimit(signal, bootTimeoutMs, async (limited) => {
+    // What keeps the container from its goal. This ends the error message if the time runs out.
     let obstacle = goal === "ready" ? "it does not run" : "other services wait for that";
     for (;;) {
       const inspection = await inspectContainer(container, name);
@@ -152,6 +159,7 @@ function waitUntil(
       if (Status === "restarting") obstacle = `it ends again and again (code ${ExitCode})`;
       else if (Status === "running" && goal === "ready") {
         const command = healthCommandOf(inspection);
+        // Without a health check, `command` is null, and a running container is ready.
         const unhealthyReason =
           command && (await whyUnhealthy(docker, container, command, limited).catch(() => obstacle));
         if (unhealthyReason === null) return inspection;
@@ -159,7 +167,6 @@ function waitUntil(
       }
 
       signal.throwIfAborted();
-      const late = `${goal === "ready" ? "was not ready" : "did not end"} within ${bootTimeoutMs / 1000} s`;
       if (limited.aborted) throw await failureOf(start, found, `${late} (x-minos.boot_timeout): ${obstacle}`);
       await elapse(healthEveryMs);
     }
@@ -188,6 +195,7 @@ async function failureOf(
   return new SystemFailed(`${name} ${failure}`, `its log is ${path}`, tail);
 }
 
+/** Returns the error for a service that has exited during the boot. `log` is the path of its log. */
 export function endedAtBoot(name: string, code: number, log: string, tail: readonly string[]): SystemFailed {
   const advice =
     code === 0 ? `if it is a job that ends by design, add --exclude ${name} or list it in x-minos.exclude; ` : "";

@@ -30,7 +30,7 @@ export function unsupportedReasonsOf(
   const firstReason = (reasonFor: (node: string) => string | null): string | null =>
     roles.nodes.map(reasonFor).find((reason) => reason !== null) ?? null;
 
-  const noLinks = firstReason((node) => {
+  const whyNoLinkFaults = firstReason((node) => {
     const { network_mode: mode, networks: joined = {} } = services[node] ?? {};
     if (mode !== undefined)
       return `${node} has no network of its own (network_mode: ${mode}); list it in x-minos.exclude`;
@@ -44,13 +44,21 @@ export function unsupportedReasonsOf(
     return typeof mounts === "string" ? mounts : null;
   };
 
-  // A whole tier may do without data, as gateways do. A power cut only kills such a node, and shows nothing about it.
+  // A power cut needs a data volume. But all nodes of a tier (services that do the same job, such as gateways) may do
+  // without data, and a power cut then only kills them. So a node needs data if another node of its tier has some, or
+  // if no node has any.
   const nodesWithData = roles.nodes.filter((node) => whyNoData(node) === null);
   const tiersWithData = new Set(nodesWithData.map((node) => system.services?.[node]));
   const needsData = (node: string): boolean => tiersWithData.size === 0 || tiersWithData.has(system.services?.[node]);
 
+  // A node that is removed from the membership can be added again only if its process keeps serving.
+  const whyNoRejoin =
+    system.membership?.removedNode === "serves"
+      ? null
+      : "a removed node needs another command to join again, and the compose file decides its command";
+
   return {
-    ...sameReasonFor([...capabilityNames.filter(needsLinks), "packet-loss"], noLinks),
+    ...sameReasonFor([...capabilityNames.filter(needsLinks), "packet-loss"], whyNoLinkFaults),
     ...sameReasonFor(
       ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close"],
       "it needs a proxy, and the services of a compose file talk directly",
@@ -60,11 +68,7 @@ export function unsupportedReasonsOf(
       noFiles,
     ),
     "damage-file": firstReason(whyNoData),
-    "change-members":
-      unsupportedBySystem(system)["change-members"] ??
-      (system.membership?.removedNode === "serves"
-        ? null
-        : "a removed node needs another command to join again, and the compose file decides its command"),
+    "change-members": unsupportedBySystem(system)["change-members"] ?? whyNoRejoin,
     "cpu-quota": firstReason((node) =>
       services[node]?.["cpu_quota"] === undefined ? null : `${node} has its own cpu_quota`,
     ),

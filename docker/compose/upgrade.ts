@@ -3,12 +3,12 @@
 import { UsageError } from "../../common/index.js";
 import { ClusterError, requireBooted, RealVersions, type NodeName, type System } from "../../cluster/index.js";
 import { callEngine, inspectContainer, type Images } from "../index.js";
-import { mapValues, without, type Model } from "./file/model.js";
+import { mapValues, without, type Model, type Service } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import type { ServiceNode } from "./service-node.js";
 import type { StartOptions } from "./start.js";
 
-/** Returns the `upgradeTo` of a compose file's system, for which each step of an upgrade is the name of an image. */
+/** Returns the `upgradeTo` of a compose file's system. A "step" is one version to upgrade to, and here an image. */
 export const upgradeToImage =
   (system: System, { model, roles }: Pick<Project, "model" | "roles">): NonNullable<System["upgradeTo"]> =>
   (image) => {
@@ -17,22 +17,33 @@ export const upgradeToImage =
         `the nodes have different images: ${roles.nodes.join(", ")}`,
         "name the services of one image with --targets",
       );
-    const unknown = system.runningVersion === undefined ? "the version of the program in it, nor " : "";
+    const alsoUnknown = system.runningVersion === undefined ? "the version of the program in it, nor " : "";
     return {
       version: image,
       launch: (context) => system.launch(context),
-      warning: `Minos confirms the image of each node. It does not know ${unknown}whether the system supports this upgrade.`,
+      warning: `Minos confirms the image of each node. It does not know ${alsoUnknown}whether the system supports this upgrade.`,
     };
   };
 
+/** Returns the service with another image, and without a restart policy, because that would hide a crash. */
+const withImage = (service: Service, image: string): Service => ({
+  ...without(service, "build"),
+  image,
+  pull_policy: "never",
+  restart: "no",
+  deploy: without(service.deploy ?? {}, "restart_policy"),
+});
+
 interface UpgradeContext extends Pick<StartOptions, "docker" | "project"> {
   readonly images: Pick<Images, "pull">;
-  /** The project of the run, without interceptors. */
+  /** The project of the run, with its private copies of folders (copies.ts), but without interceptors. */
   readonly filled: Model;
+  /** Adds the interceptors of system calls to a project (interceptors.ts). */
   readonly withInterceptors: (model: Model) => Promise<Model>;
   readonly member: (node: NodeName) => ServiceNode;
 }
 
+/** Upgrades the nodes of a compose file, and finds out which version each of them runs. */
 export class ServiceVersions extends RealVersions {
   #context: UpgradeContext | null = null;
   /** The name and the project of each step, by the id of its image, because a tag may move. */
@@ -52,17 +63,9 @@ export class ServiceVersions extends RealVersions {
       if (sameImage !== undefined)
         throw new UsageError(`--upgrade-to: ${sameImage.image} and ${image} are the same image`);
 
-      // A restart policy would hide a crash.
+      const isNode = (name: string): boolean => this.cluster.nodes.some((node) => node === name);
       const services = mapValues(filled.services, (service, name) =>
-        this.cluster.nodes.some((node) => node === name)
-          ? {
-              ...without(service, "build"),
-              image,
-              pull_policy: "never",
-              restart: "no",
-              deploy: without(service.deploy ?? {}, "restart_policy"),
-            }
-          : service,
+        isNode(name) ? withImage(service, image) : service,
       );
       this.#steps.set(Id, { image, model: await withInterceptors({ ...filled, services }) });
     }
@@ -72,7 +75,8 @@ export class ServiceVersions extends RealVersions {
     if (this.steps.length === 0) return;
     const { member } = requireBooted(this.#context, "images");
 
-    // A mount below /dev holds no data. The file for assertions is mounted there.
+    // A node needs a mount that outlasts its container. Mounts below /dev do not count, because they hold no data, but
+    // only such files as the one to which Minos lets nodes write their assertions.
     const lastingMountsOf = (node: NodeName) =>
       member(node).inspection.Mounts.filter(({ RW, Type }) => RW && Type !== "tmpfs");
     const nodeWithoutVolume = this.cluster.nodes.find((node) =>
@@ -104,7 +108,10 @@ export class ServiceVersions extends RealVersions {
     });
   }
 
-  /** Returns the image that a node really runs, or a text that equals no step if the upgrade has had no effect. */
+  /**
+   * Returns the name of the image that a node really runs. If the upgrade has had no effect, returns a text that
+   * differs from the name of every step, so that the upgrade is not confirmed.
+   */
   protected override async read(node: NodeName, signal: AbortSignal): Promise<string> {
     const { Image, Config, State } = await inspectContainer(
       requireBooted(this.#context, "images").member(node).container(),
@@ -112,6 +119,8 @@ export class ServiceVersions extends RealVersions {
     );
     if (!State.Running) throw new ClusterError(`${node} does not run`);
 
+    // `Image` is the id of the container's image, and `Config.Image` its name. If the name is that of a step but the id
+    // is not, the tag has moved to another image, and the id is returned.
     const hasTagMoved = this.steps.some(({ version }) => version === Config.Image);
     const image = this.#steps.get(Image)?.image ?? (hasTagMoved ? Image : Config.Image);
     if (this.options.system.runningVersion === undefined) return image;

@@ -1,8 +1,8 @@
 #!/bin/sh
 # copy-binds.sh MAX_BYTES PART...
-# Copies each /from/NAME into the volume /to/NAME, with its owners, modes and links. A single file is named `file`
-# there.
-# Each PART is a path below /to that a service mounts on its own. docker/compose/copies.ts runs this script as root.
+# Copies each /from/NAME into the volume /to/NAME, with its owners, modes and links. If /from/NAME is a single file, its
+# copy is /to/NAME/file. Each PART is a path within a copy that a service mounts by itself, without the rest of the
+# copy. docker/compose/copies.ts runs this script as root.
 set -eu
 max_bytes=$1
 shift
@@ -16,7 +16,7 @@ for from in /from/*; do
   if [ -d "$from" ]; then cp -aT "$from" "/to/$name"; else cp -a "$from" "/to/$name/file"; fi
 done
 
-# The engine mounts these parts, and would follow a link among them out of the copy.
+# The engine would follow a link in the path of a PART, perhaps out of the copy. So such a path is refused.
 for part; do
   [ "$(realpath -m "$part")" = "$part" ] || { echo "${part#/to/} is behind a link; mount the link's target" >&2; exit 1; }
 done

@@ -9,7 +9,8 @@
 # A request on stdin is a line `ID NAME FIELD...`, and its answer on stdout is a line `ID FIELD...`:
 #   peers IP,IP IP ...      numbers the peers from 0, and gives the addresses of each ("-" for the service itself)
 #   set PEER MODE ACKS DELAY_MS JITTER_MS LOSS_PERCENT
-#                           sets the faults of the link from a peer. ACKS is 1 if empty segments pass a cut. MODE is:
+#                           sets the faults of the link from the peer with the number PEER. ACKS is 1 if TCP segments
+#                           that only acknowledge may pass a cut. MODE is:
 #                             pass    packets arrive, after the delay
 #                             reset   connections are reset, and new ones are refused
 #                             drop    packets vanish
@@ -38,7 +39,8 @@ my $OUR_RESET_ID = 0x4d69;
 # The limit of held packets. The kernel searches its queue from the oldest packet, so a long one slows all links.
 my $MAX_HELD = 8192;
 
-# A peer is a hash with the faults of its link, its counters, and in `held` its delayed packets, oldest first.
+# A peer is a hash with the faults of its link (mode, acks, delay_s, jitter_s, loss), with its counters, and in `held`
+# its delayed packets, oldest first. In names, "our" means the service, and "their" means the peer.
 my (@peers, %peer_by_address);
 # A flow is a TCP connection. Its key packs the remote and the local address, and then the two ports. Its fields are:
 #   expected       the next sequence number that the service expects
@@ -52,6 +54,7 @@ my %flows;
 my $max_flows = 1000;
 # The socket and the deadline of each `dial` that is under way, by the id of the request.
 my %dials;
+# The number of packets that all peers hold, and the text from stdin that is not yet a whole line.
 my ($held_count, $input);
 
 $0 = "minos-filter";
@@ -120,7 +123,8 @@ sub send_reset {
   send $raw, $ip_header . $tcp, $DONTWAIT, socket_address($to, 0);
 }
 
-# Resets both ends of a flow. If a sequence number is a little off, that end answers, and the other end then resets it.
+# Resets both ends of a flow. An end accepts a reset only with the exact sequence number. If the number is a little off,
+# that end sends an acknowledgement (RFC 5961), to which the other end, having closed, answers with an exact reset.
 sub end_flow {
   my ($key) = @_;
   my $flow = $flows{$key};
@@ -158,11 +162,12 @@ sub lose {
   verdict($NF_DROP, $id);
 }
 
-# Lets a packet pass. `$end` is the sequence number that follows it.
+# Lets a packet pass. `$end` is the TCP sequence number that follows the packet's last byte.
 sub deliver {
   my ($peer, $id, $bytes, $flow, $end) = @_;
   $peer->{delivered} += $bytes;
-  # Only a segment with new bytes counts. An empty one may follow lost bytes, and a reset needs the exact number.
+  # A reset needs the exact sequence number that the service expects. Only a segment with new bytes advances it, because
+  # the number in an empty segment may lie beyond bytes that were lost. Sequence numbers wrap around at 2**32.
   $flow->{expected} = $end if $flow && $bytes && ($end - $flow->{expected}) % 2**32 < 2**31;
   verdict($NF_ACCEPT, $id);
 }
@@ -222,7 +227,8 @@ sub handle_packet {
   }
 
   if ($mode ne "pass") {
-    # A cut of one direction lets acknowledgements pass, because TCP could not use the other direction without them.
+    # A cut of one direction lets bare acknowledgements pass, because TCP could not use the other direction without
+    # them.
     my $is_empty = $bytes == 0 && ($flags & ($ACK | $FIN | $RST)) == $ACK;
     my $must_be_reset = $mode eq "reset" && $flow && $flow->{is_theirs};
     return deliver($peer, @packet) if $is_empty && $peer->{acks} && !$must_be_reset;
@@ -247,6 +253,7 @@ sub handle_packet {
   push @{$peer->{held}}, [now() + $peer->{delay_s} + $peer->{jitter_s} * (rand(2) - 1), @packet];
 }
 
+# Handles the request `peers`. From now on, only the packets of these peers are queued.
 sub set_peers {
   for my $addresses (@_) {
     my $peer = { mode => "pass", held => [] };
@@ -259,6 +266,7 @@ sub set_peers {
   change_rule("-D", @from_anybody);
 }
 
+# Handles the request `set`.
 sub set_faults {
   my ($index, $mode, $acks, $delay_ms, $jitter_ms, $loss) = @_;
   my $peer = $peers[$index];
@@ -273,7 +281,8 @@ sub set_faults {
   return if $mode eq $previous_mode;
 
   for my $key (flows_of($peer)) {
-    # As with a proxy, no connection goes on after it has lost bytes. TCP would also wait long before it resends.
+    # A connection that has lost bytes is reset when the mode changes, as it would be with a proxy. Otherwise TCP would
+    # wait long before it resends, and the healed link would still look cut.
     my $has_lost = delete $flows{$key}{has_lost};
     end_flow($key) if $has_lost || $mode eq "reset" && $flows{$key}{is_theirs};
   }
@@ -281,7 +290,8 @@ sub set_faults {
 
 # Returns the counters of each peer.
 sub count {
-  # A reset may have missed. Repeat it for each flow that is still open, as long as its link is in the mode `reset`.
+  # A reset has no effect if its sequence number was wrong. So it is repeated for each flow that is still open, as long
+  # as its link is in the mode `reset`.
   my @ending = grep { $flows{$_}{is_ending} } keys %flows;
   forget_closed() if @ending;
   for my $key (grep { $flows{$_} } @ending) {
@@ -300,6 +310,7 @@ sub count {
   return map { join ",", map 0 + $_, @$_{qw(offered delivered lost open accepted packets dropped)} } @peers;
 }
 
+# Handles the request `redirect`.
 sub redirect {
   my ($from, $to, @port_pairs) = @_;
   # Called as iptables-nft-restore, the program iptables-nft takes all rules at once from its input.
@@ -388,7 +399,7 @@ while (1) {
   read_queue() if vec($readable, fileno $queue, 1);
   forget_closed() if keys %flows > $max_flows;
 
-  # The probes and the connections of other filters have done their job by arriving.
+  # Probes and connections from other filters only had to arrive, so they are discarded.
   recv $probes, my $probe, 16, 0 if vec($readable, fileno $probes, 1);
   accept my $caller, $listener if vec($readable, fileno $listener, 1);
   close $caller if $caller;

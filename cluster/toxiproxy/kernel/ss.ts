@@ -18,8 +18,9 @@ export interface TcpSocket {
   /** Bytes that came in, whether or not the program has read them. The peer's FIN is not counted. */
   readonly receivedBytes: number;
   /**
-   * Bytes sent, without retransmissions. Acknowledged bytes would lag by 40 ms or more.
-   * Kernels before 4.19 report only acknowledged bytes, and count a dialled socket's SYN as one.
+   * The bytes that were sent, without retransmissions. The count of acknowledged bytes would lag by 40 ms or more, so
+   * it is used only on kernels before 4.19, which report nothing else. There, a dialled socket's SYN counts as one
+   * byte.
    */
   readonly sentBytes: number;
 }
@@ -61,7 +62,8 @@ function parseLine(line: string): TcpSocket | null {
   const field = (name: keyof typeof fieldPatterns): string | null => fieldPatterns[name].exec(line)?.[1] ?? null;
   const count = (name: keyof typeof fieldPatterns): number => Number(field(name) ?? 0);
   const cookie = field("sk");
-  // `ss` omits `bytes_sent` when it is 0. Then at most the SYN has been acknowledged. Otherwise the kernel is too old.
+  // `ss` omits `bytes_sent` if it is 0, or if the kernel is too old to report it. In the first case, at most the SYN
+  // has been acknowledged. In the second case, `sent` is null, and the acknowledged bytes are used.
   const sent = field("bytes_sent") ?? (count("bytes_acked") <= 1 ? "0" : null);
   return {
     id: cookie === null ? `${localText}-${peerText}` : `sk:${cookie}`,
@@ -85,6 +87,7 @@ export function parseSs(text: string): readonly TcpSocket[] {
 
 /** The bytes that have passed one socket of a connection so far, by the direction in which they travel. */
 export interface SideBytes {
+  /** Whether the socket is established, and not closing. */
   readonly open: boolean;
   /** On an accepted socket, the bytes offered by the dialling node. On a dialled one, those delivered to the target. */
   readonly upstreamBytes: number;
@@ -109,10 +112,13 @@ export interface Sides {
   readonly dialled: readonly DialledSide[];
 }
 
+/** The hosts with which a socket listens on all addresses. */
 const wildcards: ReadonlySet<string> = new Set(["0.0.0.0", "::", ""]);
 const looksLikeIp = (host: string): boolean => /^[0-9.]+$/.test(host) || host.includes(":");
 
-/** Whether a socket's end is at an address. A host name matches any host. */
+/**
+ * Whether one end of a socket is at `address`. An address with a host name, which is not resolved, matches any host.
+ */
 function matchesAddress(address: Address, host: string, port: number): boolean {
   if (address.port !== port) return false;
   return address.host === host || wildcards.has(address.host) || !looksLikeIp(address.host);
@@ -124,8 +130,9 @@ export function targetOf(proxy: MeshProxy): string {
 }
 
 /**
- * Classifies a real Toxiproxy's sockets. An accepted socket's address identifies its proxy. A
- * dialled one identifies only its target, because all proxies to a node dial the same address.
+ * Sorts a real Toxiproxy's sockets into accepted and dialled ones, and ignores those that belong to no link. The local
+ * address of an accepted socket identifies its proxy. A dialled socket shows only its target, because all proxies that
+ * lead to a node dial the same address.
  */
 export function classifySockets(view: MeshView, sockets: readonly TcpSocket[]): Sides {
   const accepted: AcceptedSide[] = [];

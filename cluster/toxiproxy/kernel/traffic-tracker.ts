@@ -14,6 +14,9 @@
 // A pair lasts until it breaks rule 1, or stays unequal for many samples with traffic. The counts of a connection
 // without a mate are estimates, marked `conservation-bound`. They come from the sums over all unpaired sockets of the
 // target, on the assumption that streams without a fault deliver everything.
+//
+// A "stream" is one direction of a connection: "upstream" towards the target, or "downstream" back from it. A stream is
+// "offered" the bytes that reach Toxiproxy, and "delivers" those that Toxiproxy passes on.
 import { linksIn, proxiesOf, type MeshView } from "../counter-source.js";
 import type { Certainty, LinkCounters, MeshProxy, Stream } from "../types.js";
 import { targetOf, type AcceptedSide, type DialledSide, type Sides, type SideBytes } from "./ss.js";
@@ -29,6 +32,7 @@ class ObservedSide<T extends SideBytes> {
   before = noBytes;
   /** Whether the latest sample had this socket. */
   present = true;
+  /** Whether the latest sample is the first that had this socket. */
   isNew = true;
 
   constructor(public now: T) {}
@@ -39,16 +43,28 @@ interface Totals {
   delivered: number;
 }
 
+/** A dialled socket that has been the only match of a connection in the latest samples. */
+interface LikelyMate {
+  readonly id: string;
+  /** The socket's two byte counts in the latest sample, as one text. */
+  readonly counts: string;
+  /** The number of consecutive samples in which the socket has matched. */
+  readonly samples: number;
+  /** Whether its counts have changed during those samples. */
+  readonly moved: boolean;
+}
+
 /** A connection, as known by its accepted socket. */
 class Connection extends ObservedSide<AcceptedSide> {
+  /** The dialled socket of the same connection, or null while that is unknown. */
   mate: ObservedSide<DialledSide> | null = null;
   /** The ids of the dialled sockets that rule 1 has ruled out. */
   readonly impossible = new Set<string>();
-  /** The likely mate by rule 2: its last counts as text, the samples in which it fitted, and whether bytes moved. */
-  likelyMate: { readonly id: string; readonly signature: string; samples: number; moved: boolean } | null = null;
+  /** The candidate for a mate by rule 2, until it has matched in enough samples. */
+  likelyMate: LikelyMate | null = null;
   /** The id of the likely mate by rule 3, until the next sample decides. */
   bornWith: string | null = null;
-  /** Samples with traffic since the mates were last seen equal. */
+  /** The number of samples with traffic since this socket and its mate last had equal counts. */
   misses = 0;
   readonly upstream: Totals = { offered: 0, delivered: 0 };
   readonly downstream: Totals = { offered: 0, delivered: 0 };
@@ -64,15 +80,15 @@ class Connection extends ObservedSide<AcceptedSide> {
 /** The connections to one target that have no mate, with regard to one of their two streams. */
 interface Unpaired {
   /** The connections on which a fault acts on that stream. */
-  readonly cut: readonly Connection[];
+  readonly faulty: readonly Connection[];
   /** The connections on which that stream passes freely. */
-  readonly uncut: readonly Connection[];
+  readonly faultless: readonly Connection[];
 }
 
 const noBytes: SideBytes = { open: false, upstreamBytes: 0, downstreamBytes: 0 };
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
 
-/** Gives a socket a new key when a later socket has got its id, because both had the same addresses. */
+/** A later socket with the same addresses may get the id of a closed one. This number gives the old one a new key. */
 let reusedIdCount = 0;
 
 /** Adds a sample's sockets to the known ones, and marks missing sockets as absent. */
@@ -81,10 +97,10 @@ function mergeSample<T extends AcceptedSide | DialledSide, S extends ObservedSid
   sample: readonly T[],
   create: (side: T) => S,
 ): void {
-  for (const seen of sides.values()) {
-    seen.present = false;
-    seen.isNew = false;
-    seen.before = seen.now;
+  for (const side of sides.values()) {
+    side.present = false;
+    side.isNew = false;
+    side.before = side.now;
   }
 
   for (const side of sample) {
@@ -92,7 +108,8 @@ function mergeSample<T extends AcceptedSide | DialledSide, S extends ObservedSid
     const hasFallen =
       known !== undefined &&
       (side.upstreamBytes < known.now.upstreamBytes || side.downstreamBytes < known.now.downstreamBytes);
-    // A closing socket may lose unacknowledged bytes. But if the count of an open socket falls, it is a new socket.
+    // The count of a closing socket may fall, because it discards unacknowledged bytes. But if the count of an open
+    // socket falls, a new socket has got the id of a closed one, which is then kept under another key.
     if (known !== undefined && hasFallen && side.open) {
       sides.delete(side.id);
       reusedIdCount += 1;
@@ -107,12 +124,17 @@ function mergeSample<T extends AcceptedSide | DialledSide, S extends ObservedSid
 }
 
 export class TrafficTracker {
+  /** The connections, by the id of their accepted socket. */
   private readonly connections = new Map<string, Connection>();
+  /** The dialled sockets, by their id. */
   private readonly dialled = new Map<string, ObservedSide<DialledSide>>();
   /** The totals of closed connections, by link. */
   private readonly closed = new Map<string, Totals>();
-  /** The greatest totals reported, by link. They never fall, even if an estimate was too high. */
+  /**
+   * The highest totals that were reported, by link. A report never falls below them, even if an estimate was too high.
+   */
   private readonly reported = new Map<string, Totals>();
+  /** The number of connections that each proxy has accepted, by the proxy's name. */
   private readonly acceptedByProxy = new Map<string, number>();
 
   /** Updates the pairs and the totals with one sample. */
@@ -164,9 +186,9 @@ export class TrafficTracker {
   /** Applies rule 1, also to existing pairs. */
   private ruleOut(): void {
     for (const connection of this.connections.values()) {
-      for (const side of connection.mate === null
-        ? this.unpairedDialled(targetOf(connection.proxy))
-        : [connection.mate]) {
+      const { mate, proxy } = connection;
+      const candidates = mate === null ? this.unpairedDialled(targetOf(proxy)) : [mate];
+      for (const side of candidates) {
         const isConserved =
           side.before.upstreamBytes <= connection.now.upstreamBytes &&
           connection.before.downstreamBytes <= side.now.downstreamBytes;
@@ -184,7 +206,7 @@ export class TrafficTracker {
     connection.misses = 0;
   }
 
-  /** Dissolves pairs whose counts have long differed on untouched streams. */
+  /** Dissolves the pairs whose counts have long differed on a stream without a fault, where they should be equal. */
   private unpairMismatches(view: MeshView): void {
     for (const connection of this.connections.values()) {
       const { mate, proxy, now, before } = connection;
@@ -203,15 +225,15 @@ export class TrafficTracker {
 
   /** Applies rule 3. The pair is made one sample after the birth, if no socket has appeared or vanished meanwhile. */
   private pairByBirth(target: string, balancedBefore: boolean): void {
-    const waiting = this.unpaired(target);
-    const spareSockets = this.unpairedDialled(target);
-    const newborn = waiting.filter(({ isNew }) => isNew);
-    const newbornDialled = spareSockets.filter(({ isNew }) => isNew);
+    const unpaired = this.unpaired(target);
+    const unpairedDialled = this.unpairedDialled(target);
+    const newborn = unpaired.filter(({ isNew }) => isNew);
+    const newbornDialled = unpairedDialled.filter(({ isNew }) => isNew);
     const balanced = this.isBalanced(target);
 
-    for (const connection of waiting) {
+    for (const connection of unpaired) {
       if (connection.bornWith === null) continue;
-      const mate = spareSockets.find(({ now }) => now.id === connection.bornWith);
+      const mate = unpairedDialled.find(({ now }) => now.id === connection.bornWith);
       connection.bornWith = null;
       if (mate === undefined || !balanced || newborn.length + newbornDialled.length > 0) continue;
       if (!connection.impossible.has(mate.now.id)) this.pair(connection, mate);
@@ -225,34 +247,35 @@ export class TrafficTracker {
 
   /** Applies rule 2. */
   private pairByEquality(view: MeshView, target: string): void {
-    const waiting = this.unpaired(target);
-    const spareSockets = this.unpairedDialled(target).filter(({ present }) => present);
+    const unpaired = this.unpaired(target);
+    const unpairedDialled = this.unpairedDialled(target).filter(({ present }) => present);
     const possibleMates = new Map(
-      waiting.map((connection) => [connection, spareSockets.filter((side) => couldBePair(view, connection, side))]),
+      unpaired.map((connection) => [connection, unpairedDialled.filter((side) => couldBePair(view, connection, side))]),
     );
     const countMatchingConnections = (side: ObservedSide<DialledSide>): number =>
-      waiting.filter((connection) => possibleMates.get(connection)?.includes(side)).length;
+      unpaired.filter((connection) => possibleMates.get(connection)?.includes(side)).length;
 
-    for (const connection of waiting) {
+    for (const connection of unpaired) {
       const { name } = connection.proxy;
-      const [only, ...others] = possibleMates.get(connection) ?? [];
+      const [candidate, ...others] = possibleMates.get(connection) ?? [];
       const passes = view.passes(name, "upstream") || view.passes(name, "downstream");
-      const isUniqueMatch = only !== undefined && others.length === 0 && countMatchingConnections(only) === 1;
+      const isUniqueMatch = candidate !== undefined && others.length === 0 && countMatchingConnections(candidate) === 1;
       if (!isUniqueMatch || !passes || !connection.present) {
         connection.likelyMate = null;
         continue;
       }
 
-      const signature = `${only.now.upstreamBytes}/${only.now.downstreamBytes}`;
+      const counts = `${candidate.now.upstreamBytes}/${candidate.now.downstreamBytes}`;
       const { likelyMate } = connection;
-      if (likelyMate === null || likelyMate.id !== only.now.id) {
-        connection.likelyMate = { id: only.now.id, signature, samples: 1, moved: false };
+      if (likelyMate === null || likelyMate.id !== candidate.now.id) {
+        connection.likelyMate = { id: candidate.now.id, counts, samples: 1, moved: false };
         continue;
       }
 
-      const moved = likelyMate.moved || likelyMate.signature !== signature;
-      connection.likelyMate = { id: likelyMate.id, signature, samples: likelyMate.samples + 1, moved };
-      if (connection.likelyMate.samples >= (moved ? samplesToPair - 1 : samplesToPair)) this.pair(connection, only);
+      const moved = likelyMate.moved || likelyMate.counts !== counts;
+      connection.likelyMate = { id: likelyMate.id, counts, samples: likelyMate.samples + 1, moved };
+      if (connection.likelyMate.samples >= (moved ? samplesToPair - 1 : samplesToPair))
+        this.pair(connection, candidate);
     }
   }
 
@@ -261,59 +284,67 @@ export class TrafficTracker {
     for (const connection of this.connections.values()) {
       const { mate, now, upstream, downstream } = connection;
       if (mate === null || targetOf(connection.proxy) !== target) continue;
-      // A sample is not atomic: the delivering socket may be read later and show more bytes. Those
-      // were offered too.
+      // A sample is not atomic, so the delivering socket may be read later and show more bytes than the other one.
+      // Whatever was delivered has also been offered, so the offered bytes are the higher of the two counts.
       raiseTotals(upstream, Math.max(now.upstreamBytes, mate.now.upstreamBytes), mate.now.upstreamBytes);
       raiseTotals(downstream, Math.max(mate.now.downstreamBytes, now.downstreamBytes), now.downstreamBytes);
     }
 
-    const waiting = this.unpaired(target);
-    const spareSockets = this.unpairedDialled(target).filter(({ present }) => present);
+    const unpaired = this.unpaired(target);
+    const unpairedDialled = this.unpairedDialled(target).filter(({ present }) => present);
     const unpairedOn = (stream: Stream): Unpaired => ({
-      cut: waiting.filter((connection) => !view.passes(connection.proxy.name, stream)),
-      uncut: waiting.filter((connection) => view.passes(connection.proxy.name, stream)),
+      faulty: unpaired.filter((connection) => !view.passes(connection.proxy.name, stream)),
+      faultless: unpaired.filter((connection) => view.passes(connection.proxy.name, stream)),
     });
-    this.estimateUpstream(unpairedOn("upstream"), spareSockets);
-    this.estimateDownstream(unpairedOn("downstream"), spareSockets);
+    this.estimateUpstream(unpairedOn("upstream"), unpairedDialled);
+    this.estimateDownstream(unpairedOn("downstream"), unpairedDialled);
   }
 
   /**
-   * Estimates the delivered upstream bytes; the offered ones are known.
-   * Bytes that reached the target beyond the offer of all uncut streams came through cut ones. We
-   * cannot know which, so they count for each.
+   * Estimates the delivered upstream bytes of unpaired connections. Their offered bytes are known from their sockets.
+   * A stream without a fault is assumed to deliver all. If the target has received more than that, the excess must have
+   * come through streams with a fault. It is unknown through which, so the excess counts for each of them.
    */
-  private estimateUpstream({ cut, uncut }: Unpaired, spareSockets: readonly ObservedSide<DialledSide>[]): void {
-    for (const { upstream, now } of uncut) raiseTotals(upstream, now.upstreamBytes, now.upstreamBytes);
-    const delivered = sum(spareSockets.map(({ before }) => before.upstreamBytes));
-    const excess =
-      delivered -
-      sum(uncut.map(({ now }) => now.upstreamBytes)) -
-      sum(cut.map((connection) => connection.upstream.delivered));
-    for (const { upstream, now, present } of cut)
+  private estimateUpstream(
+    { faulty, faultless }: Unpaired,
+    unpairedDialled: readonly ObservedSide<DialledSide>[],
+  ): void {
+    for (const { upstream, now } of faultless) raiseTotals(upstream, now.upstreamBytes, now.upstreamBytes);
+
+    const delivered = sum(unpairedDialled.map(({ before }) => before.upstreamBytes));
+    const offeredToFaultless = sum(faultless.map(({ now }) => now.upstreamBytes));
+    const alreadyCounted = sum(faulty.map((connection) => connection.upstream.delivered));
+    const excess = delivered - offeredToFaultless - alreadyCounted;
+
+    for (const { upstream, now, present } of faulty)
       if (present)
         raiseTotals(upstream, now.upstreamBytes, Math.min(now.upstreamBytes, upstream.delivered + Math.max(0, excess)));
   }
 
   /**
-   * Estimates the offered downstream bytes; the delivered ones are known.
-   * A cut stream was offered at least the minimum over its possible mates. If it is the only cut
-   * one, it was also offered all that the target sent and no uncut stream delivered.
+   * Estimates the offered downstream bytes of unpaired connections. Their delivered bytes are known from their sockets.
+   * A stream with a fault was offered at least the lowest count among its possible mates. If no other stream has a
+   * fault, it was also offered all that the target has sent and that the other streams have not delivered.
    */
-  private estimateDownstream({ cut, uncut }: Unpaired, spareSockets: readonly ObservedSide<DialledSide>[]): void {
-    for (const { downstream, now } of uncut) raiseTotals(downstream, now.downstreamBytes, now.downstreamBytes);
-    const sent = sum(spareSockets.map(({ before }) => before.downstreamBytes));
-    const undelivered = sent - sum(uncut.map(({ now }) => now.downstreamBytes));
-    for (const { downstream, now, impossible, present } of cut) {
+  private estimateDownstream(
+    { faulty, faultless }: Unpaired,
+    unpairedDialled: readonly ObservedSide<DialledSide>[],
+  ): void {
+    for (const { downstream, now } of faultless) raiseTotals(downstream, now.downstreamBytes, now.downstreamBytes);
+    const sent = sum(unpairedDialled.map(({ before }) => before.downstreamBytes));
+    const undelivered = sent - sum(faultless.map(({ now }) => now.downstreamBytes));
+    for (const { downstream, now, impossible, present } of faulty) {
       // A closed socket's mate is gone too, so the remaining sockets say nothing about it.
       if (!present) continue;
-      const possible = spareSockets.filter((side) => !impossible.has(side.now.id));
-      const min = possible.length === 0 ? 0 : Math.min(...possible.map((side) => side.now.downstreamBytes));
-      const offered = Math.max(now.downstreamBytes, min, cut.length === 1 ? undelivered : 0);
+      const possible = unpairedDialled.filter((side) => !impossible.has(side.now.id));
+      const leastOfPossibleMates =
+        possible.length === 0 ? 0 : Math.min(...possible.map((side) => side.now.downstreamBytes));
+      const offered = Math.max(now.downstreamBytes, leastOfPossibleMates, faulty.length === 1 ? undelivered : 0);
       raiseTotals(downstream, offered, now.downstreamBytes);
     }
   }
 
-  /** Retires connections whose sockets are gone, after they have counted in this sample. */
+  /** Forgets the connections whose sockets are gone, and adds their totals to those of closed connections. */
   private retireClosed(): void {
     for (const [id, { present, mate, proxy, upstream, downstream }] of this.connections) {
       if (present || mate?.present === true) continue;
@@ -329,19 +360,19 @@ export class TrafficTracker {
   /** Returns the counts of all directed links. */
   counters<Node extends string>(view: MeshView<Node>): readonly LinkCounters<Node>[] {
     const live = new Map<string, Totals>();
-    const waiting = new Map<string, number>();
+    const waitingBytes = new Map<string, number>();
     const uncertain = new Set<string>();
     for (const connection of this.connections.values()) {
       const { upstream, downstream } = linksOf(connection.proxy);
       addTotals(live, upstream, connection.upstream);
       addTotals(live, downstream, connection.downstream);
-      waiting.set(upstream, (waiting.get(upstream) ?? 0) + waitingIn(view, connection, "upstream"));
-      waiting.set(downstream, (waiting.get(downstream) ?? 0) + waitingIn(view, connection, "downstream"));
+      waitingBytes.set(upstream, (waitingBytes.get(upstream) ?? 0) + waitingIn(view, connection, "upstream"));
+      waitingBytes.set(downstream, (waitingBytes.get(downstream) ?? 0) + waitingIn(view, connection, "downstream"));
       if (connection.mate !== null) continue;
-      // Without offered bytes, the count is exact for any mate.
+      // A connection without a mate makes a link's count uncertain, unless that direction has carried no bytes at all.
       if (connection.now.upstreamBytes > 0) uncertain.add(upstream);
-      const spareSockets = this.unpairedDialled(targetOf(connection.proxy));
-      if (spareSockets.some(({ now }) => now.downstreamBytes > 0)) uncertain.add(downstream);
+      const unpairedDialled = this.unpairedDialled(targetOf(connection.proxy));
+      if (unpairedDialled.some(({ now }) => now.downstreamBytes > 0)) uncertain.add(downstream);
     }
 
     return linksIn(view).map((link) => {
@@ -362,7 +393,7 @@ export class TrafficTracker {
         link,
         offeredBytes: totals.offered,
         deliveredBytes: totals.delivered,
-        waitingBytes: waiting.get(linkName) ?? 0,
+        waitingBytes: waitingBytes.get(linkName) ?? 0,
         openConnections: open.length,
         acceptedConnections: sum(names.map((name) => this.acceptedByProxy.get(name) ?? 0)),
         heldConnections: held.length,
@@ -381,10 +412,12 @@ export class TrafficTracker {
 }
 
 /**
- * Returns the bytes of a stream that can still arrive. The totals serve only without a mate, as they may be too high.
+ * Returns the bytes that wait in the proxy on one stream of a connection, and can still arrive. With a mate, this is
+ * the difference of the two sockets' counts. The totals are used only without a mate, because they may be too high.
  */
 function waitingIn(view: MeshView, connection: Connection, stream: Stream): number {
-  const { present, now, mate, proxy, [stream]: totals } = connection;
+  const { present, now, mate, proxy } = connection;
+  const totals = connection[stream];
   if (!present || !now.open || mate?.present === false) return 0;
   if (mate === null) return view.passes(proxy.name, stream) ? 0 : totals.offered - totals.delivered;
   const source = stream === "upstream" ? now : mate.now;
@@ -407,6 +440,7 @@ function linksOf({ role }: MeshProxy): { readonly upstream: string; readonly dow
   return { upstream: `${role.from}>${role.to}`, downstream: `${role.to}>${role.from}` };
 }
 
+/** Raises each total to the given value, if that is higher. */
 function raiseTotals(totals: Totals, offered: number, delivered: number): void {
   totals.offered = Math.max(totals.offered, offered);
   totals.delivered = Math.max(totals.delivered, delivered);

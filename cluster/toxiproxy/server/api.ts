@@ -37,6 +37,7 @@ function plainError(status: number, text: string): Reply {
   return { status, contentType: "text/plain; charset=utf-8", body: `${text}\n` };
 }
 
+/** Returns a proxy as the API shows it. Toxiproxy's answers have an empty field `Logger`, and so do these. */
 function showProxy(proxy: Proxy): unknown {
   const { name, listen, upstream, enabled } = proxy;
   return { name, listen, upstream, enabled, Logger: {}, toxics: proxy.toxics };
@@ -56,7 +57,7 @@ export class ProxyServer {
     this.limits = { ...defaultLimits, ...settings.limits };
     this.collection = new ProxyCollection(this.limits);
     this.http = createServer((request, response) => void this.serve(request, response));
-    // Closing an idle connection can cross a busy client's next request, which then fails.
+    // Idle connections stay open. If the server closed one just as a client sent its next request, that would fail.
     this.http.keepAliveTimeout = 0;
   }
 
@@ -93,7 +94,7 @@ export class ProxyServer {
 
     if (reply.contentType !== undefined) response.setHeader("Content-Type", reply.contentType);
     if (reply.contentType?.startsWith("text/plain") === true) response.setHeader("X-Content-Type-Options", "nosniff");
-    // Without `writeHead`, the answer gets its Content-Length.
+    // `writeHead` is avoided, because Node.js would then send the body in chunks, without a Content-Length.
     response.statusCode = reply.status;
     response.end(reply.body ?? "");
   }
@@ -110,6 +111,7 @@ export class ProxyServer {
     return handler(await readBody(request, this.limits.requestBytes));
   }
 
+  /** Returns the handlers for a path, given as its segments, or null if the API has no such path. */
   private route(segments: readonly string[]): Route | null {
     const { collection } = this;
     const [, name = "", , toxic = ""] = segments;

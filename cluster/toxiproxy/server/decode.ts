@@ -25,7 +25,7 @@ function parseBody(text: string): JsonValue {
   }
 }
 
-/** Returns a reader of an object's fields. Each field must have the type of its default. */
+/** Returns a function that reads a field of `body`, or gives `fallback`. The field must have the fallback's type. */
 function fieldsOf(body: JsonValue): <Value extends JsonValue>(name: string, fallback: Value) => Value {
   if (typeof body !== "object" || Array.isArray(body)) throw badBody("expected an object");
   const byName = new Map<string, JsonValue>(Object.entries(body ?? {}));

@@ -1,5 +1,5 @@
-// A plain TCP forwarder without toxics, whose target may differ for each connection. The routers of the local cluster
-// use it (router.ts here, and cluster/local/router.ts).
+// A plain TCP forwarder that injects no faults, and whose target may differ for each connection. The two halves of the
+// local cluster's router use it (router.ts here, and cluster/local/router.ts).
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Address } from "../types.js";
@@ -13,9 +13,9 @@ export class TcpForwarder {
 
   /**
    * Listens at `address`, and returns it with the port that was bound.
+   *
    * `targetOf` chooses the target of each connection, or returns null if it has taken the socket over. It must not
-   * reject.
-   * A connection is reset if it opens or carries a byte while `mayPass` returns false.
+   * reject. A connection is reset if it opens or carries a byte while `mayPass` returns false.
    */
   async open(
     address: Address,
@@ -30,13 +30,14 @@ export class TcpForwarder {
     this.#servers.push(server);
 
     await once(server.listen(address), "listening");
-    // A failed accept concerns only one connection.
+    // A failed accept concerns only one connection, so the error is ignored.
     server.on("error", () => undefined);
     return { ...address, port: (server.address() as AddressInfo).port };
   }
 
   close(): void {
-    for (const server of this.#servers.splice(0)) server.close();
+    for (const server of this.#servers) server.close();
+    this.#servers.length = 0;
     for (const socket of this.#sockets) socket.destroy();
   }
 

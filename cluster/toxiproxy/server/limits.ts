@@ -1,5 +1,6 @@
-// The built-in server limits everything that a peer or a caller of its API could make grow. In particular, a toxic that
-// delays bytes must not fill the memory: when a stream holds too much, the server stops reading from its source.
+// The built-in server limits everything that a peer or a caller of its API could make grow. In particular, a toxic (a
+// fault of a proxy) that delays bytes must not fill the memory. So when a "stream", one direction of a connection,
+// holds too many bytes, the server stops reading from its source.
 
 export const defaultLimits = {
   /** The limit of open connections over all proxies. Further ones are closed at once. */

@@ -2,7 +2,8 @@
 //
 //   source socket -> a stage for each toxic (stage.ts) -> destination socket
 //
-// The pipe stops reading from the source while the stages hold too many bytes, or the destination does not keep up.
+// A "toxic" is Toxiproxy's word for one fault, such as a delay. The pipe stops reading from the source while the stages
+// hold too many bytes, or the destination does not keep up.
 import type { Socket } from "node:net";
 import type { Stream } from "../types.js";
 import type { StreamCounters } from "./counters.js";
@@ -119,13 +120,14 @@ export class Pipe implements StageHost {
     this.resume();
   }
 
+  /** Counts that a stage holds this many more bytes, or fewer if the number is negative. */
   held(bytes: number): void {
     this.heldBytes += bytes;
     this.budget.total += bytes;
     if (bytes < 0) this.maybeResume();
   }
 
-  /** The socket's own high-water mark of 16 KiB is ignored, because a single chunk may exceed it. */
+  /** Uses its own limit, and not the socket's high-water mark of 16 KiB, because a single chunk may exceed that. */
   private destinationIsFull(): boolean {
     return this.destination.writableLength >= maxDestinationBytes;
   }
@@ -156,6 +158,7 @@ export class Pipe implements StageHost {
     this.relink();
   }
 
+  /** Chains the stages together in their order, between `first` and `last`. */
   private relink(): void {
     let next: Sink = this.last;
     for (const stage of [...this.stages.values()].reverse()) {

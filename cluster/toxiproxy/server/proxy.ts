@@ -1,5 +1,6 @@
 // One proxy of the built-in server. It listens at an address, dials its "upstream" address for each connection that it
-// accepts, and joins the two sockets by a pipe in each direction (pipe.ts). Its toxics act on all of its connections.
+// accepts, and joins the two sockets by a pipe in each direction (pipe.ts). Its "toxics", Toxiproxy's word for faults
+// such as a delay, act on all of its connections.
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import type { Stream } from "../types.js";
@@ -51,7 +52,7 @@ export class Proxy {
       this.accept(client),
     );
     await once(server.listen({ host: host === "" ? "127.0.0.1" : host, port }), "listening");
-    // A failed accept (too many open files) concerns one connection, not the proxy.
+    // A failed accept, as with too many open files, concerns only one connection, so the error is ignored.
     server.on("error", () => undefined);
 
     const bound = server.address();
@@ -88,6 +89,7 @@ export class Proxy {
     counters.acceptedConnections++;
     counters.openConnections++;
 
+    // The connection counts as open until its last socket has closed.
     let socketsOpen = 0;
     const trackSocket = (socket: Socket): void => {
       socketsOpen++;
@@ -102,6 +104,7 @@ export class Proxy {
       });
     };
 
+    // An upstream that refuses is dialled again and again, until `redialMs` is over.
     const giveUpAtMs = performance.now() + this.redialMs;
     const onRefused = (): void => {
       if (performance.now() >= giveUpAtMs) return void client.destroy();

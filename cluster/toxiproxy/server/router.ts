@@ -1,8 +1,8 @@
-// The proxy server's half of the router. cluster/local/router.ts is the other half, and explains why there is one.
+// The proxy server's half of the router. Some systems make all nodes dial the same address for a peer, and the router
+// then sends each connection to the proxy of its link. cluster/local/router.ts is the other half, and explains more.
 //
-// This half listens at the addresses that all nodes share. For each connection, it asks its parent process, Minos,
-// where the connection must go. If that is one of this server's proxies, the proxy gets the socket without a further
-// hop.
+// This half listens at the shared addresses. For each connection, it asks its parent process, Minos, where the
+// connection must go. If that is one of this server's proxies, the proxy gets the socket without a further hop.
 import type { Socket } from "node:net";
 import { messageOf } from "../message-of.js";
 import type { Address } from "../types.js";
@@ -25,7 +25,7 @@ export type ToRouter =
 export type FromRouter =
   /** The answer to `listen`. `problem` is the error, or null if all addresses are bound. */
   | { readonly type: "listening"; readonly problem: string | null }
-  /** A new connection to the address with this index. */
+  /** A new connection. `index` says to which of the addresses in `listen`, and `id` names it in the reply `route`. */
   | { readonly type: "caller"; readonly id: number; readonly index: number; readonly ends: Ends };
 
 /** Returns the handler of the parent's messages. `adopt` gives a socket to the proxy at `target`, if there is one. */
@@ -34,9 +34,11 @@ export function router(
   adopt: (socket: Socket, target: Address) => boolean,
 ): (message: ToRouter) => void {
   const forwarder = new TcpForwarder();
+  /** For each connection that waits for its target, by id, the function that takes the target. */
   const waiting = new Map<number, (target: Address) => void>();
   let lastId = 0;
 
+  /** Asks Minos for the target of a connection. Returns null if a proxy of this server has taken the socket. */
   async function route(index: number, accepted: Socket): Promise<Address | null> {
     lastId += 1;
     const id = lastId;

@@ -1,10 +1,14 @@
-// A stage applies one toxic to one direction of a connection. The stages of a pipe form a chain from the source to the
-// destination, in which each pushes chunks of bytes to the next. Only their timers are asynchronous, so a toxic can be
-// added or removed between any two chunks without waiting. This file has the base classes, and stages.ts the toxics.
+// A stage applies one "toxic", Toxiproxy's word for a fault such as a delay, to one direction of a connection. The
+// stages of a direction form a chain from the source socket to the destination (pipe.ts), in which each pushes chunks
+// of bytes to the next. Only their timers are asynchronous, so a toxic can be added or removed between any two chunks
+// without waiting. This file has the base classes, and stages.ts has a subclass for each kind of toxic.
 
 export interface Chunk {
   readonly bytes: Buffer;
-  /** The arrival time by `performance.now()`. A latency stage advances it for later stages. */
+  /**
+   * When the chunk arrived, by `performance.now()`. A stage that adds latency sets this to the end of its delay, so
+   * that the delays of several stages add up.
+   */
   readonly arrivedAtMs: number;
 }
 
@@ -15,7 +19,7 @@ export interface Sink {
   end(): void;
 }
 
-/** What a stage may ask of the stream it works on. */
+/** The pipe to which a stage belongs. It must know how many bytes its stages hold, to limit their memory. */
 export interface StageHost {
   /** Reports that the stage holds this many more bytes, or fewer if the number is negative. */
   held(bytes: number): void;
@@ -29,7 +33,10 @@ export class Stage implements Sink {
   next: Sink = nowhere;
   /** Whether this stage has ended the stream for its successor. */
   protected finished = false;
-  /** Whether the stream has ended before this stage. That stays true even if the stage that ended it is removed. */
+  /**
+   * Whether the previous stage, or the source, has ended the stream. This stage then ignores all further chunks, which
+   * could come if the stage that ended the stream were removed.
+   */
   private hasInputEnded = false;
   private timer: NodeJS.Timeout | null = null;
 
@@ -70,6 +77,7 @@ export class Stage implements Sink {
     this.cancelTimer();
   }
 
+  /** Ends the stream for the next stage. */
   protected finish(): void {
     if (this.finished) return;
     this.finished = true;
@@ -97,20 +105,27 @@ export class Stage implements Sink {
   }
 }
 
-/** Node.js fires a longer timer at once, so a longer wait needs several timers. */
+/** The longest delay of a timer. Node.js fires a longer one at once. */
 const timerMaxMs = 2 ** 31 - 1;
 
 /**
- * A stage that passes chunks on later, in their order. A chunk may be split into pieces, and the next is the "head".
+ * A piece that is due within this time leaves at once. Timers have a resolution of 1 ms, so waiting for one would make
+ * the piece later than it now is early.
+ */
+const earlyToleranceMs = 0.5;
+
+/**
+ * A stage that queues chunks, and passes them on later, in their order. When a chunk reaches the front of the queue, it
+ * may be split into pieces. The "head" is the piece that leaves next.
  */
 export abstract class DelayingStage extends Stage {
   private readonly queue: Chunk[] = [];
-  /** The remaining pieces of the front chunk, in reverse order. */
+  /** The remaining pieces of the front chunk. They are in reverse order, so that the head is the last. */
   private pieces: Chunk[] = [];
   /** Whether the end of the stream waits behind the queued chunks. */
   private endHeld = false;
 
-  /** Returns the time, by `performance.now()`, at which the head may leave. Infinity holds it until the toxic goes. */
+  /** Returns when the head may leave, by `performance.now()`. Infinity holds it until the toxic is removed. */
   protected abstract dueAt(head: Chunk, now: number): number;
   /** Called when the head leaves. Returns the chunk for the next stage. */
   protected abstract leaving(head: Chunk, dueAtMs: number): Chunk;
@@ -136,7 +151,7 @@ export abstract class DelayingStage extends Stage {
     return this.pieces.at(-1);
   }
 
-  /** Hands on all that is due and sets the timer for what is not. */
+  /** Passes on all pieces that are due, and sets the timer for the first one that is not. */
   private run(): void {
     for (;;) {
       const head = this.head();
@@ -144,8 +159,7 @@ export abstract class DelayingStage extends Stage {
 
       const now = performance.now();
       const dueAtMs = this.dueAt(head, now);
-      // Half a millisecond early is nearer than the next tick of a timer.
-      if (dueAtMs > now + 0.5) {
+      if (dueAtMs > now + earlyToleranceMs) {
         if (dueAtMs !== Infinity) this.setTimer(dueAtMs - now, () => this.run());
         return;
       }

@@ -1,5 +1,5 @@
-// The toxics of the built-in server, each as a stage (stage.ts). They behave as those of Toxiproxy 2.12 do, by its
-// source and by measurement. Comments mark the differences.
+// The "toxics" of the built-in server, the faults that a proxy can apply, each as a stage (stage.ts). They behave as
+// those of Toxiproxy 2.12 do, according to its source code and to measurements. Comments mark the differences.
 import { DelayingStage, Stage, type Chunk, type StageHost } from "./stage.js";
 
 type Attributes = Readonly<Record<string, number>>;
@@ -9,7 +9,7 @@ const randomOffset = (max: number): number => (max > 0 ? Math.floor(Math.random(
 
 /** Delays each chunk by latency ± jitter ms from its arrival, and keeps the order. */
 class LatencyStage extends DelayingStage {
-  /** The delay drawn for the chunk at the head. */
+  /** The delay that was drawn for the head, the chunk that leaves next. */
   private headDelayMs: number | null = null;
 
   protected split(chunk: Chunk): readonly Chunk[] {
@@ -34,9 +34,11 @@ class LatencyStage extends DelayingStage {
 class BandwidthStage extends DelayingStage {
   /** The time at which the previous piece was due, from which the next one counts. */
   private freeAtMs = 0;
+  /** The time at which the head, the piece that leaves next, is due. Null until that has been computed. */
   private headDueAtMs: number | null = null;
 
   protected split(chunk: Chunk): readonly Chunk[] {
+    // A kilobyte per second is one byte per millisecond, so this many bytes take 100 ms.
     const maxPieceBytes = this.attribute("rate") * 100;
     if (maxPieceBytes <= 0 || chunk.bytes.length <= maxPieceBytes) return [chunk];
 
@@ -73,6 +75,7 @@ class SlicerStage extends DelayingStage {
     if (averageBytes <= 0) return [chunk];
 
     const parts: Chunk[] = [];
+    /** Halves a range, at a point that varies at random, until the pieces are small enough. */
     const cut = (from: number, to: number): void => {
       const middle = from + Math.floor((to - from) / 2) + randomOffset(variationBytes);
       if (to - from - averageBytes <= variationBytes || middle <= from || middle >= to) {
@@ -91,7 +94,8 @@ class SlicerStage extends DelayingStage {
   }
 
   protected leaving(head: Chunk): Chunk {
-    // Timers have a resolution of 1 ms. For shorter delays, count from when this piece was due.
+    // Timers have a resolution of 1 ms, so a piece often leaves a little late. To keep the average rate with short
+    // delays, the next delay then counts from when this piece was due. After a longer gap, it counts from now.
     const now = performance.now();
     this.freeAtMs = (now - this.freeAtMs < 2 ? this.freeAtMs : now) + this.attribute("delay") / 1000;
     return head;
@@ -114,10 +118,13 @@ class SlowCloseStage extends Stage {
   }
 }
 
-/** Discards all bytes. Ends the stream on removal, or after `timeout` idle ms if that is not 0. */
+/**
+ * Discards all bytes. Ends the stream when the toxic is removed, or after `timeout` ms without bytes if that is not 0.
+ */
 class TimeoutStage extends Stage {
   constructor(host: StageHost, attributes: Attributes) {
     super(host, attributes);
+    // This starts the timer.
     this.onChunk();
   }
 
@@ -130,7 +137,10 @@ class TimeoutStage extends Stage {
   }
 }
 
-/** Ends the stream `timeout` ms after its first bytes or its end, with an RST if possible. */
+/**
+ * Discards all bytes, and ends the stream `timeout` ms after its first bytes or its end. The proxy then closes the
+ * connection with a TCP reset, if the connection was opened while this toxic existed (proxy.ts).
+ */
 class ResetPeerStage extends Stage {
   private triggered = false;
 
@@ -145,7 +155,7 @@ class ResetPeerStage extends Stage {
     else this.setTimer(this.attribute("timeout"), () => this.finish());
   }
 
-  /** Ends the stream if bytes were lost. In this case, Toxiproxy's API hangs until the timer fires. */
+  /** Ends the stream at once if the timer has been started. Toxiproxy differs: its API hangs until the timer fires. */
   override release(): void {
     if (this.triggered) this.finish();
   }

@@ -8,7 +8,7 @@ import type { Address } from "../types.js";
 /** All sockets read into this buffer, one after another. */
 const readBuffer = Buffer.allocUnsafe(2 ** 16);
 
-/** Node.js does not document a socket's handle. If it is missing, the wire falls back to the streams. */
+/** A socket with its undocumented handle, which has the file descriptor. Without one, a wire uses plain streams. */
 type WithHandle = Socket & { _handle?: { readonly fd?: number } | null };
 
 export class Wire {
@@ -43,7 +43,7 @@ export class Wire {
     try {
       return writeSync(descriptor, bytes);
     } catch {
-      // The socket is full, or broken. The stream deals with both.
+      // The socket is full, or broken. The caller passes the bytes to `socket.write`, which deals with both.
       return 0;
     }
   }

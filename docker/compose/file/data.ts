@@ -38,8 +38,11 @@ function otherUserOfVolume({ model, roles }: ModelWithRoles, node: string, volum
   const jobs = jobsOf(model).filter((job) => !roles.nodes.some((name) => name === job));
   const usesVolume = (name: string, { volumes = [], volumes_from: lenders = [] }: Service): boolean => {
     const mounts = volumes.filter(({ source }) => source === volumeKey);
-    // A job may prepare a whole volume, because the job has ended before the first fault.
+    // A job (`jobsOf`) has ended before the first fault, so it may prepare the volume without counting as a user.
+    // It counts only if it mounts a part of the volume.
     if (jobs.includes(name)) return mounts.some(({ volume }) => volume?.subpath !== undefined);
+
+    // With `volumes_from: ["NODE"]` or `["NODE:ro"]`, a service mounts all volumes of the node.
     return mounts.length > 0 || lenders.some((lender) => lender.split(":")[0] === node);
   };
 
@@ -47,7 +50,8 @@ function otherUserOfVolume({ model, roles }: ModelWithRoles, node: string, volum
 }
 
 /**
- * Gives each node without a data volume a named volume for each `VOLUME` path of its image, because its data is there.
+ * Gives each node that has no data volume a named volume for each path that its image declares with `VOLUME`, because
+ * an image declares such paths for its data.
  * `volumePathsOf` returns those paths for an image.
  */
 export async function withVolumesOfImages(

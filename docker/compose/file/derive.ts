@@ -46,12 +46,16 @@ const logging = { driver: engineLog.Type, options: engineLog.Config };
 const filterNameOf = (name: string): string => `${name}-minos-filter`;
 
 /**
- * Names an object of the run in the Docker engine, without the id of the run.
- * The engine answers a reverse DNS lookup with the names of a container and of its network, so these must be short.
+ * Names an object of the run in the Docker engine. Unlike `nameOf`, this leaves out the id of the run. The engine
+ * answers a reverse DNS lookup with the names of a container and of its network, and a part of a DNS name is limited
+ * to 63 characters.
  */
 export const shortNameOf = ({ cluster }: RunIdentity, suffix: string): string => `minos-${cluster}-${suffix}`;
 
-/** Returns the services that get a filter: the nodes and the client, unless `network_mode` denies them a namespace. */
+/**
+ * Returns the services that get a filter: the nodes and the clients' service. A service with a `network_mode` gets
+ * none, because it has no ordinary network namespace of its own.
+ */
 export function servicesWithFilter({ model, roles }: DerivationOptions["project"]): readonly NodeName[] {
   const names = roles.client === null ? roles.nodes : [...roles.nodes, roles.client];
   return names.filter((name) => model.services[name]?.network_mode === undefined);
@@ -64,7 +68,7 @@ const privateResource =
       ? { ...resource }
       : {
           ...resource,
-          // A bridge with a fixed name may be one that the host has already.
+          // The host may already have a bridge with the name that the file fixes, so that name is dropped.
           driver_opts: without(resource?.driver_opts ?? {}, "com.docker.network.bridge.name"),
           name: shortNameOf(identity, `${role}-${key}`),
           labels: { ...resource?.labels, ...labelsOf(identity, role) },
@@ -85,6 +89,7 @@ export function deriveProject(derivation: DerivationOptions): Model {
     ];
   });
 
+  // Minos has created the volumes of disks that can lose power before Compose runs, so they are declared as external.
   const disks = hasLoopDisks ? roles.nodes.flatMap((node) => disksOf(project, node)) : [];
   return {
     ...without(model, "x-minos"),
@@ -123,7 +128,10 @@ export function deriveLoneClient({
   };
 }
 
-/** The fields that make a service run the client. That process waits for input, which keeps the container alive. */
+/**
+ * Returns the fields that make a service run the client's command. Nobody talks to that first process. It only waits
+ * for input, which keeps the container alive for the client processes that Minos starts in it.
+ */
 const clientFields = (command: readonly string[] | null): Service =>
   command === null
     ? {}
@@ -137,13 +145,14 @@ const clientFields = (command: readonly string[] | null): Service =>
       };
 
 /**
- * Keeps the command of a health check, but sets so long an interval that only Minos runs it. With the engine's own
- * checks on, Docker 20.10.24 at times gave no answer about a paused container until the check's time-out.
+ * Keeps the command of a health check, but sets so long an interval that the engine never runs it, and only Minos does.
+ * With the engine's own checks on, Docker 20.10.24 at times gives no answer about a paused container until the check's
+ * time-out.
  */
 const withDormantSchedule = (check: Service["healthcheck"] = {}) =>
   check["disable"] === true ? check : { ...without(check, "start_period", "start_interval"), interval: "240h" };
 
-/** The fields that a node gets in addition: the file for its assertions, and the dormant health check. */
+/** Returns the fields that a node gets in addition: the file for its assertions, and a health check without a timer. */
 function nodeFields(node: NodeName, service: Service, { assertionsFileOf }: DerivationOptions) {
   // With `create_host_path`, an engine that cannot see the file still starts the container.
   const file = {
@@ -163,13 +172,14 @@ function deriveService(name: string, service: Service, derivation: DerivationOpt
   const isOwnerFiltered = servicesWithFilter(project).some((candidate) => candidate === namespaceOwner);
 
   return {
-    // Fixed ports of the host would collide with the user's own project, and with other runs.
+    // Published ports are dropped, because they would collide with the user's own project, and with other runs.
     ...without(service, ...(project.roles.allowed.includes("published-ports") ? [] : ["ports"])),
     container_name: shortNameOf(identity, `service-${name}`),
     labels: { ...service.labels, ...labelsOf(identity, node === undefined ? "service" : "node", name) },
     logging,
-    // A terminal would merge stdout and stderr. The open input keeps a shell alive, as the terminal would.
+    // A terminal would merge stdout and stderr, so it is turned off. An open input keeps a shell alive just as well.
     ...(service["tty"] === true ? { tty: false, stdin_open: true } : {}),
+    // A service that shares the network namespace of a node must join the node's filter, which owns that namespace.
     ...(namespaceOwner !== undefined && isOwnerFiltered
       ? { network_mode: `service:${filterNameOf(namespaceOwner)}` }
       : {}),
@@ -182,6 +192,7 @@ function deriveService(name: string, service: Service, derivation: DerivationOpt
 const sysctlsOf = ({ sysctls = {} }: Service, areOfNetwork: boolean) =>
   Object.fromEntries(Object.entries(sysctls).filter(([name]) => name.startsWith("net.") === areOfNetwork));
 
+/** Returns the service without its network settings, as a member of its filter's network namespace. */
 const behindFilter = (name: string, service: Service): Service => ({
   ...without(service, ...networkFields),
   network_mode: `service:${filterNameOf(name)}`,
@@ -189,6 +200,7 @@ const behindFilter = (name: string, service: Service): Service => ({
   sysctls: sysctlsOf(service, false),
 });
 
+/** Returns the service that runs the filter of the service `name`, and takes over its network settings. */
 function filterServiceFor(name: string, service: Service, { identity, filter }: DerivationOptions): Service {
   return {
     ...Object.fromEntries(Object.entries(service).filter(([field]) => networkFields.includes(field))),

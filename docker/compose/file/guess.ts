@@ -3,7 +3,8 @@
 // A compose file often holds more than the system under test, such as a dashboard or a job that creates a table. The
 // guess has three steps, which use the evidence of service-facts.ts:
 //
-// 1. Set aside the services that are plainly no part of the system: jobs, tools and monitors.
+// 1. Set aside the services that are plainly no part of the system: monitors, tools, and jobs, which do one task and
+//    exit.
 // 2. Among the rest, choose one program as the servers.
 // 3. The servers and all services that belong with them are the nodes, except for load balancers.
 //
@@ -29,7 +30,8 @@ const namesOf = (services: readonly ServiceFacts[]): readonly string[] => servic
 
 /**
  * Guesses the roles of the services `names`, in a model in which each service has one container.
- * `statedServers` are the servers that the user has named, if any.
+ * `observations` has what a trial boot has shown, if there was one. `statedServers` are the servers that the user has
+ * named, if any.
  */
 export function guessRoles(
   model: Model,
@@ -45,10 +47,10 @@ export function guessRoles(
     const isKnownServer = statedServers?.includes(facts.name) || facts.observed?.answersClient;
     if (reason !== null && !isKnownServer) reasons.set(facts.name, reason);
   }
-  // The system under test may itself be a monitor.
+  // If every service was set aside, the system under test must itself look like a monitor, so all are kept.
   if (reasons.size === all.length) reasons.clear();
 
-  // The facts are relations between services, so they change once some services are set aside.
+  // Many facts are relations between services, so they are computed again without the services that were set aside.
   const remainingNames = namesOf(all).filter((name) => !reasons.has(name));
   const remaining = factsOf(model, remainingNames, observations);
   const servers = statedServers
@@ -60,7 +62,7 @@ export function guessRoles(
     if (!system.has(facts)) reasons.set(facts.name, "not used by the services that get clients");
   }
 
-  // Clients reach the system through a load balancer. Like them, it must reach both sides of a partition.
+  // A load balancer gets no faults. Clients reach the system through it, so it must reach both sides of a partition.
   const eligible = remaining.filter((facts) => system.has(facts) && names.includes(facts.name));
   const withoutBalancers = eligible.filter((facts) => !facts.isNamedLike("balancer"));
   const nodes = withoutBalancers.length > 0 ? withoutBalancers : eligible;
@@ -72,7 +74,7 @@ function whyOutsideSystem(facts: ServiceFacts): string | null {
   const { service, observed, peers, uses, isNamedLike, publishesPort, keepsData } = facts;
   if (observed?.hasEnded === true) return "ended with code 0";
 
-  // Some systems call their coordinator a monitor.
+  // Some systems, such as Ceph, call their coordinator a monitor. A service that behaves like one is kept.
   const looksLikeCoordinator = facts.isBehindReplicas && keepsData && !publishesPort;
   if (isNamedLike("monitor") && !looksLikeCoordinator) return "named like a dashboard or a monitor";
 
@@ -91,11 +93,13 @@ function whyOutsideSystem(facts: ServiceFacts): string | null {
  */
 function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, string>): readonly ServiceFacts[] {
   const peersOf = ({ peers }: ServiceFacts) => services.filter(({ name }) => peers.includes(name));
+  /** Counts the services that a program uses, directly or through others, including its own replicas. */
   const countReachable = (facts: ServiceFacts): number =>
     transitiveClosure(peersOf(facts), services, (from, to) => from.uses.includes(to.name)).size;
   const anyPeerPublishes = (facts: ServiceFacts): boolean => peersOf(facts).some((peer) => peer.publishesPort);
 
-  // Beside a single service without data, such as a dashboard, replicated coordinators are themselves the system.
+  // A coordinator such as ZooKeeper usually serves another system, which gets the clients. But if the only other
+  // service keeps no data, as a dashboard does not, replicated coordinators are themselves the system under test.
   const nonCoordinators = services.filter((facts) => !facts.isNamedLike("coordinator"));
   const hasOtherSystem = nonCoordinators.length > 1 || nonCoordinators.some(({ keepsData }) => keepsData);
   const onlyCoordinates = (facts: ServiceFacts): boolean =>
@@ -103,7 +107,10 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
 
   let candidates = services;
   let winningReason = "the only program";
-  /** Keeps only the candidates with the highest score. True scores higher than false. */
+  /**
+   * Keeps only the candidates with the highest score. True scores higher than false. The two texts become the reasons
+   * of the services that are kept and dropped.
+   */
   const prefer = (score: (facts: ServiceFacts) => boolean | number, whyKept: string, whyDropped: string): void => {
     const best = Math.max(...candidates.map((facts) => Number(score(facts))));
     const dropped = candidates.filter((facts) => Number(score(facts)) < best);
@@ -133,6 +140,7 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
 const isDispatcher = (facts: ServiceFacts): boolean =>
   facts.isNamedLike("dispatcher") && facts.isInFront && !facts.hasOwnImage;
 
+/** Whether the service looks like the entrance through which clients reach other services. */
 const isGateway = (facts: ServiceFacts): boolean =>
   facts.isNamedLike("balancer") || (facts.isNamedLike("gateway") && !facts.hasOwnImage) || isDispatcher(facts);
 
@@ -148,7 +156,8 @@ function belongsWith(member: ServiceFacts, candidate: ServiceFacts): boolean {
   const sharesNetwork = memberNetworks.some((network) => candidateNetworks.includes(network));
   if (memberNetworks.length > 0 && candidateNetworks.length > 0 && !sharesNetwork) return false;
 
-  // A single service of another image that only uses others is an add-on or a client.
+  // Any other service on a shared network belongs to the system, except for an add-on or a client: an unreplicated
+  // service of another image that uses other services, and does not look like a backend.
   const isSingle = candidate.peers.length === 1 && candidate.image !== member.image;
   const looksLikeBackend =
     candidate.isNamedLike("coordinator", "storage") || (candidate.keepsData && !candidate.publishesPort);

@@ -39,12 +39,13 @@ function realPathOf(path: string): string {
  * Returns null for other mounts, and for devices without state, such as /dev/null.
  */
 export function hostPathOf({ type, source = "", volume }: Mount, { volumes = {} }: Model): string | null {
+  // The driver options `o: bind` and `device: PATH` make a named volume a bind mount of PATH.
   const { o: mountOptions = "", device } = volumes[source]?.driver_opts ?? {};
   const boundDevice = /\br?bind\b/.test(mountOptions) ? device : undefined;
   const path = type === "bind" ? source : boundDevice;
   if (path === undefined || statelessDevice.test(path)) return null;
 
-  // Compose prints each `$` doubled.
+  // Compose prints each `$` doubled, which is undone here.
   return realPathOf(join(path, volume?.subpath ?? "").replaceAll("$$", "$"));
 }
 

@@ -15,7 +15,15 @@ const variableReference = /\$\{?(\w+)/;
 /** Matches the absolute paths of mounts, configs, secrets and build contexts in the JSON text of a model. */
 const pathInModel = /(?<="(?:source|file|context)":")\/[^"]*/g;
 
-/** Returns the inputs of a project, as `SystemSource.inputs` describes them, and registers its secrets for masking. */
+/**
+ * Lists the inputs of a project, and registers its secrets, so that Minos masks them in all that it writes.
+ * The result has these fields, for `SystemSource.inputs`:
+ * - `paths`: the files and folders that belong to the project.
+ * - `outside`: the paths that the project uses, but that belong to this machine.
+ * - `writable`: the paths of which each run gets a private copy.
+ * - `variables`: the path of `.env`, with the text that is packed in its place.
+ * - `build`: the hash of the project.
+ */
 export async function inputsOf({ file, settings = {}, ...choice }: ComposeOptions) {
   const project = await readProject(file, choice, settings);
   const { files, model, copies, hash } = project;
@@ -23,7 +31,8 @@ export async function inputsOf({ file, settings = {}, ...choice }: ComposeOption
   const text = files.map((path) => readText(path)).join("\n");
 
   hideVariables(files, model, settings);
-  // A password may equal the name of a service or an image. That is no secret, and masking it would rename the service.
+  // A password may equal the name of a service or an image. Such a name is no secret, and masking it would rename the
+  // service, so these names are exempt from masking.
   const names = Object.entries(model.services).flatMap(([name, { image = "" }]) => [name, ...image.split(/[/:]/)]);
   for (const name of names) keepReadable(name);
 
@@ -32,7 +41,8 @@ export async function inputsOf({ file, settings = {}, ...choice }: ComposeOption
 
   const writable = Object.values(copies);
   const referenced = [...new Set([...(JSON.stringify(model).match(pathInModel) ?? []), ...writable])];
-  // A path such as ~/.aws or /etc/localtime belongs to the machine, and not to the project.
+  // A path belongs to the project if it lies in the project's folder, or if the files name it by a relative path.
+  // Any other, such as ~/.aws or /etc/localtime, belongs to the machine.
   const belongsToProject = (path: string): boolean =>
     !relative(folder, path).startsWith("..") || text.includes(relative(folder, path));
   const paths = [...files, ...referenced.filter(belongsToProject)];
@@ -45,6 +55,8 @@ async function usedAssignments(project: Project, dotenv: string): Promise<string
   const dotenvValues = parseEnv(dotenv);
   const shellNames = Object.keys(process.env).filter((name) => name !== "PWD" && name !== "PATH");
 
+  // Compose itself reads the variables COMPOSE_*, and one variable of `.env` may refer to another. Splitting at a
+  // pattern with a group puts the names of all such references into the result.
   const isUsedIndirectly = (name: string) =>
     name.startsWith("COMPOSE_") || dotenv.split(variableReference).includes(name);
   const unmentioned = await project.unused([...shellNames, ...Object.keys(dotenvValues)]);
@@ -53,7 +65,7 @@ async function usedAssignments(project: Project, dotenv: string): Promise<string
 
   const fromDotenv = [...dotenv.matchAll(dotenvAssignment)].map(([line, name = ""]) => ({ name, line }));
   const fromShell = shellNames.map((name) => ({ name, line: `${name}='${process.env[name]}'` }));
-  // An unused variable may be private, whatever it looks like.
+  // An unused variable may hold a secret, whatever its name, so it is left out.
   const used = [...fromDotenv, ...fromShell].filter(({ name }) => !unused.includes(name));
   return used.map(({ line }) => line).join("\n");
 }

@@ -51,7 +51,8 @@ function bindsOf(model: Model): readonly Bind[] {
 /** Returns the paths that need a private copy. None of them lies within another. */
 function pathsToCopy(model: Model, projectFolder: string): readonly string[] {
   const binds = bindsOf(model);
-  // The engine would create a missing folder, even for a read-only mount.
+  // A path needs a copy if a mount may write to it. So does a missing path, even for a read-only mount, because the
+  // engine would create a folder there.
   const missing = binds.filter(({ path }) => statsOf(path) === undefined);
   const changed = binds.filter((bind) => bind.mount.read_only !== true || missing.includes(bind));
 
@@ -61,7 +62,8 @@ function pathsToCopy(model: Model, projectFolder: string): readonly string[] {
     const holdsProject = isWithin(realpathSync(projectFolder), path);
     if (!holdsProject) return changed.some(liesInside);
 
-    // The project is mounted for its code. It is copied only if its service mounts a missing folder inside it.
+    // A read-only folder that holds the project itself is mounted for its code, and may be large. It is copied only if
+    // its service mounts a missing folder inside it, because that mount point must be created.
     const nested = missing.filter(
       (bind) => bind.serviceName === serviceName && isWithin(bind.mount.target, mount.target),
     );
@@ -72,7 +74,10 @@ function pathsToCopy(model: Model, projectFolder: string): readonly string[] {
   return paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));
 }
 
-/** Points a mount of this machine at the volume with its copy. Without a copy, the result is a plain bind mount. */
+/**
+ * If a mount leads to a path of this machine that is copied, returns a mount of the volume with the copy. If the path
+ * is not copied, returns a plain bind mount of it. Any other mount is returned unchanged.
+ */
 function redirectToCopy(mount: Mount, model: Model, copies: Copies): Mount {
   const { type, target, read_only: isReadOnly = false } = mount;
   const path = hostPathOf(mount, model);

@@ -2,6 +2,7 @@
 // and short forms are resolved, and each `$` in a value is doubled. The fields have the names and meanings of the
 // Compose Specification. Only those that Minos reads have a type, and all others are passed on unchanged.
 
+/** The fields that Minos does not read, and passes on unchanged. */
 interface UntypedFields {
   readonly [field: string]: unknown;
 }
@@ -70,7 +71,9 @@ export const mapValues = <T, U>(record: Readonly<Record<string, T>> = {}, map: (
 export const without = <T extends UntypedFields>(record: T, ...fields: readonly string[]): T =>
   Object.fromEntries(Object.entries(record).filter(([field]) => !fields.includes(field))) as T;
 
-/** Doubles each `$`, so that Compose does not take it for the start of a variable. */
+/**
+ * Doubles each `$`, so that Compose does not take it for a variable. In a replacement text, `$$` stands for one `$`.
+ */
 export const escapeDollars = (text: string): string => text.replaceAll("$", "$$$$");
 
 /** Returns the names of a service's containers: the service's name, or `NAME-1`, `NAME-2`, … for several replicas. */
@@ -105,7 +108,7 @@ function startKeyOf(service: Service | undefined): string {
 }
 
 /**
- * Maps each of the containers `names` to its tier, or returns undefined if there is only one tier.
+ * Maps each of the containers `names` to the name of its tier, or returns undefined if there is only one tier.
  *
  * A tier is a set of containers that do the same job, such as all brokers. `stated` has the tiers that the user has
  * named. Other containers share a tier if they have the same image, and if either only a number tells their names
@@ -119,7 +122,8 @@ export function tiersOf({ services }: Model, names: readonly string[], stated: R
   const representatives = names.map((name) => names.find((other) => areAlike(name, other)) ?? name);
 
   const tierNameOf = (first: string): string => {
-    // The number of a single service, such as `s3`, belongs to its name.
+    // A tier is named after its first container, without the number. The number stays if it belongs to the name of a
+    // single service, such as `s3`, or if another tier would get the same name.
     const isSingle = representatives.indexOf(first) === representatives.lastIndexOf(first);
     const isStemAmbiguous = representatives.some((other) => other !== first && stemOf(other) === stemOf(first));
     return isSingle || isStemAmbiguous ? first : stemOf(first);
@@ -192,7 +196,7 @@ function linkAliasesOf({ services }: Model, name: string): readonly string[] {
 
 /** Returns the `depends_on` of a service, with each dependency replaced by all of its replicas. */
 function dependenciesOnReplicas({ services }: Model, service: Service): NonNullable<Service["depends_on"]> {
-  // A dependency that is not `required` may be a service of an inactive profile.
+  // A dependency with `required: false` may be a service of an inactive profile, which the model lacks. It is dropped.
   const active = Object.entries(service.depends_on ?? {}).filter(([name]) => name in services);
   const entries = active.flatMap(([name, dependency]) =>
     replicasOf(name, services[name] ?? {}).map((replica) => [replica, dependency] as const),

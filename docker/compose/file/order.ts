@@ -3,7 +3,7 @@
 // services whose conditions are met by then.
 import type { Model } from "./model.js";
 
-/** A condition in a `depends_on` that takes waiting: the service `name` must be healthy, or must have ended well. */
+/** A condition in a `depends_on` that takes waiting: the service `name` must be healthy, or have exited with code 0. */
 export interface Awaited {
   readonly name: string;
   readonly condition: "service_healthy" | "service_completed_successfully";
@@ -18,6 +18,7 @@ function awaitedBy({ services }: Model, dependent: string): readonly Awaited[] {
   return awaited;
 }
 
+/** Returns a text that identifies a condition, for use in sets and maps. */
 export const keyOf = ({ name, condition }: Awaited): string => `${name} ${condition}`;
 
 /** Returns all conditions that any service waits for, without duplicates. */

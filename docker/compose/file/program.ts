@@ -32,21 +32,23 @@ export interface ComposeProgram {
   call(call: ComposeCall): Promise<ComposeResult>;
 }
 
+/** The hint of the error that this machine has no usable Compose. */
 export const installCompose =
   "install Docker Compose 2 or later: Docker's package docker-compose-plugin, or `bash docker/prepare.sh`";
 const progressEveryMs = 15_000;
+/** Only this many of the last characters of stdout, and of stderr, are kept. */
 const maxPrintedCharacters = 8 << 20;
 
-/** Caches the search, unless it has failed. */
-let found: Promise<ComposeProgram> | null = null;
+/** The result of the search for Compose. A failed search is forgotten, so that the next call searches again. */
+let cachedSearch: Promise<ComposeProgram> | null = null;
 
 /** Finds the plugin of `docker`, or the program `docker-compose`. Rejects with ClusterError. */
 export function findCompose(): Promise<ComposeProgram> {
-  found ??= search();
-  found.catch(() => {
-    found = null;
+  cachedSearch ??= search();
+  cachedSearch.catch(() => {
+    cachedSearch = null;
   });
-  return found;
+  return cachedSearch;
 }
 
 async function search(): Promise<ComposeProgram> {
@@ -72,7 +74,8 @@ function runCompose(
 ): Promise<ComposeResult> {
   const { args, model, environment, signal, onProgress, timeoutMs = 30_000 } = call;
   const projectArgs = model === undefined ? [] : ["--file", "-", "--project-name", model.name];
-  // dockerode ignores Docker contexts, and Compose must talk to the same engine as dockerode.
+  // Compose must talk to the same engine as Minos' Docker client, which ignores Docker contexts. So Compose is made to
+  // use the default context.
   const contextVariable = process.env["DOCKER_HOST"] === undefined ? { DOCKER_CONTEXT: "default" } : {};
   const env = { ...process.env, ...environment, ...contextVariable, COMPOSE_ANSI: "never" };
 
@@ -81,18 +84,19 @@ function runCompose(
   child.stdin.on("error", () => undefined).end(model === undefined ? "" : JSON.stringify(model));
 
   const printed = { stdout: "", stderr: "" };
-  let latest = "";
+  let latestOutput = "";
   const progress = setInterval(() => {
-    const lastLine = linesOf(latest).at(-1)?.trim().slice(0, 200) ?? "";
+    const lastLine = linesOf(latestOutput).at(-1)?.trim().slice(0, 200) ?? "";
     onProgress?.(`waiting for Docker Compose: ${lastLine}`);
   }, progressEveryMs);
   for (const name of ["stdout", "stderr"] as const)
     child[name].setEncoding("utf8").on("data", (text: string) => {
-      latest = text;
+      latestOutput = text;
       printed[name] = (printed[name] + text).slice(-maxPrintedCharacters);
     });
 
   const stop = (): void => {
+    // A negative pid stands for the whole process group.
     if (child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");
   };
   const timer = setTimeout(() => {

@@ -39,7 +39,7 @@ export interface Project {
   /** The paths of which each run gets a private copy. */
   readonly copies: Copies;
   readonly roles: Roles;
-  /** Guesses the roles again, with what a boot has shown as further evidence. */
+  /** Guesses the roles again, with what a trial boot (../init.ts) has shown as further evidence. */
   rolesAfter(observations: ObservedServices): Roles;
   /** A hash of the project. It changes with the files and their variables, but not with the folder that holds them. */
   readonly hash: string;
@@ -47,9 +47,12 @@ export interface Project {
   readonly stopTimeoutMs: number;
   /** Returns those of the variables that the files do not mention. */
   unused(variables: readonly string[]): Promise<readonly string[]>;
-  /** Calls Compose on a derived project, with the folder and the variables of this one. */
+  /** Calls Compose on a project that was derived from this one (derive.ts), with this one's folder and variables. */
   call(args: readonly string[], derived: Model, progress?: ProgressOptions): Promise<ComposeResult>;
-  /** Builds the images at the first call, so that no run tests old code. Rejects with ClusterError. */
+  /**
+   * Builds the project's images, even if they exist, so that no test runs old code. After one call has succeeded, later
+   * ones do nothing. Rejects with ClusterError.
+   */
   build(progress?: ProgressOptions): Promise<void>;
 }
 
@@ -57,11 +60,11 @@ export interface Project {
 const downloadTimeoutMs = 30 * 60_000;
 /** An error quotes this many of Compose's last lines. */
 export const maxQuotedLines = 20;
-/** The time allowed for the kill that follows a grace period. */
+/** The time allowed for the SIGKILL that ends a node which has outlasted its `stop_grace_period`. */
 const killMs = 5_000;
 const asJson = "--format=json";
 
-/** Compose logs a warning as `time="…" level=warning msg="…"`. */
+/** Extracts the message from a warning of Compose, which has the form `time="…" level=warning msg="…"`. */
 const withoutLogFields = (line: string): string => /\bmsg="(.*)"$/.exec(line)?.[1]?.replaceAll(/\\(.)/g, "$1") ?? line;
 
 /** Runs `docker compose config` with these active profiles and further options. */
@@ -98,6 +101,8 @@ export async function readProject(
     const profileArgs = profiles.map((profile) => `--profile=${profile}`);
     return program.call({ args: [...fileArgs, ...profileArgs, "config", ...options], environment: variables });
   };
+
+  // Errors about roles name the last file that has a section `x-minos`.
   const fileOfRoles = files.findLast((_, index) => texts[index]?.includes("x-minos")) ?? file;
   const { model: original, inactive, warnings } = await readActiveServices(readConfig, files, fileOfRoles, choice);
 
@@ -140,7 +145,7 @@ export async function readProject(
     unused: async (names) => {
       const absent = absentFrom(texts.join("\n"), names);
       if (absent.length === 0) return absent;
-      // The files may include others, which only Compose finds.
+      // The files may include others, which only Compose finds. So the merged project is searched too.
       const { output } = await readConfig(choice.profiles ?? [], "--no-interpolate");
       return absentFrom(output, absent);
     },
@@ -179,13 +184,15 @@ async function readActiveServices(
 
   let model = parse(active);
   const { client } = extensionOf(model, fileOfRoles);
-  // Users give the client's service a profile, so that a plain `docker compose up` does not start it.
+  // Users give the client's service a profile, so that a plain `docker compose up` does not start it. Minos needs that
+  // service, and adds it even though its profile is not active.
   if (client !== undefined && !(client in model.services)) model = withService(model, parse(whole), client);
 
-  // Reading all profiles may fail harmlessly, because a service that does not start may lack its `env_file`.
+  // Reading all profiles may fail, because a service that does not start may lack its `env_file`. That is harmless, and
+  // only leaves the list of inactive services empty.
   const leftOut = without(whole.isOk ? parse(whole).services : {}, ...Object.keys(model.services));
 
-  // Compose ignores an unknown profile, so a typing error would test fewer services.
+  // Compose ignores an unknown profile, so a typing error would silently test fewer services. Minos refuses it.
   const known = new Set(Object.values({ ...leftOut, ...model.services }).flatMap(({ profiles = [] }) => profiles));
   const unknown = chosenProfiles.find((profile) => profile !== "*" && !known.has(profile));
   if (unknown !== undefined && known.size > 0) throw unknownName("profile", unknown, known, "--profile: ");
@@ -213,7 +220,7 @@ function mentionsVariable(text: string, name: string): boolean {
 
 const hashOf = (text: string): string => createHash("sha256").update(text).digest("hex");
 
-/** Adds a service of an inactive profile, with all that it depends on. */
+/** Adds the service `name` to the `active` project, with all that it depends on. `whole` has all profiles. */
 function withService(active: Model, whole: Model, name: string): Model {
   const wanted = new Set([...Object.keys(active.services), name]);
   for (const service of wanted) {
@@ -233,6 +240,7 @@ function withOwnImages(model: Model): Model {
   const builders = Object.values(model.services).filter(({ build }) => build !== undefined);
 
   const services = mapValues(model.services, (service): Service => {
+    // A service without a `build` may use the image that another service builds.
     const builder = service.build === undefined ? builders.find(({ image }) => image === service.image) : service;
     if (builder?.build === undefined) return service;
 

@@ -46,21 +46,25 @@ export interface Roles {
   readonly recoveryBoundMs: number | undefined;
   /** The consistency that the system promises, which becomes the default of a plan. */
   readonly promise: Pick<NonNullable<System["defaults"]>, "consistency" | "convergence">;
-  /** This field and the next four have the meanings of their namesakes in `System` and `SystemTiming`. */
+  /** `x-minos.lease`. See `SystemTiming.leaseMs`. */
   readonly leaseMs: number | undefined;
+  /** `x-minos.clock_offset` and `clock_drift`: how far clocks may be off before the system may give wrong answers. */
   readonly clockTolerance: System["clockTolerance"];
+  /** `x-minos.claims_durability`. See `System.claimsDurability`. */
   readonly claimsDurability: boolean | undefined;
+  /** `x-minos.needs_survivor`. See `System.needsSurvivor`. */
   readonly needsSurvivor: boolean | undefined;
+  /** `x-minos.data_files`. See `System.dataFiles`. */
   readonly dataFiles: readonly string[] | undefined;
-  /** The tier of each container that `x-minos.tiers` lists. `tiersOf` guesses the others. */
+  /** The tier, such as "brokers", of each container that `x-minos.tiers` lists. `tiersOf` guesses the others. */
   readonly tiers: Readonly<Record<string, string>>;
-  /** Variables of the file, each with the values that a seed draws from. */
+  /** Variables of the file, each with a list of values, from which each run draws one. */
   readonly thresholds: NonNullable<System["thresholds"]>;
 }
 
 /** Maps each service that a profile keeps from starting to the advice that would start it. */
 type Inactive = Readonly<Record<string, string>>;
-/** The user's options, and in `observations` what a boot has shown, which improves the guess. */
+/** The user's options, and in `observations` what a trial boot (../init.ts) has shown, which improves the guess. */
 type Choice = ServiceChoice & { readonly observations?: ObservedServices };
 /** Expands names of services to their containers. `origin` is the option or the field that an error names. */
 type ResolveNames = (names: readonly string[] | undefined, origin: string) => readonly NodeName[] | undefined;
@@ -83,8 +87,10 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
       if (found === undefined) throw unknownName("service", name, replicas.keys(), `${origin}: `);
       return found.map(nodeName);
     });
-  // Excluding a service that does not start anyway is no error.
+  // `resolve` refuses a service of an inactive profile. But excluding such a service is harmless, so it is dropped
+  // first.
   const lists = { ...extension, exclude: extension.exclude?.filter((name) => !Object.hasOwn(inactive, name)) };
+  /** Returns the containers that an option names, or else those in the field of `x-minos`, or else undefined. */
   const statedList = (option: "targets" | "serve" | "exclude", field: "nodes" | "serve" | "exclude") =>
     resolve(choice[option], `--${option}`) ?? resolve(lists[field], `${file}: x-minos.${field}`);
 
@@ -93,7 +99,8 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const statedNodes = statedList("targets", "nodes");
   const leftAlone = new Set([...excluded, client, ...(resolve(jobsOf(model), file) ?? [])]);
 
-  // An option overrules the file. But if both lists are options, or both are in the file, they must agree.
+  // A service may be listed both as a node and as excluded. If one list is an option and the other is in the file, the
+  // option wins. If both are options, or both are in the file, that is an error.
   const isOverruled = (choice.targets === undefined) !== (choice.exclude === undefined);
   const contradicted = statedNodes?.find((name) => name === client || (!isOverruled && excluded.includes(name)));
   if (contradicted !== undefined)
@@ -109,7 +116,8 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const [advice = extensionHint] = Object.values(inactive);
   if (nodes.length === 0) throw new UsageError(`${file}: no service gets faults`, advice);
   if (servers.length === 0) throw new UsageError(`${file}: no service gets clients`, advice);
-  // The clients of a server without a network would dial this machine, where the user's own project may listen.
+  // A server without a network has no address. Clients on this machine would dial 127.0.0.1 instead, where the user's
+  // own project may listen, so such a server is refused.
   const unreachable = servers.find((name) => client === null && model.services[name]?.network_mode === "none");
   if (unreachable !== undefined)
     throw new UsageError(
@@ -120,6 +128,7 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const reasonOf = (name: NodeName): string => {
     if (name === client) return "runs the client";
     if (leftAlone.has(name) && !nodes.includes(name) && !excluded.includes(name)) return "awaited as a job";
+    // If the user has stated both lists, the guess has decided nothing.
     const guessedReason = statedServers && targets ? undefined : guess.reasons.get(name);
     return guessedReason ?? "as x-minos or an option says";
   };
@@ -221,7 +230,7 @@ export function describeRoles({ nodes, servers, reasons }: Roles): readonly stri
 
 function parsePattern(text: string, origin: string): RegExp {
   try {
-    // Compose prints each `$` doubled.
+    // Compose prints each `$` doubled, which is undone here.
     const pattern = new RegExp(text.replaceAll("$$", "$"));
     if (pattern.test("")) throw new Error(`"${text}" matches even an empty line`);
     return pattern;

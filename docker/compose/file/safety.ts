@@ -25,6 +25,7 @@ interface Risk {
 
 /** Throws UsageError that lists each resource of this machine that the services use without permission. */
 export function assertSafe(model: Model, file: string, allowed: readonly Allowance[]): void {
+  // With `provider`, Compose lets a plugin create the service, for example in a cloud.
   const provided = Object.keys(model.services).find((name) => model.services[name]?.["provider"] !== undefined);
   if (provided !== undefined)
     throw new UsageError(
@@ -58,6 +59,7 @@ function mountRisksOf(name: string, service: Service, model: Model): readonly Ri
   }
   // Older versions of Compose print a device as `SOURCE:TARGET`.
   for (const device of service.devices ?? []) specialPaths.push(typeof device === "string" ? device : device.source);
+  // This text completes the description below: "mounts the socket or device of the engine".
   if (service["use_api_socket"] === true) specialPaths.push("of the engine");
   const deviceRisks = specialPaths.map((path): Risk => ({
     needs: "sockets-and-devices",
@@ -65,7 +67,7 @@ function mountRisksOf(name: string, service: Service, model: Model): readonly Ri
     instead: ":ro does not protect it, so in compose.minos.yml take it away, or give that service a profile",
   }));
 
-  // With `ipc`, a service gets the /dev/shm of the other container.
+  // With `volumes_from` or `ipc`, a service can use the volumes or the /dev/shm of a container outside the project.
   const lenders = [...(service.volumes_from ?? []), service.ipc ?? ""].filter((from) => from.startsWith("container:"));
   const volumeRisks = lenders.map((lender): Risk => ({
     needs: "external-volumes",

@@ -12,13 +12,15 @@ export function hideVariables(files: readonly string[], { services }: Model, set
   const outsideValues = variablesIn(dirname(files[0] ?? ""));
   const interpolated = [...text.matchAll(/\$\{?(\w+)/g)].map(([, name = ""]) => [name, outsideValues[name]] as const);
   const passedToServices = Object.values(services).flatMap(({ environment = {} }) => Object.entries(environment));
-  // A password such as `postgres` is no secret, and its mask would hide the name of a service, an image or a file.
+  // A password such as `postgres` is no secret, and masking it would also hide the name of a service, an image or a
+  // file. So a value that occurs in these names is not masked.
   const publicNames = [...files, ...Object.entries(services).flatMap(([name, { image }]) => [name, image])].join(" ");
 
   for (const [name, value] of [...interpolated, ...passedToServices]) {
     if (typeof value !== "string" || publicNames.includes(value)) continue;
     if (name in settings || Object.values(settings).includes(value)) continue;
 
+    // The value comes from the environment or from `.env`, and the compose files do not show it.
     const isFromOutside = outsideValues[name] === value && !text.includes(value);
     // The password of a URL such as `postgres://user:password@db`.
     const urlPassword = /:([^:@]*)@/.exec(value)?.[1];

@@ -49,7 +49,7 @@ export interface ServiceFacts {
   readonly isNamedLike: (...kinds: readonly ServiceKind[]) => boolean;
 }
 
-/** Makes a pattern that matches any word of a list. In the list, `*` stands for any letters or digits. */
+/** Makes a pattern that matches any word of a list. Each word is a pattern, in which `*` stands for any letters. */
 function anyOf(list: string): RegExp {
   const alternatives = list.replaceAll(/\s+/g, "|").replaceAll("*", "\\w*");
   return new RegExp(`\\b(?:${alternatives})\\b`);
@@ -77,7 +77,7 @@ const setupCommandWords = anyOf("init initiate create setup configure cli");
 const shellCommandOption = / -\w*c /;
 /** The rest of a command from its first option, address or assignment on. */
 const optionsAndAddresses = /(?:^| )(?:-|\S*[:=]).*/s;
-/** Marks a variable that may hold an address. Any other, such as `USER=app`, names no service. */
+/** Matches a variable whose name or value suggests an address. Any other, such as `USER=app`, names no service. */
 const addressHint = /:|host|addr|seed|server|node|join|peer|endpoint/i;
 /** The parts around the bare name of an image, as in `quay.io/coreos/etcd:v3.5`. */
 const registryAndTag = /.*\/|[:@].*/g;
@@ -93,7 +93,8 @@ export const hasSetupCommand = (service: Service): boolean => setupCommandWords.
 /** Returns a text that is equal for services with the same image, program and networks. */
 function programKeyOf(name: string, service: Service): string {
   const command = commandOf(service);
-  // The words before `-c` only name a shell, so such a service counts as a program of its own.
+  // The program is the start of the command, up to its first option. But in `sh -c "…"`, that is only a shell, and says
+  // nothing. Such a service counts as a program of its own.
   const program = shellCommandOption.test(command) ? name : command.replace(optionsAndAddresses, "");
   return [imageOf(service), program, Object.keys(service.networks ?? {})].join();
 }
@@ -112,6 +113,7 @@ function hostNamesOf(name: string, service: Service): readonly unknown[] {
   return [name, service["hostname"], ...inNetworks.flat()];
 }
 
+/** Whether the service writes to a mount that no other service uses, and whose path looks like a data directory. */
 function hasDataMount(name: string, service: Service, otherServices: readonly Service[]): boolean {
   const sourcesOfOthers = otherServices.flatMap(({ volumes }) => volumes ?? []).map(({ source }) => source ?? "");
   const writable = (service.volumes ?? []).filter((mount) => mount.read_only !== true);
@@ -126,7 +128,7 @@ export function factsOf(
 ): readonly ServiceFacts[] {
   const serviceNamed = (name: string): Service => model.services[name] ?? {};
 
-  // All services of a tier count as the same program as the first of them.
+  // All services of a tier (see `tiersOf`) count as running the same program as the first of them.
   const tiers = tiersOf(model, names);
   const programKeys = names.map((name) => {
     const firstOfTier = names.find((other) => tiers?.[other] === tiers?.[name]) ?? name;
@@ -147,7 +149,7 @@ export function factsOf(
     const nonPeers = others.filter((other) => !peers.includes(other));
     const users = nonPeers.filter((other) => uses(other, name));
 
-    // The name of an image that several services share does not tell them apart.
+    // The name of an image that several services share does not tell them apart, so it is ignored for them.
     const hasOwnImage = others.every((other) => imageOf(serviceNamed(other)) !== imageOf(service));
     const imageName = hasOwnImage ? (service.image ?? "").replaceAll(registryAndTag, "") : "";
     const nameWords = wordsIn(`${imageName} ${name}`);

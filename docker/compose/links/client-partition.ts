@@ -12,13 +12,15 @@ export const clientPartition = (client: NodeName): FaultDefinition =>
     kind: "client-partition",
     fields: { direction: ["both", "requests", "answers"] },
     async start(cluster, targets, { direction }) {
-      const links = targets.flatMap((node) => [
-        ...(direction === "answers" ? [] : [{ from: client, to: node }]),
-        ...(direction === "requests" ? [] : [{ from: node, to: client }]),
-      ]);
+      const links: DirectedLink[] = [];
+      for (const node of targets) {
+        if (direction !== "answers") links.push({ from: client, to: node });
+        if (direction !== "requests") links.push({ from: node, to: client });
+      }
       await partOf(cluster, "links").cut(links, "drop");
 
       let baseline = await countsOf(cluster, links);
+      /** Checks the bytes that each link has been offered and has delivered since `baseline` was read. */
       const confirm = async (isExpected: (offered: number, delivered: number) => boolean) => {
         const increases = (await countsOf(cluster, links)).map(({ name, offered, delivered }, index) => ({
           link: name,

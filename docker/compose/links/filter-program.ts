@@ -4,7 +4,9 @@ import { scriptText } from "../../../common/index.js";
 /** The port on which the filters probe and dial each other. The kernel's ephemeral ports lie below it. */
 const filterPort = 65_431;
 
-/** The number of the system call `clock_gettime` on each processor. Perl without modules has no other fine clock. */
+/**
+ * The number of the system call `clock_gettime` on each processor. Plain Perl has no other clock finer than seconds.
+ */
 const clockGettime: Readonly<Record<string, number>> = { x64: 228, arm64: 113 };
 
 /** Whether the filter can run on this kind of machine. */

@@ -44,7 +44,8 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
   });
   stream.on("error", () => undefined).once("close", () => pending.forEach((settle) => settle(endedError())));
 
-  // dockerode writes the options of `attach` to the program's input, without a line end.
+  // dockerode writes the options of `attach` to the filter's input, without a line end. This ends that line, so that it
+  // does not spoil the first request.
   stream.write("\n");
 
   let lastId = 0;

@@ -9,7 +9,7 @@
 import { allOrFirstError } from "../../../common/index.js";
 import { ClusterError, linkName } from "../../../cluster/index.js";
 import type { CutMode, DirectedLink, LinkObservation, LinkProxies, LinkShape } from "../../../cluster/index.js";
-import type { NodeName, Packets, Recreated } from "../../../cluster/index.js";
+import type { NodeName, PacketCounts, Packets, Recreated } from "../../../cluster/index.js";
 import type { Filter } from "./filter.js";
 
 /** One end of links: a service with its filter. */
@@ -43,6 +43,7 @@ interface LinkState {
   readonly from: Endpoint;
   readonly to: Endpoint;
   cut: CutMode | null;
+  /** The link's delay and jitter, or null for none. */
   shape: LinkShape | null;
   /** The share of packets to drop, and the counts when that began. */
   loss: { readonly percent: number; readonly since: Counts } | null;
@@ -53,10 +54,11 @@ interface LinkState {
 /** Whether a link joins two nodes, or has the clients' service at one end. */
 type LinkKind = "of-nodes" | "of-clients";
 
-/** A proxy that hangs must be recreated, but a filter never is. */
+/** The result of every change. Other backends must at times recreate a proxy that hangs, but here there is none. */
 const nothingRecreated: Recreated = { recreated: [] };
 
 export interface FilteredLinksOptions {
+  /** The services that have a filter. The filters know each service by its index in this list. */
   readonly ends: readonly Endpoint[];
   /** The ends that are nodes, as opposed to the clients' service. */
   readonly nodes: readonly NodeName[];
@@ -68,6 +70,7 @@ export class FilteredLinks implements LinkProxies {
   readonly #links = new Map<string, LinkState>();
   /** The kinds of links on which a service has sent a byte. A fault on a link of another kind has no effect. */
   readonly #kindsInUse = new Set<LinkKind>();
+  /** Whether a reading has found a fault on a link between two nodes. */
   #hasHadFault = false;
 
   private constructor(private readonly options: FilteredLinksOptions) {
@@ -81,6 +84,7 @@ export class FilteredLinks implements LinkProxies {
   /** Tells each filter the addresses of its peers. */
   static async connect(options: FilteredLinksOptions): Promise<FilteredLinks> {
     const { ends } = options;
+    // A filter's own service appears in its list as "-".
     const listFor = (to: Endpoint) => ends.map((from) => (from === to ? "-" : [...from.addresses.values()].join(",")));
     await allOrFirstError(ends.map((to) => to.filter.request("peers", ...listFor(to))));
     return new FilteredLinks(options);
@@ -133,7 +137,7 @@ export class FilteredLinks implements LinkProxies {
     if (state.cut === "reset" && !(await this.#isAnyPathCut(this.#kindOf(link))))
       throw new ClusterError("the services do not talk over the links that are cut");
 
-    // Without a common network there is no path that could disagree with the rule.
+    // If the two share no network, no connection can be tried. The link then counts as being in the state that was set.
     if (address === null) return state.cut === "reset" ? "refused" : "accepted";
 
     const [answer] = await state.from.filter.request("dial", address);
@@ -148,16 +152,19 @@ export class FilteredLinks implements LinkProxies {
         if (targeted.has(state)) state.loss = percent === null ? null : { percent, since: counts };
       await this.#change(links, {});
     },
-    observe: async () =>
-      (await this.#read()).flatMap(({ state: { link, loss }, counts }) =>
-        loss === null
-          ? []
-          : {
-              link,
-              offeredPackets: counts.packets - loss.since.packets,
-              droppedPackets: counts.dropped - loss.since.dropped,
-            },
-      ),
+    observe: async () => {
+      const observed: PacketCounts[] = [];
+      for (const { state, counts } of await this.#read()) {
+        const { link, loss } = state;
+        if (loss === null) continue;
+        observed.push({
+          link,
+          offeredPackets: counts.packets - loss.since.packets,
+          droppedPackets: counts.dropped - loss.since.dropped,
+        });
+      }
+      return observed;
+    },
   };
 
   /** Whether services use this kind of link, and some cut link joins two ends that share a network. */
@@ -172,7 +179,7 @@ export class FilteredLinks implements LinkProxies {
   async #change(links: readonly DirectedLink[], change: Partial<Pick<LinkState, "cut" | "shape" | "loss">>) {
     const states = links.map((link) => this.#stateOf(link));
     for (const state of states) Object.assign(state, change);
-    // Whether acknowledgements pass a cut depends on the other direction.
+    // Acknowledgements pass a cut only while the reverse link is not cut. So a change also affects the reverse link.
     const touched = new Set([...states, ...states.map((state) => this.#reverseOf(state))]);
     await allOrFirstError([...touched].map((state) => this.#apply(state)));
     return nothingRecreated;
@@ -181,9 +188,12 @@ export class FilteredLinks implements LinkProxies {
   /** Sends the state of a link to the receiver's filter. */
   #apply(state: LinkState): Promise<unknown> {
     const { from, to, cut, shape, loss } = state;
-    const acknowledges = this.#reverseOf(state).cut === null ? 1 : 0;
-    const numbers = [acknowledges, shape?.latencyMs ?? 0, shape?.jitterMs ?? 0, loss?.percent ?? 0];
-    return to.filter.request("set", this.options.ends.indexOf(from), cut ?? "pass", ...numbers);
+    const peer = this.options.ends.indexOf(from);
+    const mode = cut ?? "pass";
+    // The reverse link needs acknowledgements over this one. So they pass a cut, unless the reverse link is cut too.
+    const passesAcks = this.#reverseOf(state).cut === null ? 1 : 0;
+    const { latencyMs = 0, jitterMs = 0 } = shape ?? {};
+    return to.filter.request("set", peer, mode, passesAcks, latencyMs, jitterMs, loss?.percent ?? 0);
   }
 
   /** Reads the counts of all links, and then probes the idle ones. */
@@ -206,10 +216,11 @@ export class FilteredLinks implements LinkProxies {
     this.#hasHadFault ||= readings.some(
       ({ state: { link, cut, shape, loss } }) => this.#kindOf(link) === "of-nodes" && (cut ?? shape ?? loss) !== null,
     );
-    // Probes must not confirm faults between services that talk only through something else.
+    // Probes are sent only on kinds of links that the services use. Otherwise they would confirm faults between
+    // services that never talk to each other directly.
     for (const { state, counts } of readings) if (counts.offered > 0) this.#kindsInUse.add(this.#kindOf(state.link));
 
-    // A probe is one byte, so a link that has got only the last one is still idle.
+    // A link is idle if it has been offered nothing since the last reading, except for the one byte of a probe.
     const idle = readings.filter(({ state, counts }) => counts.offered - state.offered <= 1).map(({ state }) => state);
     for (const { state, counts } of readings) state.offered = counts.offered;
     const probed = idle.filter(({ link }) => probes && this.#kindsInUse.has(this.#kindOf(link)));
@@ -232,6 +243,7 @@ export class FilteredLinks implements LinkProxies {
   }
 }
 
+/** Makes the sender's filter send a probe over each of the idle links that begin at the sender. */
 async function probe(sender: Endpoint, idle: readonly LinkState[]): Promise<void> {
   const outgoing = idle.filter(({ from }) => from === sender);
   const addresses = outgoing.map(addressFor).filter((address) => address !== null);
