@@ -11,7 +11,10 @@ export interface Surroundings {
   readonly environment: NodeJS.ProcessEnv;
 }
 
-/** People copy commands to where Minos is not installed. Without the option, npx would fetch another package there. */
+/**
+ * Calls an installed Minos through npx. People also copy commands to places where Minos is not installed, and without
+ * `--no-install` npx would fetch an unrelated package named "minos" there.
+ */
 export const throughNpx = "npx --no-install minos";
 
 const currentSurroundings = (): Surroundings => ({ directory: process.cwd(), environment: process.env });
@@ -25,7 +28,7 @@ export function isInstalledFor(directory: string): boolean {
   return [...upwards(directory)].some((folder) => isSameFile(join(folder, "node_modules", "minos-suite"), root));
 }
 
-/** npx and npm put such folders on the PATH only while their command runs. */
+/** Matches the folders that npx and npm put on the PATH only while their command runs. A user's shell lacks them. */
 const npmBinFolder = /node_modules[/\\]\.bin[/\\]?$/;
 
 /**
@@ -50,7 +53,7 @@ export function minosCommand({ directory, environment }: Surroundings = currentS
 
   const relativePath = relative(directory, program);
   const path = relativePath.startsWith("..") ? program : relativePath;
-  // For `node`, cmd.exe would open a file node.js in the directory.
+  // If the directory has a file node.js, cmd.exe would open that for a bare `node`. So the extension is spelled out.
   const node = process.platform === "win32" ? "node.exe" : "node";
   return `${node} ${quoted(path)}`;
 }
@@ -76,10 +79,14 @@ export function asTyped(text: string, commandOf: () => string = minosCommand): s
 export const quoted = (arg: string): string =>
   process.platform === "win32" ? quotedForWindows(arg) : quotedForPosix(arg);
 
-/** cmd.exe knows only double quotes. PowerShell splits at a bare comma, and Git Bash drops a bare backslash. */
+/**
+ * Quotes an argument so that cmd.exe, PowerShell and Git Bash all read it alike. It uses double quotes, because cmd.exe
+ * knows no others. Commas and backslashes need them too: PowerShell splits at a bare comma, and Git Bash drops a bare
+ * backslash.
+ */
 export function quotedForWindows(arg: string): string {
   if (/^[\w./:=+-]+$/.test(arg)) return arg;
-  // Backslashes count as escapes only in front of a quote.
+  // Backslashes are escapes only in front of a quote, so they are doubled there, and before the closing quote.
   return `"${arg.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
 }
 

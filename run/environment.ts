@@ -5,7 +5,10 @@ import { packageInfo } from "../common/index.js";
 import { type BootReport } from "../cluster/index.js";
 import type { PreparedTest } from "./prepare/test.js";
 
-/** Where an option's value came from. */
+/**
+ * Where an option's value came from: the default of Minos, the system's description, a plan file, a flag, a draw from
+ * the seed, or other options.
+ */
 export type Origin = "default" | "system" | "plan" | "flag" | "seed" | "derived";
 /** The value and the origin of each option, by the option's name. */
 export type Provenance = Readonly<Record<string, { readonly value: unknown; readonly from: Origin }>>;

@@ -4,7 +4,7 @@ import type { Validity } from "../checker/index.js";
 export const exitCodes = { valid: 0, violation: 1, unknown: 2, usage: 254, crash: 255 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
-/** The exit code of a verdict. A starved, weak or interrupted run is unknown. */
+/** The exit code of a verdict. A run is unknown if, for example, it was interrupted or its machine was too busy. */
 export function exitCodeOf({ valid }: { readonly valid: Validity }): ExitCode {
   if (valid === "unknown") return exitCodes.unknown;
   return valid ? exitCodes.valid : exitCodes.violation;

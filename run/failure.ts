@@ -16,6 +16,7 @@ const exitCodeByCause = {
   module: exitCodes.unknown,
   /** A node did not boot, or a client broke its contract. */
   system: exitCodes.unknown,
+  /** The machine lacks something, such as memory, disk space or a program. */
   machine: exitCodes.unknown,
   interrupted: exitCodes.unknown,
   crash: exitCodes.crash,
@@ -64,7 +65,8 @@ export function failureOf(error: unknown): Failure {
   const hint = hints[systemErrorCodeOf(error)];
   if (hint !== undefined) return failure("machine", message, hint);
 
-  // A simulation runs the system's code in this process, also that of a patch or of an old commit.
+  // A simulation runs the system's code in this process, and that code may come from a patch or an old commit. So an
+  // error from a file outside of Minos is blamed on the system.
   const place = foreignPlaceOf(error);
   return place === null ? failure("crash", message) : failure("system", `${basename(place)} threw: ${message}`);
 }

@@ -1,5 +1,5 @@
-// Both stages give the nodes' statuses to the check that replicas agree: the execution while they come, and the judge
-// at the end.
+// Converts the nodes' statuses for the check that replicas agree. The execution uses this while the statuses come in,
+// and the judge uses it at the end of the run.
 import type { JudgeInput } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 

@@ -35,7 +35,10 @@ export function actAs<T>(module: string | null, work: () => T): T {
 /** Whether Minos has loaded a user's module from this path. */
 export const isLoadedModule = (path: string): boolean => loadedModules.has(path);
 
-/** Attributes an uncaught error to a module. Returns null if it is Minos' own. Call this where the error arrives. */
+/**
+ * Attributes an uncaught error to a module. Returns null if it is Minos' own. Call this directly in the handler of the
+ * error, which still has the async context of the code that threw.
+ */
 export function moduleErrorOf(thrown: unknown): ModuleError | null {
   if (thrown instanceof ModuleError) return thrown;
   const module = currentModule.getStore() ?? moduleInStackOf(thrown);
@@ -57,7 +60,10 @@ export function reportModuleError(error: ModuleError): boolean {
   return listeners.size > 0;
 }
 
-/** Wraps a module's system, so that its code runs in its context. Clients and `status` may reject as usual. */
+/**
+ * Wraps a module's system, so that its code runs in the module's context. Only the errors of `mustNotThrow` are
+ * reported as the module's. Other methods, such as `status`, may reject as usual.
+ */
 export function systemOf(module: string, system: System): System {
   const adminActions = Object.entries(system.adminActions ?? {}).map(
     ([name, action]) => [name, replaceCalls(action, (_, call) => inContextOf(module, call))] as const,
@@ -75,10 +81,11 @@ export function systemOf(module: string, system: System): System {
 /** An error in one of these methods is a mistake of the module, and no behaviour of the system. */
 const mustNotThrow: ReadonlySet<string> = new Set(["refuses", "launch", "setUp", "groupOfKey"]);
 
+/** Wraps a module's client, so that its code runs in the module's context. */
 function clientOf(module: string, client: Client): Client {
   return replaceCalls(client, (name, call) => {
     if (name !== "invoke") return inContextOf(module, call);
-    // The hooks are code of Minos.
+    // The hooks that the client calls are code of Minos, so they leave the module's context.
     const asMinos = (hooks: ClientHooks): ClientHooks => ({
       called: () => actAs(null, () => hooks.called()),
       returned: () => actAs(null, () => hooks.returned()),
@@ -88,12 +95,14 @@ function clientOf(module: string, client: Client): Client {
   });
 }
 
-/** Wraps a module's workload, or its definition of one. The judge handles errors of its checker. */
+/**
+ * Wraps a module's workload, or its definition of one. Its checker is not wrapped, since the judge catches its errors.
+ */
 export function workloadOf(module: string, workloadOrDefinition: Workload | WorkloadDefinition): Workload {
   const workload = "create" in workloadOrDefinition ? workloadOrDefinition : defineWorkload(workloadOrDefinition);
   const create = (...settings: Parameters<Workload["create"]>): WorkloadRun => {
     const run = reportingErrors(module, () => workload.create(...settings))() as WorkloadRun;
-    // The run's `keys` may be a getter, so it is not copied.
+    // The run's `keys` may be a getter, so the result inherits from the run and does not copy it.
     return Object.assign(Object.create(run) as WorkloadRun, {
       load: replaceCalls(run.load, (_, call) => reportingErrors(module, call)),
     });
@@ -150,7 +159,7 @@ function replaceCalls<T extends object>(original: T, replace: (name: string, cal
 
 function textOf(thrown: unknown): string {
   if (!(thrown instanceof Error)) return `it threw ${JSON.stringify(thrown) ?? String(thrown)}`;
-  // Node.js wraps a rejection with a non-error value in a long message.
+  // If a promise is rejected with a value that is no Error, Node.js wraps it in a long message. Take the value out.
   const reason = /The promise rejected with the reason "(.*)"\.$/s.exec(thrown.message)?.[1];
   if (reason !== undefined) return `a promise was rejected with ${reason}`;
   return thrown.message === "" ? thrown.name : thrown.message;
@@ -210,7 +219,7 @@ function placeOf(module: string, thrown: unknown): string {
 export function foreignPlaceOf(thrown: unknown): string | null {
   const [first] = filesOf(thrown);
   if (first === undefined || first.path.includes("/node_modules/")) return null;
-  // A stack has the paths of modules as URLs.
+  // In a stack, the path of an ES module is that of a URL, with characters such as spaces escaped. So both forms count.
   const { root } = packageInfo();
   const isOfMinos = [root, pathToFileURL(root).pathname].some((folder) => first.path.startsWith(`${folder}/`));
   return isOfMinos ? null : `${first.path}:${first.line}`;

@@ -15,11 +15,13 @@ export interface Progress {
   /** The faults that are on now. */
   readonly active: readonly Pick<ActiveFault, "kind" | "targets">[];
   readonly faultsConfirmed: number;
-  /** Null if the number is open: paced faults come as fast as the system recovers, and triggers may add some. */
+  /**
+   * Null if the number is not known in advance, because faults follow the system's recovery or react to its messages.
+   */
   readonly faultsPlanned: number | null;
 }
 
-/** Is told what a run is doing. */
+/** Receives reports of what a run is doing. */
 export interface RunObserver {
   /** Receives a line about the boot, a fault or a problem. */
   note(text: string): void;

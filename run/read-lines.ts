@@ -16,7 +16,7 @@ const newline = 0x0a;
 
 /** Reads lines from `fromByte` on, including an unterminated one. A missing file has none. */
 export async function* readLines(path: string, fromByte: number): AsyncGenerator<PlacedLine> {
-  // A device may never end.
+  // Only a regular file is read, because a device or a pipe may never end.
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === false)
     throw new UsageError(`${path} is not a regular file`);
 

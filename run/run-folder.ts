@@ -57,7 +57,7 @@ export class RunFolder {
   /** Call this when the history's clock has just started. Opens the history file. */
   begin(): FileSink {
     if (!this.environment.virtual_time) this.environment = { ...this.environment, clock_zero_unix_ms: steadyUnixMs() };
-    // The clock is running, so a sync on a slow disk must not delay the load.
+    // The clock is running, so the file is written without a sync, which could delay the load on a slow disk.
     writeJson(this.directory.environmentFile, this.environment, { durable: false });
 
     this.sink = new FileSink(this.directory.historyFile);
@@ -72,8 +72,8 @@ export class RunFolder {
     let isScheduled = false;
     recorder.subscribe(() => {
       if (isScheduled || packed.backlog < packBatchSize) return;
-      // The event may be a call whose request is about to leave, so the packing waits for the next turn of the event
-      // loop.
+      // The event may be a call whose request is about to leave. Packing must not delay that, so it is put off until
+      // the next iteration of the event loop.
       isScheduled = true;
       setImmediate(() => {
         isScheduled = false;

@@ -32,7 +32,7 @@ export interface RunRecord {
   readonly samples: readonly StatusSample[];
   /** What the log of each node has decided. The list is empty if the system does not give its logs. */
   readonly decisions: readonly NodeDecisions[];
-  /** The snapshots in the nodes' logs. They are counted only in a run with small thresholds. */
+  /** The snapshots in the nodes' logs. They are counted only if the plan has `thresholds`, which make them frequent. */
   readonly snapshots: SnapshotCounts | undefined;
   /** What came of the keys that were written only once, if the run had such keys (execute/written-once.ts). */
   readonly writtenOnce: WrittenOnceRecord | undefined;

@@ -93,7 +93,7 @@ export async function runWith(
     freezeForMs: options.freezeForMs ?? null,
     memory: options.memory ?? null,
     provenance: options.provenance ?? {},
-    // No command can repeat a test whose parts exist only in the caller's code.
+    // No command can repeat a test whose parts exist only in the caller's code, so the default is a line of code.
     rerun: options.rerun ?? (() => `await run({ ...test, seed: ${input.plan.seed} })`),
   };
   const unknown = Object.keys(options).find((name) => !(name in completeOptions));
@@ -142,7 +142,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     writeJson(directory.machineFile, machine, { durable: false });
     if (memory !== null) remember(memory, [...states, ...pointMemory.misses]);
   } catch (error) {
-    // A full disk must not cost the verdict.
+    // The run can do without these files, so an error such as a full disk must not cost the verdict.
     observer.note(`the machine's load or the run's states were not stored: ${messageOf(error)}`);
   }
 

@@ -15,7 +15,8 @@
 // is healed at once. A fault that finds no target is recorded as `void`, and has no other stage.
 //
 // When a fault is due is decided elsewhere: by `timetable.ts` for fixed times, and by `pace.ts` and `sequence.ts` for
-// a paced schedule. What a fault does, and what confirms it, is its action (`../faults/actions.ts`).
+// a paced schedule, in which each fault begins when the system serves again. What a fault does, and what confirms it,
+// is its action (`../faults/actions.ts`).
 import { setMaxListeners } from "node:events";
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { FaultEvidence, FaultStage } from "../../history/index.js";
@@ -93,7 +94,10 @@ class ConfirmingExecutor implements Executor {
   readonly #maybeStillOn: string[] = [];
   readonly #control: NodeControl;
   readonly #planner: Planner;
-  /** The first failed write to the history, or bug. It stops the schedule, and `run` rejects with it after healing. */
+  /**
+   * The first error of the executor itself: a failed write to the history, or a bug. It stops the schedule, and `run`
+   * rejects with it after healing.
+   */
   #failure: Error | null = null;
   /** Aborts when the load ends or the executor fails, and so ends all waits of the schedule. */
   readonly #stop = new AbortController();
@@ -148,7 +152,7 @@ class ConfirmingExecutor implements Executor {
     };
 
     const stop = (): void => this.#stop.abort();
-    // All faults of a schedule may wait on this signal at once.
+    // All faults of a schedule may wait on this signal at once, so Node's warning about many listeners is turned off.
     setMaxListeners(0, stopped);
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
@@ -177,7 +181,10 @@ class ConfirmingExecutor implements Executor {
     this.#accountForPending(pending);
   }
 
-  /** Creates what carries out the sequences of a paced schedule. Each step leaves `pending` when it is requested. */
+  /**
+   * Creates the object that carries out the sequences of a paced schedule. A sequence is a list of overlapping faults,
+   * which are called its steps. Each step is removed from `pending` when it is requested.
+   */
   #createSequences(
     { timeLimitMs }: Pace,
     { groupsOf }: TimetableOptions,
@@ -200,7 +207,8 @@ class ConfirmingExecutor implements Executor {
   }
 
   /**
-   * Deals with the faults whose turn never came. A paced schedule may drop them; a timetable records each as skipped.
+   * Deals with the faults that never became due. A paced schedule may drop them, so only the others are counted. With
+   * fixed times, each is recorded as skipped.
    */
   #accountForPending(pending: ReadonlyMap<number, Fault>): void {
     const { faults, pace } = this.#options;
@@ -255,7 +263,8 @@ class ConfirmingExecutor implements Executor {
     return {
       action,
       begin: (over) => {
-        // `begin` of a request returns only with the answer, so the wait for that must be given up from outside.
+        // If the fault is a request to the system, its `begin` returns only with the answer. So `end`, which gives up
+        // that wait, must be called as soon as the step's time is over.
         if (action.isRequest === true)
           over.addEventListener("abort", () => void action.end(this.#cluster, this.#control));
 
@@ -420,8 +429,8 @@ class ConfirmingExecutor implements Executor {
   async #prolongAndHeal(open: OpenFault, loadEnded: AbortSignal): Promise<void> {
     const { spec, stage, calledBefore, action } = open;
 
-    // If all clients wait for another group that is down, a short fault may meet no operation, and so is prolonged.
-    // The faults of a series are short on purpose, and count as one.
+    // While all clients wait for another group that is down, a short fault may meet no operation, so it is prolonged.
+    // That does not apply to the faults of a `series`, which are short on purpose and count as one disturbance.
     const hasMetEnoughCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.minCalled;
     if (stage === "confirmed-on" && spec.series === undefined)
       await this.#waitForLoad(hasMetEnoughCalls, this.#limits.prolongMs, loadEnded);

@@ -31,7 +31,10 @@ export const defaultExecutorLimits = {
   observationMs: 150,
   /** Longest wait for a fault's target to exist, such as a leader. After that, the fault is skipped. */
   resolveMs: 3_000,
-  /** If a fault ends later than planned, the next fault of its group still waits this long, or for its planned gap. */
+  /**
+   * If a fault ends later than planned, the next fault of its group still waits after it: for this long, or for the
+   * planned gap between the two if that is shorter.
+   */
   gapMs: 2_000,
   /** How long a fault waits for an operation in flight before it starts anyway. */
   inFlightMs: 500,
@@ -81,7 +84,7 @@ export interface ExecutorOptions {
   readonly limits?: Partial<ExecutorLimits>;
 }
 
-/** What a run gives to either executor, and to the host of overlapping faults. */
+/** What a run gives to either executor, and to the `FaultHost` (`fault-host.ts`) of the overlapping one. */
 export interface ExecutorRun extends ExecutorOptions {
   readonly plan: Plan;
   readonly schedule: Required<Schedule>;
@@ -138,7 +141,7 @@ export interface RefusedNode {
 export interface Executor {
   /**
    * Counts the faults that began, and those that were skipped for lack of a target. It is set only if the schedule does
-   * not tell how many faults there are, as with paced faults and triggers.
+   * not tell how many faults there are, because that depends on how fast the system recovers or on what it sends.
    */
   readonly tally?: { readonly faults: number; readonly skipped: number } | undefined;
   /** A checker for what only the executor knows, such as the crash points at which it has injected faults. */

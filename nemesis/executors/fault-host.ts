@@ -25,8 +25,11 @@ export interface Injection {
  */
 export type BeginInjection = (injection: Injection | null, cause: string) => Promise<() => Promise<void>>;
 
-/** When a trigger injects its fault, in ms since the load began, and for how long. */
+/**
+ * When a trigger injects its fault, and for how long. A trigger is a rule that reacts to a message (`../triggers.ts`).
+ */
 export interface Moment {
+  /** Milliseconds since the load began. */
   readonly nowMs: number;
   readonly forMs: number;
 }
@@ -42,7 +45,7 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   injectionOf(trigger: Trigger, node: NodeName, moment: Moment, open: Iterable<Injection>): Injection | null;
   /** Calls `notice` for each message between nodes from now on. With null, the calls stop. */
   listen(notice: Notice | null): void;
-  /** Looks at the targets after a step of a built-in fault. */
+  /** Looks at the targets of a built-in fault, after the `begin` or the `end` of its action was called. */
   observe(injection: Injection, step: "begin" | "end"): Observation | Promise<Observation>;
   /** One sentence for each problem that the final heal has left. */
   problemsAfterHeal(): Promise<readonly string[]>;
@@ -50,7 +53,10 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   substituteFor?(spec: Fault): Fault;
   /** Whether these nodes can take the fault, beyond what the view shows. Default: true. */
   allows?(spec: Fault, nodes: readonly NodeName[]): boolean;
-  /** Plays the host's scenes during the load (`../scenes.ts`). Resolves to the number that could not be played. */
+  /**
+   * Plays the scenes, which are scripts of several faults (`../scenes.ts`), during the load. Resolves to the number of
+   * scenes that could not be played.
+   */
   play?(begin: BeginInjection, signal: AbortSignal): Promise<number>;
   /** Creates the `NodeControl` for the actions, if the host needs a subclass of it. */
   control?(options: NodeControlOptions): NodeControl;

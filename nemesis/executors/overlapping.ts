@@ -60,6 +60,7 @@ export class OverlappingExecutor implements Executor {
   readonly #planner: Planner;
   readonly #control: NodeControl;
   readonly #polling: Polling;
+  /** For each trigger with `until_next`, the fault that it keeps on at the moment. */
   readonly #holds = new Map<Trigger, Hold>();
   /** The host's time at which the load began. */
   #originNs = 0;
@@ -125,8 +126,9 @@ export class OverlappingExecutor implements Executor {
   }
 
   /**
-   * Starts the time that a membership change may take, and returns the test of whether it is up. During the load, a
-   * change may take until the load ends. In the final heal, the change and its undoing each get the recovery bound.
+   * Called when work on a membership change begins. Returns the function that tells whether its time is up. During the
+   * load, a change may take until the load ends. In the final heal, the change and its undoing may each take the plan's
+   * `recovery_bound_ms`.
    */
   #startDeadline(): () => boolean {
     const loadEnded = this.#loadEnded;
@@ -150,7 +152,8 @@ export class OverlappingExecutor implements Executor {
   async #runTrigger(trigger: Trigger, node: NodeName, message: string, signal: AbortSignal): Promise<void> {
     await this.options.delay(trigger.delay_ms, signal);
 
-    // A trigger holds one node at a time. While one is released, another firing may take the next one.
+    // A trigger with `until_next` keeps its fault on one node at a time, so the previous one is released first. This is
+    // a loop because the trigger may fire again during that wait, and take yet another node.
     let hold = this.#holds.get(trigger);
     while (hold !== undefined) {
       if (hold.node === node) return;

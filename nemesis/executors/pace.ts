@@ -19,11 +19,11 @@ export interface Pace {
 }
 
 /**
- * The load runs for this long before the first fault. By then the keys are written, the busy crash points are known,
- * and a bug that needs no fault has had the chance to show without one.
+ * The load runs for this long before the first fault. By then the keys are written, the frequent crash points
+ * (`../faults/crash-point.ts`) are known, and a bug that needs no fault has had the chance to show without one.
  */
 const warmUpMs = 3_000;
-/** A fault that is due takes effect within this time. */
+/** A fault takes effect within this time once it is due. With `idle_ms`, the load rests for this time too. */
 const timeToBeginMs = 150;
 
 /** Carries out the faults in the order of their list, until the time is up or the system stops serving. */
@@ -42,7 +42,7 @@ export async function runPaced(
 
   let nextIndex = 0;
   for (const [index, fault] of faults.entries()) {
-    // The later steps of a sequence were carried out together with its first.
+    // A sequence is a list of overlapping faults (`sequence.ts`). Its later steps were carried out with its first.
     if (index < nextIndex) continue;
 
     await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.quiet_before_ms ?? 0)));

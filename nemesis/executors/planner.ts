@@ -24,7 +24,7 @@ function withTargetsOf(fault: Fault, { action, targets, targetNodes }: Planned):
   return { ...fault, target: { by: "name", nodes: targetNodes } };
 }
 
-/** The nodes that an action keeps in some state until it ends. A mere request keeps none. */
+/** The nodes that an action keeps in some state until it ends. An action that only sends a request keeps none. */
 const nodesHeldBy = (action: FaultAction) => ("nodes" in action && action.isRequest !== true ? action.nodes : []);
 
 /** Plans the faults of a schedule, and remembers what those of one series have in common. */
@@ -59,8 +59,8 @@ export class Planner {
   }
 
   /**
-   * Like `plan`, for a step of a sequence. `others` are the actions of the steps that are on. A step leaves their nodes
-   * alone, since each step would undo what the other did.
+   * Like `plan`, for a step of a sequence, whose faults overlap (`sequence.ts`). `others` are the actions of the steps
+   * that are on. A step must not act on their nodes, because two steps on one node would undo each other.
    */
   planStep(step: Fault, label: string, view: ClusterView, others: readonly FaultAction[]): PlannedFault {
     const planned = this.plan(step, label, { ...view, isForStep: true });

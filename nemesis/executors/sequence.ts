@@ -1,4 +1,5 @@
-// Carries out sequences. A sequence is a series of paced faults that overlap, and these faults are called its steps.
+// Carries out sequences. A sequence is a list of overlapping faults in a paced schedule (`pace.ts`). These faults have
+// the same `series`, and are called the steps of the sequence.
 //
 //   step 1 (start_ms 0)     |---- cut the leader's links ----|
 //   step 2 (start_ms 300)        |------ pause the leader ------|
@@ -110,7 +111,7 @@ export class Sequences {
       const mayWaitForTarget = position === 0 || spec.until !== undefined;
       const step = await request(spec, firstIndex + position, mayWaitForTarget);
       lastLeader = currentLeader() ?? lastLeader;
-      // The later steps keep their distance from one that had to wait.
+      // If this step had to wait, the later steps are postponed by as much, so that they keep their distance from it.
       if (mayWaitForTarget || spec.when !== undefined) originMs += nowMs() - dueMs();
       previousForMs = step === null ? 0 : spec.for_ms;
       if (step === null) continue;
@@ -124,7 +125,7 @@ export class Sequences {
           : control.pollUntil(() => stopped.aborted || hasNewLeader(), spec.for_ms);
       const lasted = lasting.then(() => over.abort());
 
-      // If a later step waits for a catch-up, it means that of this step's node, and not of an earlier one.
+      // A later step with `when: "catch-up"` must watch the node of this step, so the earlier steps are forgotten.
       if (spec.until !== undefined) ended.length = 0;
       if (silencesLeader(spec, step.action, currentLeader())) void this.#timeElection(spec, currentLeader, over.signal);
 
@@ -143,7 +144,8 @@ export class Sequences {
   #scaleToElections({ election_ms: plannedMs, ...spec }: Fault): Fault {
     if (plannedMs === undefined) return spec;
 
-    // The statuses lag, so single elections look far too short or too long. The plan's length counts as one more.
+    // The statuses lag behind, so a single election may look far too short or too long. That is why the median is
+    // taken, with the planned length as one more value, and only once two elections have been measured.
     const lengthsMs = [plannedMs, ...this.#electionsMs].toSorted((one, other) => one - other);
     const medianMs = lengthsMs.length < 3 ? plannedMs : (lengthsMs[Math.floor(lengthsMs.length / 2)] ?? plannedMs);
     const scale = Math.min(maxScale, Math.max(minScale, medianMs / plannedMs));

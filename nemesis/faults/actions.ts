@@ -39,7 +39,7 @@ export interface Action {
   /** Confirms the end. `beforeHeal` is a sample from just before the heal. */
   confirmOff(baseline: Baseline, beforeHeal: Sample): Confirmation;
 
-  /** The fault may take as long to show as the system needs for an orderly stop. */
+  /** Whether the start may take as long to confirm as the system needs for an orderly stop. */
   readonly beginsSlowly?: boolean;
   /** `end` starts nodes, so its confirmation may take as long as a boot. */
   readonly startsNodes?: true;
@@ -59,7 +59,10 @@ export interface Action {
    * Whether the final heal cannot undo the fault. If so, the system need not recover unless the fault is seen to end.
    */
   readonly outlastsFinalHeal?: () => boolean;
-  /** Whether the start, or with `healed` the end, can be confirmed even on links that carry no traffic. */
+  /**
+   * Whether the start, or with `healed` the end, can be confirmed even on links that carry no traffic. If not, the
+   * executor leaves such links out of the confirmation (`unused-links.ts`).
+   */
   isSeenOnUnusedLinks?(healed: boolean): boolean;
 }
 

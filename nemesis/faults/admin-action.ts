@@ -66,7 +66,7 @@ function performAdminAction(actionName: string, nodes: readonly NodeName[]): Act
     begin: (cluster, control) =>
       allOrFirstError(
         nodes.map(async (node) => {
-          // The crash points that the node reaches from now on are those of this action.
+          // The crash points (`crash-point.ts`) that the node reaches from now on are counted under this admin action.
           control.points.enter(node, `operation ${actionName}`);
           results.set(node, await partOf(cluster, "adminActions").perform(actionName, node, faultEnded.signal));
         }),

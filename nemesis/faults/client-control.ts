@@ -11,7 +11,10 @@ export interface ClientCounts {
   readonly called: number;
   /** How many of the called operations only read. */
   readonly readsCalled: number;
-  /** Connections that a relay has broken. A late request counts when the server has answered it, or has hung up. */
+  /**
+   * Connections that a relay has broken. A request that the fault `late-requests` holds back counts only once the
+   * server has answered it, or has closed the connection.
+   */
   readonly broken: number;
   /** Operations that went through their relay, and succeeded or were broken there. */
   readonly relayed: number;
@@ -21,19 +24,20 @@ export interface ClientCounts {
   readonly relayProblem: string | null;
   /** Operations that are indeterminate because their client died during the request. */
   readonly lost: number;
-  /** Dead clients whose successors have not had an answer yet. */
+  /** Clients that have replaced a dead one, and have not had an answer yet. */
   readonly unanswered: number;
-  /** Copies of requests that were handed to sockets. */
+  /** Extra copies of requests that the clients have written to their sockets. */
   readonly copies: number;
   /** Requests that were answered more than once. */
   readonly answeredAgain: number;
 }
 
-/** From this many operations that did not use their relay, Minos concludes that the clients go around it. */
+/** Once this many operations have not used their relay, Minos concludes that the clients go around the relays. */
 export const minBypassing = 20;
 
 /**
- * Whether these clients have only failed since they got relays, and never reached one. Relays are then a mere outage.
+ * Whether the clients are unable to use their relays: they have reported a problem, and none of their many operations
+ * went through one. For such clients a relay is nothing but an outage, and so tests nothing.
  */
 export const cannotUseRelays = (counts: Pick<ClientCounts, "relayed" | "bypassed" | "relayProblem">): boolean =>
   counts.relayProblem !== null && counts.relayed === 0 && counts.bypassed >= minBypassing;
@@ -58,6 +62,7 @@ export interface ClientControl {
    * - `repeat`: each request is sent more than once.
    */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void;
+  /** The counters of the clients that are connected to this node. */
   counts(node: NodeName): ClientCounts;
   /** How many writes the clients of these nodes have had acknowledged since the run began. */
   writesThrough(nodes: readonly NodeName[]): number;

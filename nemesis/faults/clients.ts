@@ -15,11 +15,12 @@ import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
 import { whole } from "./fields.js";
 
-/** More copies of one request only fill buffers. */
+/** The most copies of one request that a plan may ask for. Further copies would only fill buffers. */
 const maxCopies = 20;
 /** In a retry storm, one request is repeated at most this often. */
 const maxRetries = 200;
 
+/** The parts of the definition that `duplicate-requests` and `retry-storm` have in common. */
 const sharedByRepeats = {
   confirmedOn: "the clients of each target sent copies, and the system answered a request again",
   confirmedOff: "for a while operations were called, and no copy was sent",
@@ -47,7 +48,7 @@ export const clientFaults = [
     plan: planOnNodes((nodes, { copies, every_ms }) =>
       troubleClients(nodes, { how: "repeat", repeat: { copies, everyMs: every_ms, untilAnswered: false } }),
     ),
-    // The last copy comes long after most requests were answered, and after the client's next request.
+    // With these values, the last copy arrives long after the answer to most requests, when the client has moved on.
     draw: ({ target, between }) => ({
       target: target(singleNodeRoles),
       copies: between(1, 4),
@@ -73,6 +74,7 @@ export const clientFaults = [
 /** The faults of this file. Broken connections have their own action, in `connections.ts`. */
 type Trouble = Exclude<ClientTrouble, { readonly how: "break" }>;
 
+/** The action that lets the clients of these nodes die, or repeat their requests. */
 const troubleClients = (nodes: readonly NodeName[], trouble: Trouble): Action => ({
   begin: async (_, control) => control.clients().trouble(nodes, trouble),
   end: async (_, control) => control.clients().trouble(nodes, null),
@@ -133,7 +135,8 @@ export function confirmQuiet(
 
       const called = nodes.map((node) => [node, counterIncrease(node, "called", quietSince, sample)] as const);
       const nodesWithLoad = called.filter(([, operations]) => operations > 0).length;
-      // A fault of connections targets whole groups, in which only the leader may take clients.
+      // A fault of connections targets all members of a group, but some systems take clients only at the leader. So
+      // for such a fault it is enough that one target has had operations.
       const hasLoad = counter === "broken" ? nodesWithLoad > 0 : nodesWithLoad === nodes.length;
 
       return {

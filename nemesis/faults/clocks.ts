@@ -29,14 +29,16 @@ import { defineKind } from "./definition.js";
 import { signedInteger, number, whole } from "./fields.js";
 import type { ExtraEvidence } from "../../history/index.js";
 
-/** Ten years, which exceeds any certificate, lease or file time worth testing. */
+/** The largest offset: ten years, which is longer than any certificate or lease that is worth testing. */
 const longestOffsetMs = 315_360_000_000;
-/** A smaller offset or drift cannot be confirmed. */
+/** The smallest offset of the time of day that can be confirmed. */
 const minOffsetMs = 100;
+/** The smallest difference between a clock's rate and 1 that can be confirmed. */
 const minDrift = 1e-4;
 
 /**
- * The kinds that can stay within what a system tolerates. `clock-drift` needs an unlimited offset, as its own grows.
+ * The kinds of clock fault that can be drawn within what a system tolerates. `clock-drift` is among them only if the
+ * system tolerates any offset, because the offset of a drifting clock grows without limit.
  */
 export function toleratedKinds({ offsetMs = 0, drift = 0 }: ClockTolerance = {}): readonly string[] {
   const kinds: string[] = [];
@@ -62,10 +64,10 @@ export const rateWithin = (sign: number, { drift = 0 }: ClockTolerance = {}): nu
 
 /**
  * Whether the system must stay correct under this fault. Unless it states limits, it must tolerate any time of day,
- * because administrators set that, but no wrong rate.
+ * because administrators set that, but it need not tolerate any wrong rate.
  */
 function isTolerated(trouble: ClockTrouble, { offsetMs = Infinity, drift = 0 }: ClockTolerance = {}): boolean {
-  // Rates are rounded to millionths.
+  // `rateWithin` rounds rates to millionths, so a rate may exceed the limit by one millionth.
   if (trouble.how === "rate") return Math.abs(trouble.rate - 1) <= drift + 1e-6;
   if (trouble.how === "drift") return offsetMs === Infinity;
   return Math.abs(trouble.offsetMs) <= offsetMs;
@@ -147,6 +149,7 @@ export const clockFaults = [
 /** Judges the readings of one node's clocks, one after the other. It may remember earlier ones. */
 type ClockCheck = (reading: ClockReading) => { readonly confirmed: boolean; readonly evidence: ExtraEvidence };
 
+/** The action that gives the nodes' clocks this fault, and sets them right at its end. */
 function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
   let tolerated = false;
 
@@ -181,7 +184,7 @@ function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
 
 /** How far a reading of the time of day may be from what is expected. */
 const toleranceMs = 20;
-/** How far the gain of a clock may be from what is expected, as a share of that. */
+/** How far the measured gain of a clock may be from the expected gain, as a share of the expected gain. */
 const gainTolerance = 0.25;
 
 const isNear = (valueMs: number, wantedMs: number): boolean => Math.abs(valueMs - wantedMs) <= toleranceMs;
@@ -204,6 +207,7 @@ function checkTrouble(trouble: ClockTrouble): ClockCheck {
 const checkRate = (rate: number): ClockCheck =>
   checkGain("monotonicAheadMs", (rate - 1) * 1000, { minMs: 200, marginMs: 0.003 });
 
+/** How `checkGain` measures the time that a clock gains on the clock of the machine. */
 interface Measurement {
   /** The gain is measured for at least this long. */
   readonly minMs: number;
@@ -228,7 +232,8 @@ function checkGain(
     const isLongEnough = overMs >= minMs;
     const isAsWanted = Math.abs(gainedMs - wantedMs) <= gainTolerance * Math.abs(wantedMs) + marginMs;
     const isBeyondMargin = msPerS === 0 || Math.abs(gainedMs) > marginMs;
-    // Restart the measurement: the first reading may predate the change, or a step came late.
+    // A wrong gain may only mean that the first reading was from before the change, or that a step of a drift came
+    // late. So the measurement starts again from this reading.
     if (isLongEnough && !isAsWanted) first = reading;
 
     const evidence = {
@@ -242,17 +247,18 @@ function checkGain(
 
 /** Checks that the time of day was ahead by the offset, then right, and then ahead again. */
 function checkStrobe(offsetMs: number): ClockCheck {
-  /** The states that the clock was seen in. No state follows itself. */
+  /** The states that the clock was seen in, in order. A state is added only if it differs from the last one. */
   const turns: ("ahead" | "right")[] = [];
-  const addTurn = (state: "ahead" | "right"): void => {
+  const noteState = (state: "ahead" | "right"): void => {
     if (turns.at(-1) !== state) turns.push(state);
   };
 
   return ({ wallAheadMs }) => {
-    if (isNear(wallAheadMs, offsetMs)) addTurn("ahead");
-    else if (isNear(wallAheadMs, 0)) addTurn("right");
+    if (isNear(wallAheadMs, offsetMs)) noteState("ahead");
+    else if (isNear(wallAheadMs, 0)) noteState("right");
 
     const firstAhead = turns.indexOf("ahead");
+    // From the first "ahead" on, three entries are needed: ahead, right, ahead.
     const confirmed = firstAhead >= 0 && turns.length >= firstAhead + 3;
     return { confirmed, evidence: { turns: [...turns], moved_ms: roundToTenths(wallAheadMs) } };
   };

@@ -2,8 +2,8 @@
 //
 // The result of the call that injects a fault proves nothing: a kill may time out and still work, and a proxy may
 // accept a rule and still pass bytes. So the executor takes samples of the targets again and again (`confirm.ts`), and
-// shows each to the fault's confirmation. That trusts only processes, sockets and byte counts, and answers with an
-// observation: whether the fault is confirmed, and the evidence for the history.
+// shows each to the fault's confirmation. The confirmation trusts only what it sees of processes, sockets and byte
+// counts. It answers with an observation: whether the fault is confirmed, and the evidence for the history.
 //
 // Most confirmations look at each node or each link by itself, for example:
 //
@@ -50,6 +50,7 @@ export interface ObservedLink extends LinkDoubts {
   readonly evidence: LinkEvidence;
 }
 
+/** Judges the samples that are taken during one wait for the start or the end of a fault. */
 export interface Confirmation {
   /** What the next sample must hold. */
   probes(): Probes;
@@ -107,7 +108,10 @@ function withBothExtras<Evidence extends FaultEvidence | NodeEvidence>(first: Ev
   return { ...first, ...second, extra: { ...first.extra, ...second.extra } };
 }
 
-/** Confirms when every part does, with the evidence of all. No two parts may ask for one probe in different ways. */
+/**
+ * Confirms when every part does, with the evidence of all. The probes of the parts are merged field by field, so if two
+ * parts ask for the same field of `Probes`, only the value of the last one counts.
+ */
 export function confirmAll(...parts: readonly Confirmation[]): Confirmation {
   return {
     probes: () => parts.reduce((probes: Probes, part) => ({ ...probes, ...part.probes() }), {}),
@@ -182,7 +186,10 @@ export function confirmFlowing(links: readonly DirectedLink[], beforeHeal: Sampl
   });
 }
 
-/** The evidence for links that were cut while `deliveredBytes` arrived over all of them together. */
+/**
+ * The evidence for links that were cut. `deliveredBytes` is what all of them together delivered during the cut, or
+ * null if that is unknown. The evidence is empty unless that sum is 0.
+ */
 export function evidenceOfCut(links: readonly DirectedLink[], deliveredBytes: number | null): FaultEvidence {
   // Only a sum of 0 says what each single link has delivered.
   if (deliveredBytes !== 0) return {};

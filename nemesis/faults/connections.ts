@@ -20,7 +20,10 @@ const bypassedMessage =
 const nothingRelayedMessage =
   "no operation succeeded through a relay, whose address a certificate or a list of hosts may lack";
 
-/** Confirms that a relay has broken a connection. Only the leader may take clients, so one target is enough. */
+/**
+ * Confirms that a relay has broken a connection. One target is enough, because some systems take clients only at the
+ * leader.
+ */
 export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confirmation => ({
   probes: () => ({ clients: nodes }),
   evaluate(sample) {
@@ -34,7 +37,8 @@ export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confi
 
     const counts = nodes.map((node) => sample.clients?.get(node)).filter((ofNode) => ofNode !== undefined);
     const areRelaysUnusable = relayed === 0 && counts.some(cannotUseRelays);
-    // A library that asks its first address only for the other addresses still sends a little through the relay.
+    // A library may use the address of its relay only to learn the servers' real addresses. It then still sends a
+    // little through the relay, so the relays count as bypassed once two thirds of the operations went around them.
     const areRelaysBypassed = bypassed >= minBypassing && bypassed > 2 * relayed;
     if (areRelaysUnusable || areRelaysBypassed) {
       const message = counts.find(({ relayProblem }) => relayProblem !== null)?.relayProblem ?? bypassedMessage;
@@ -46,6 +50,7 @@ export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confi
   },
 });
 
+/** The action that gives each client of these nodes a relay with this fault. */
 const breakConnections = (fault: ConnectionFault, nodes: readonly NodeName[]): Action => ({
   begin: async (_, control) => control.clients().trouble(nodes, { how: "break", fault }),
   end: async (_, control) => control.clients().trouble(nodes, null),

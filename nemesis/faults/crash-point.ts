@@ -38,6 +38,7 @@ import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 import { seedOfCut, unsynced } from "./power-cut.js";
 
 const notAPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
+/** Matches the name of a crash point or a pattern: a call or `*`, a space, and the name of a file or a log line. */
 const callAndName = new RegExp(`^(?:${pointCalls.join("|")}|\\*) .{1,250}$`);
 /** The schema of a field that names a crash point, or a pattern of them. */
 export const point = v.pipe(v.string(notAPoint), v.regex(callAndName, notAPoint));
@@ -110,7 +111,7 @@ export const crashPoint = defineKind("crash-point", {
     return planProcessFault(nodes, view, injectAtPoint(targeted, peers, spec, seedOfCut(random)));
   },
   draw: ({ target, members, random }) => ({
-    // A group of one has no follower.
+    // A group of one has no follower, so the slice leaves it only the role "leader".
     target: target(singleNodeRoles.slice(0, members.length)),
     how: random.pick(["hang", "hold", "release"] as const),
   }),
@@ -128,7 +129,10 @@ function describeMoment({ how, point: pattern, starting, operation }: PlannedSpe
   return `${how}${atPoint}${during}`;
 }
 
-/** Settles what the plan leaves open: the failure mode, and the occasion on which an untried point may come. */
+/**
+ * Settles what the plan leaves open: the failure mode, and whether the fault comes while the node serves, starts or
+ * performs an admin action. `points/coverage.ts` explains these choices, and what a tier is.
+ */
 function completeSpec(planned: PlannedSpec, node: NodeName | undefined, cluster: Cluster, points: PointCoverage) {
   const { how } = planned;
   const tier = points.tiers[node ?? ""];
@@ -137,6 +141,7 @@ function completeSpec(planned: PlannedSpec, node: NodeName | undefined, cluster:
   return points.memory.steer(spec, cluster, node, tier);
 }
 
+/** The action of the fault. `seed` decides what a power cut leaves of the unsynced data. */
 function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: PlannedSpec, seed: number): Action {
   const { behind, upToDate } = peers;
   const nodes = [...targeted, ...behind, ...upToDate];
@@ -150,6 +155,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
   const atPoint = confirmNodes(targeted, {}, (node) => {
     const point = reached.get(node) ?? null;
     const cut = powerCuts.get(node);
+    // The marker is an unsynced file that a real power cut must lose (`power-cut.ts`).
     const marker = cut?.marker ?? null;
     const files = [...(waits.get(node)?.files ?? []), ...(cut?.files ?? [])];
 
@@ -194,7 +200,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
     callMustSucceed: true,
     confirmOn({ last }): Confirmation {
       const both = confirmAll(atPoint, confirmStopped(nodes, last));
-      // No later sample can make up for a missed point.
+      // No later sample can make up for a missed point, so the executor is told to stop waiting in that case.
       return {
         ...both,
         evaluate: (sample) => ({ ...both.evaluate(sample), isFinal: !atPoint.evaluate(sample).confirmed }),

@@ -73,7 +73,7 @@ export const damageFile = defineKind("damage-file", {
     return needs;
   },
   problems: (_, limits) => problemsUnlessThreeMembers(limits, "only a minority is damaged"),
-  // Always the same member, so that the damaged nodes stay a minority.
+  // Each drawn fault targets the last member, so that the damaged nodes stay a minority.
   draw: ({ members, random }) => ({
     target: { by: "name", nodes: members.slice(-1) },
     how: random.pick(pieceDamageModes),
@@ -99,7 +99,8 @@ function patternsOf(spec: DamageSpec, cluster: Cluster, control: NodeControl): r
 }
 
 /**
- * Stops a node that may be damaged already. Such a node may exit by itself at any moment, or ignore its stop signal.
+ * Stops a node whose files may be damaged already. Such a node may exit by itself at any moment, or ignore its stop
+ * signal. So a failed stop is no error: if the node still runs afterwards, it is killed.
  */
 async function ensureStopped(node: NodeName, stopMode: DamageSpec["stop"], control: NodeControl): Promise<void> {
   try {
@@ -114,6 +115,7 @@ async function undoAndStart(node: NodeName, control: NodeControl): Promise<void>
   await control.startIfDown(node);
 }
 
+/** The action that stops each node and damages one of its files, and starts the node on that file at its end. */
 function damageFiles(nodes: readonly NodeName[], spec: DamageSpec, random: Random): Action {
   const damages = new Map<NodeName, Damage>();
   /** The nodes that did not get ready on their damaged file, and so got it back. */
@@ -154,7 +156,7 @@ function damageFiles(nodes: readonly NodeName[], spec: DamageSpec, random: Rando
     startsNodes: true,
     hasSteps: true,
     harmsDisks: true,
-    // An exited process does not prove the damage. Only the call reads the file back.
+    // An exited process does not prove the damage. Only `begin` reads the file back, so it must have succeeded.
     callMustSucceed: true,
     confirmOn: () =>
       confirmNodes(nodes, { processes: nodes }, (node, { processes }) => {

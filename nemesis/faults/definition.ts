@@ -17,7 +17,10 @@ import type { ClusterView } from "./view.js";
 import type { PartitionShape } from "./partition-shapes.js";
 import { flag, name, number, object, oneOf, optional, target, type Frozen, type Target } from "./fields.js";
 
-/** The fields that every fault has, and that say when it happens. Times are milliseconds since the load began. */
+/**
+ * The fields that every fault has, and that say when it happens. Times are milliseconds since the load began. A "paced"
+ * fault has no fixed time, and begins when the system serves again after the fault before it (`../executors/pace.ts`).
+ */
 export const timed = {
   at_ms: v.pipe(number(0), v.description("Start.")),
   for_ms: v.pipe(number(1), v.description("How long it lasts once confirmed.")),
@@ -52,10 +55,10 @@ export const timed = {
 };
 export type Timed = Frozen<v.InferOutput<v.StrictObjectSchema<typeof timed, undefined>>>;
 
-/** Whether a fault is a step of a sequence (nemesis/executors/sequence.ts). */
+/** Whether a fault is a step of a sequence, which is a list of faults that overlap (`../executors/sequence.ts`). */
 export const isStep = (fault: Timed): boolean => fault.start_ms !== undefined;
 
-/** A shorter step ends before it can be confirmed. */
+/** The shortest useful length of a step. A shorter step would end before it can be confirmed. */
 export const minStepMs = 200;
 
 /** The first few targets, for a sentence about a fault. */
@@ -101,11 +104,14 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   title?(fault: F): string;
   /** Describes the fault's start in the account of a violation. Default: kind and targets. */
   begins?(fault: F, targets: readonly string[]): string;
-  /** Describes the fault's end there. Default: "The KIND ends". */
+  /** Describes the fault's end in the account of a violation. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
-  /** What such a fault can test. A run gets credit for that only if its record shows that the situation arose. */
+  /** The weaknesses that such a fault can expose. A run counts as a test of one only if the situation really arose. */
   readonly tests?: readonly TestedByFault[];
-  /** The kinds whose `tests` and documented weaknesses apply to this fault. Default: its own. */
+  /**
+   * The kinds whose `tests`, and whose weaknesses in a system's documentation, apply to this fault. For example, a
+   * `kill-after` also counts as a `kill`. Default: only the fault's own kind.
+   */
   countsAs?(fault: F): readonly string[];
   readonly layer: Layer;
 
@@ -127,7 +133,7 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   /** Whether the fault should depose the leader if it lasts. */
   unseatsLeader?(fault: F): boolean;
 
-  /** Draws one fault, for presets and `--nemesis KIND`. Absent: plans must list such faults. */
+  /** Draws one fault, for presets and `--nemesis KIND`. A kind without this occurs only in plans that list it. */
   draw?(from: Draw): FieldsOf<F>;
   /** The kind is drawn only if someone names it, and so never for the preset `varied`. */
   readonly onlyByName?: true;
@@ -146,18 +152,20 @@ export interface Draw {
   readonly group: number;
   readonly members: readonly NodeName[];
   readonly random: Random;
+  /** The admin actions that the system offers, such as a compaction. */
   readonly adminActions: AdminActions["offered"];
+  /** How wrong the system allows its clocks to be. */
   readonly clockTolerance?: ClockTolerance | undefined;
   /** Draws one of the enabled modes of a cut. */
   readonly mode: () => CutMode;
   /** Draws one of the enabled shapes of a partition. */
   readonly shape: () => PartitionShape;
   /**
-   * Draws a whole number between a mild and a rough value, of which either may be the greater. If the seed has fixed
-   * how rough the whole run is, the number is near that.
+   * Draws a whole number between the value that disturbs the system least (`mild`) and the one that disturbs it most
+   * (`rough`). Either may be the greater. If the seed has fixed one roughness for the whole run, the number is near it.
    */
   readonly between: (mild: number, rough: number) => number;
-  /** Draws an enabled role from `possible`, or any of them if none is enabled. */
+  /** Draws a target whose role is among `possible`. It prefers the roles that are enabled for this run. */
   readonly target: (possible?: readonly Role[]) => Target;
 }
 

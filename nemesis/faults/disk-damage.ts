@@ -54,7 +54,7 @@ const damageDisks = (nodes: readonly NodeName[], kind: "latent-error" | "wipe-di
   end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
   harmsDisks: true,
-  // An exited process does not prove the damage. Only the call reads the disk back.
+  // An exited process does not prove the damage. Only `begin` reads the disk back, so it must have succeeded.
   callMustSucceed: true,
   confirmOn: ({ last }) => confirmStopped(nodes, last, kind === "wipe-disk"),
   confirmOff: ({ last }) => confirmStartAttempted(nodes, last),

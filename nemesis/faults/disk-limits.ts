@@ -20,7 +20,8 @@ export const diskLimitFaults = [
     confirmedOff: "the file system has room, and the node runs and reports that it is ready",
     tests: ["full-disks"],
     needs: ["disk-full"],
-    // A disk that can be filled outlives its container, but a disk is wiped by creating a new container.
+    // A disk is wiped by replacing the node's container. A disk that can be filled outlives its container, and so
+    // cannot be wiped.
     excludes: {
       "disk-slow": "disk-full keeps disks in memory, so the same run cannot slow them",
       "wipe-disk": "a run with disk-full cannot wipe disks",
@@ -79,8 +80,8 @@ function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
   // The test write has half a second's worth of bytes, and never less than a page.
   const bytes = Math.max(pageBytes, Math.round(bytesPerS / 2));
   const probes = { writes: { nodes, bytes } };
-  // A write is slow from half of the time that the rate implies, because the kernel lets the first bytes through at
-  // once.
+  // The kernel lets the first bytes through at once. So a write counts as slow if it takes half of the time that the
+  // rate implies, which is 500 ms for each second's worth of bytes.
   const slowMs = (bytes / bytesPerS) * 500;
 
   /** Times a test write. `isExpected` is told whether the write is slow now, and whether it was before the fault. */

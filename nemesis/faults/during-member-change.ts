@@ -32,6 +32,7 @@ const delaysAtStartMs = [5, 10, 30, 120];
 /** The possible delays of a fault while a change is undone. The boot of a new member takes up to a second. */
 const delaysAtEndMs = [20, 100, 400, 1_000];
 
+/** The fields with which a membership change asks for a nested fault. */
 export const amidFields = {
   amid: optional(
     oneOf(["kill", "partition"]),
@@ -81,8 +82,8 @@ export function planNestedFault(
 ): NestedFault | NoTarget | null {
   if (amid === undefined) return null;
 
-  // A partition comes before the change, and may also hit a leader that is about to be removed. Such a leader does not
-  // learn of its removal, and still takes requests.
+  // A partition is injected before the change is requested, and may also hit a leader that is about to be removed.
+  // That is the interesting case: such a leader does not learn of its removal, and still takes requests.
   const comesFirst = amid === "partition" && !isAtEnd;
   const candidates = comesFirst ? members : staying;
   const victim = candidates.find((member) => member === view.leaders.get(group)) ?? random.pick(staying);
@@ -90,7 +91,8 @@ export function planNestedFault(
     amid === "kill"
       ? planProcessFault([victim], view, stop([victim], "kill"))
       : planCut(linksAround(victim, members), random.pick(["drop", "stall"]), view);
-  // Right after a `member-shrink` has ended, the latest statuses may still list only one member. Waiting helps then.
+  // Right after a `member-shrink` has ended, the latest statuses may still list only one member. That obstacle goes
+  // away by itself, so it is marked as transient, and the executor tries again.
   if (planned.type === "void") return { ...planned, transient: planned.transient || members.length < 2 };
 
   const delaysMs = isAtEnd ? delaysAtEndMs : delaysAtStartMs;
@@ -130,8 +132,8 @@ export async function injectNestedFault(
   const changed = change();
   await Promise.allSettled([changed, injected]);
 
-  // The targets of the nested fault are not those of the change, so its evidence goes into `extra`, which is only
-  // shown.
+  // The targets of the nested fault are not those of the change. So its evidence goes into `extra`, which reports show
+  // but no checker reads.
   const changeObservation = await changed;
   const faultObservation = await injected;
   return {

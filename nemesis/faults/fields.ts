@@ -22,7 +22,7 @@ export function whole(min: number, max?: number): v.GenericSchema<number> {
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), upperLimit(max, message));
 }
 
-/** Without a `max`, a number must at least be finite. */
+/** The check that a number is at most `max`. Without a `max`, the number must only be finite. */
 const upperLimit = (max: number | undefined, message: Message) =>
   max === undefined
     ? v.finite<number, Message>(message)
@@ -48,7 +48,7 @@ export const flag = v.boolean("expected true or false");
 export const optional = <S extends v.GenericSchema>(schema: S, description: string) =>
   v.exactOptional(v.pipe(schema, v.description(description)));
 
-/** A non-empty list of strings. */
+/** A non-empty list of strings. `itemsName` is what the error message calls them, and `item` checks each. */
 export function names(
   itemsName = "names",
   item: v.GenericSchema<string> = v.string(`expected a list of ${itemsName}`),

@@ -20,7 +20,7 @@ import { killAll } from "./peers.js";
 
 /** The writes count as paused if none was acknowledged for this long. */
 const quietMs = 80;
-/** The longest wait for that. Not every workload pauses its writes. */
+/** The longest wait for the writes to pause. The wait needs a limit, because not every workload pauses its writes. */
 const maxWaitMs = 1_000;
 
 export const killAfter = defineKind("kill-after", {
@@ -58,6 +58,7 @@ function waitUntilWritesStop(control: NodeControl, nodes: readonly NodeName[]): 
   return control.pollUntil(isUnchanged, maxWaitMs, quietMs);
 }
 
+/** The action that asks `performer` for the admin action `operation`, and kills the nodes as soon as it has ended. */
 function performAndKill(operation: string, performer: NodeName, nodes: readonly NodeName[]): Action {
   const faultEnded = new AbortController();
   return {

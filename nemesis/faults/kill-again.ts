@@ -3,8 +3,8 @@
 //   kill -> start -> up for `up_ms`, or until a leader is known -> kill -> … -> the fault lasts -> start
 //
 // The fault stands for a crash during recovery, and finds nodes that destroy or rewrite their old state before the new
-// one is durable. Unlike the composition `crash-loop`, it does not wait until the nodes are ready. The fault is
-// confirmed when each process has exited before the next start, and the last one has exited too.
+// one is durable. Unlike `crash-loop`, which is a series of ordinary kills, it does not wait until the nodes are ready.
+// The fault is confirmed when each process has exited before the next start, and the last one has exited too.
 import * as v from "valibot";
 import { allOrFirstError } from "../../common/index.js";
 import { type NodeName, type NodeStatus } from "../../cluster/index.js";
@@ -46,7 +46,7 @@ export const killAgain = defineKind("kill-again", {
 const namesLeader = ({ groups }: NodeStatus): boolean => groups.some(({ leader }) => leader != null);
 
 function killRepeatedly(nodes: readonly NodeName[], times: number, upMs: number): Action {
-  /** The evidence for each time from a start to the next kill. */
+  /** One entry of evidence for each life of the nodes, which is the time from a start to the next kill. */
   const lives: JsonValue[] = [];
 
   return {

@@ -19,7 +19,9 @@ import { agreedLeader } from "./view.js";
 import { confirmFlowing, confirmGathered, evidenceOfCut, mergeEvidence } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 
-/** The longest wait for a read at the leader. A workload may have none, and a leader may close its port. */
+/**
+ * The longest wait for a read at the leader. None may come: a workload may lack reads, or the leader close its port.
+ */
 const maxReadWaitMs = 500;
 /** A request reaches the leader, and the leader's question its followers, within this time. */
 const travelMs = 25;
@@ -68,7 +70,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
   /** Waits until the other members have elected a new leader, and a write has been acknowledged through them. */
   async function waitUntilReplaced(cluster: Cluster, control: NodeControl): Promise<void> {
     const isElected = await control.waitForElection(async () => {
-      // The old leader's status may hang while it is cut off.
+      // Only the other members are asked, because a request for the old leader's status may hang while it is cut off.
       const agreed = agreedLeader(await statusesOf(cluster, others), group);
       findings.new_leader = agreed === leader ? null : agreed;
       return findings.new_leader !== null;
@@ -91,7 +93,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
       await partOf(cluster, "links").cut(answers, "stall");
       await waitForRead(control);
 
-      // Followers that still hear their leader elect no other.
+      // Followers that still hear their leader elect no other, so now the leader's own messages are held too.
       await partOf(cluster, "links").cut(questions, "stall");
       const whenCutOff = await bytesOn(cluster, answers);
       await waitUntilReplaced(cluster, control);
@@ -103,7 +105,8 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
     async end(cluster, control) {
       try {
         await waitForRead(control);
-        // The answers go first, because each new question would tell the leader that it was replaced.
+        // The answers are released first. If the leader's questions got through, the replies would tell it that it was
+        // replaced, before the old answers could mislead it.
         await partOf(cluster, "links").heal(answers);
         await control.wait(travelMs);
       } finally {

@@ -29,6 +29,7 @@ import { object, whole, type Frozen } from "./fields.js";
 import { hasCarried, latestWindow, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
 import { confirmConnectionsKeepEnding, confirmConnectionsLast } from "./short-connections.js";
 
+/** The delay that a fault adds, and the links that get it. */
 interface Delay {
   readonly shape: { readonly latencyMs: number; readonly jitterMs: number };
   readonly links: readonly DirectedLink[];
@@ -57,8 +58,8 @@ export const latency = defineKind("latency", {
     const outbound = links.filter(({ from }) => nodes.includes(from));
     return delayLinks({ shape, links, limited: { limitBytes, links: outbound } });
   }),
-  // A round trip takes longer than a client's retry interval, and less than its timeout. Byte
-  // counts cannot prove much less, because readings through Docker are about 40 ms apart.
+  // With these values, a round trip takes longer than a client's retry interval, and less than its timeout. A much
+  // shorter delay could not be confirmed, because readings of the byte counts through Docker are about 40 ms apart.
   draw: ({ target, random, between }) => ({
     target: target(singleNodeRoles),
     latency_ms: between(140, 180),
@@ -85,7 +86,8 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof linkLatenc
   plan(fault, view) {
     const links = customLinks(fault.links);
     const action = delayLinks({ links, shape: { latencyMs: fault.latency_ms, jitterMs: 0 } });
-    // Such a delay may be longer than an election, and a proof that it is over would take as long.
+    // This delay may be longer than an election, and a proof that it is over would take as long. So the end counts as
+    // confirmed as soon as the links deliver bytes.
     return planLinkFault(links, view, { ...action, confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal) });
   },
   onlyByName: true,
@@ -95,6 +97,7 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof linkLatenc
   },
 };
 
+/** The action that delays the links, and that also limits the bytes of the connections on `delay.limited`. */
 export const delayLinks = (delay: Delay): Action => ({
   ...shaping(delay.links, delay.shape),
   begin: async (cluster) => {
@@ -161,7 +164,7 @@ function delayIn(readings: readonly LinkReading[], link: DirectedLink, before: r
   return provedDelayMs(lostAsDelivered, waitingBefore(before, link));
 }
 
-/** A link counts as delayed from half of the shortest delay that the fault gives a byte. */
+/** A link counts as delayed if a byte has needed this long: half of the shortest delay that the fault gives a byte. */
 const thresholdMs = ({ shape }: Delay): number => (shape.latencyMs - shape.jitterMs) / 2;
 
 /**
@@ -188,8 +191,9 @@ export function confirmDelayed(delay: Delay, before: readonly Sample[]): Confirm
     const confirmed = !isRefuted && delayMs > 0 && delayMs >= thresholdMs(delay);
     isAnyProved ||= confirmed;
 
-    // Slow or inexact readings prove a delay only by luck. Once another link has shown the fault, such a link need not.
-    // A link that the fault has missed would have no waiting bytes.
+    // If the readings are far apart or inexact, they prove a delay only by luck. So once another link has proved the
+    // fault, a link is excused from the proof if its readings are inexact or if bytes are waiting on it. No bytes
+    // would be waiting on a link that the fault has missed.
     const isTooLittle = isAnyProved && (!isExact || latest.waiting > 0);
     return seenOnLink(confirmed, { extra: { delay_at_least_ms: Math.round(delayMs) } }, { isTooLittle, isRefuted });
   };

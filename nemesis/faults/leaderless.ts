@@ -18,7 +18,8 @@ export function partThatNeedsLeader(fault: Fault): string | null {
 
 /**
  * Rewrites faults of one group so that they need no leader. The same stand-in takes the leader's place in all of them.
- * It is drawn from `tier`, the members that run the same service, and so is the follower if possible.
+ * The stand-in is drawn from `tier`, which is a part of the group whose members run the same service, such as its
+ * storage nodes. The node that takes the place of "a follower" is from that tier too, if possible.
  */
 export function withoutLeader(faults: readonly Fault[], group: GroupLayout, random: Random, tier = group): Fault[] {
   const standIn = random.pick(tier.members);

@@ -50,6 +50,7 @@ export const leftBehind = defineKind("left-behind", {
   draw: ({ target }) => ({ target: target(["follower"]), writes: 300 }),
 });
 
+/** The action that cuts the node off until it has missed `writes` writes, and then restarts the other members. */
 function leaveBehind(node: NodeName, members: readonly NodeName[], writes: number): Action {
   const links = linksAround(node, members);
   const others = members.filter((member) => member !== node);
@@ -73,7 +74,8 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
         return findings.missed_writes;
       };
       await control.pollUntil(() => countMissedWrites() >= writes, maxWaitMs);
-      // The target may have led a group that no status shows, so the others may need an election first.
+      // The target may have been the leader of a group that no status shows. The others must then hold an election
+      // before they can write, so the first missed write gets more time.
       await control.pollUntil(() => countMissedWrites() > 0, control.recoveryMs);
 
       await allOrFirstError(others.map((other) => control.restart(other, "kill")));

@@ -4,11 +4,13 @@
 // is acknowledged and the members list it, and only then undone. Each changing node has a list of the steps that are
 // still to do. The fault's start works off the first part, its end the rest, and the final heal whatever is left.
 //
-//   the system's removed nodes   change    at the start        at the end
-//   keep running                 add       add                 remove
-//                                remove    remove              add
-//                                replace   remove, renew       add
-//   stop                         any       remove, stop        enlist, add
+// The steps (see `Step`) depend on what the system does with a node that is removed from its group:
+//
+//   a removed node   change    steps at the start   steps at the end
+//   keeps running    add       add                  remove
+//                    remove    remove               add
+//                    replace   remove, renew        add
+//   stops            any       remove, stop         enlist, add
 import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { Changing } from "./view.js";
@@ -41,13 +43,13 @@ interface Steps {
   readonly end: readonly Step[];
 }
 
-/** For a system whose removed nodes keep running. */
+/** The steps of each change, for a system whose removed nodes keep running. */
 const stepsIfServing: Readonly<Record<Changing["how"], Steps>> = {
   add: { begin: ["add"], end: ["remove"] },
   remove: { begin: ["remove"], end: ["add"] },
   replace: { begin: ["remove", "renew"], end: ["add"] },
 };
-/** For a system whose removed nodes stop. */
+/** The steps of any change, for a system whose removed nodes stop. */
 const stepsIfStopping: Steps = { begin: ["remove", "stop"], end: ["enlist", "add"] };
 
 interface PendingChange extends Changing {
@@ -59,7 +61,10 @@ interface PendingChange extends Changing {
 
 /** The wait after a failed attempt. */
 const retryMs = 50;
-/** The same if removed nodes stop. A change then waits seconds for a boot, and each attempt asks all nodes. */
+/**
+ * The wait after a failed attempt if removed nodes stop. It is longer, because a change then waits seconds for a boot,
+ * and each attempt asks all nodes for their status.
+ */
 const retryIfStoppingMs = 200;
 
 /**
@@ -128,7 +133,7 @@ export class MemberChanges {
       if (step === undefined) break;
 
       try {
-        if (this.stopsNodes) this.#takeTurn(node);
+        if (this.stopsNodes) this.#claimExclusiveChange(node);
         if (step === "add" || step === "remove")
           observation = await this.#requestChange({ how: step, node }, pending.group, timeoutMsAfter(failures));
         else await this.#prepareNode(step, node, pending);
@@ -147,8 +152,8 @@ export class MemberChanges {
     return observation;
   }
 
-  /** Makes this node the only one that changes. Throws while another node has the turn. */
-  #takeTurn(node: NodeName): void {
+  /** Makes this node the only one that changes. Throws while another node is changing, so that the step is retried. */
+  #claimExclusiveChange(node: NodeName): void {
     this.#exclusiveNode ??= node;
     if (this.#exclusiveNode !== node) throw new Error(`it waits for ${this.#exclusiveNode}`);
   }
@@ -156,7 +161,8 @@ export class MemberChanges {
   /** Runs a step that concerns only the node's process and disk. */
   async #prepareNode(step: Exclude<Step, MemberChange["how"]>, node: NodeName, { how }: Changing): Promise<void> {
     const { members, stop, wipe, start } = this.options;
-    // Another fault or the final heal may have started the node again.
+    // Each of these steps needs a stopped node. Another fault or the final heal may have started it since the last
+    // step.
     await stop(node);
     if (step === "stop") return members().mark(node, "removed");
 
@@ -169,7 +175,7 @@ export class MemberChanges {
   async #requestChange(change: MemberChange, group: number, timeoutMs: number): Promise<ObservedNode> {
     const members = this.options.members();
 
-    // A node that stops when it is removed is not asked for its own change.
+    // The ready nodes are asked in rotation. A node that stops when it is removed is not asked for its own change.
     const readyNodes = await this.#memberLists(group);
     const candidates = readyNodes.filter(({ node }) => !this.stopsNodes || node !== change.node);
     const through = candidates[this.#requestCount % candidates.length]?.node;
@@ -187,7 +193,8 @@ export class MemberChanges {
       ...fromStatus,
       members: (await members.list(fromStatus.node).catch(() => [])) ?? fromStatus.members,
     }));
-    // After a wipe, a group may have added the old disk that it remembers. The request must then be repeated.
+    // An acknowledgement is not enough. After a wipe, the group may have added the node under the identity of its old
+    // disk. The lists then lack the change, and the error below makes the caller repeat the request.
     const observation = observeChange(change, await Promise.all(lists));
     if (!observation.confirmed)
       throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence.extra)}`);
@@ -221,7 +228,7 @@ const areSameNodes = (first: readonly NodeName[], second: readonly NodeName[]): 
 
 /**
  * Confirms that some list of members has the change, and that a majority of the members on it report this same list.
- * An added node must be among them. If the system has epochs, only the newest counts.
+ * An added node must itself report it. If the system numbers its lists, only those with the newest epoch count.
  */
 export function observeChange({ how, node }: MemberChange, lists: readonly MemberList[]): ObservedNode {
   const newestEpoch = Math.max(...lists.map(({ epoch = 0 }) => epoch));

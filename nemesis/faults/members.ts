@@ -26,13 +26,17 @@ import {
 import { defineKind, singleNodeRoles, type Draw } from "./definition.js";
 import { confirmNewProcess } from "./processes.js";
 
+/** A membership change to be planned, with the fields of the kill or partition that may come during it. */
 interface WantedChange extends AmidFields {
   readonly how: Changing["how"];
   /** How many members must stay. Default: 2. */
   readonly minMembers?: number;
 }
 
-/** Plans a change of these nodes. Its obstacles are transient, because they may go when other changes are undone. */
+/**
+ * Plans a membership change of these nodes. If the change is not possible now, the result is marked as transient,
+ * because the obstacle may go away when other changes are undone.
+ */
 export function planMembers(
   wanted: WantedChange,
   nodes: readonly NodeName[],
@@ -75,8 +79,12 @@ const sharedByMemberFaults = {
   tests: ["membership-changes"],
 } as const;
 
+/** The capabilities that each kind of nested fault needs. The field `amid` of a change names that kind. */
 const needsOfAmid = { kill: ["kill"], partition: ["cut-drop", "cut-stall"] } as const;
-/** The parts of a definition that depend on the nested fault. `needs` are the capabilities for the change itself. */
+/**
+ * The parts of a definition that depend on the nested fault, which is the kill or partition during the change. `needs`
+ * are the capabilities for the change itself.
+ */
 const withNestedFault = (kind: string, ...needs: readonly CapabilityName[]) => ({
   needs,
   needsOf: ({ amid }: AmidFields) => [...needs, ...(amid === undefined ? [] : needsOfAmid[amid])],
@@ -92,6 +100,7 @@ const problemsOfRemoval = (fault: AmidFields, limits: ScheduleLimits): readonly 
   ...problemsUnlessThreeMembers(limits, "two members must stay"),
 ];
 
+// What confirms that the target has left or has joined its group, for docs/faults.md.
 const listedWithoutTarget = "a majority of the remaining members list the same members, without the target";
 const listedWithTarget = "a majority of the members, and the target among them, list the same members, with the target";
 
@@ -162,6 +171,7 @@ export const memberFaults = [
 /** The two halves of the fault: making the change, and undoing it. */
 type Half = NestedFault["during"];
 
+/** The action that makes the change at its start and undoes it at its end, with `nested` during one of the two. */
 function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, nested: NestedFault | null): Action {
   const { how, nodes } = change;
   // `begin` and `end` confirm each step before the next, so they have the evidence, and no later sample is needed.
@@ -184,7 +194,8 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
   };
   const confirmHalf = (half: Half) => confirmGathered(() => ({ ...observations[half], isFinal: true }));
 
-  // No other fault may use the links of a nested partition meanwhile, and the final heal must see them deliver.
+  // The action lists the links of a nested partition as its own. So no other fault uses them meanwhile, and the final
+  // heal checks that they deliver again.
   const claimedLinks =
     nested !== null && "links" in nested.action ? { links: nested.action.links, isSeenOnUnusedLinks: () => true } : {};
 
@@ -193,7 +204,7 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
     end: callFor("end"),
     hasSteps: true,
     changes: change,
-    // A stopped node that was not added again need not answer.
+    // If removed nodes stop, the final heal cannot bring back one that was not added again.
     outlastsFinalHeal: () => stopsNodes,
     ...claimedLinks,
     confirmOn: () => confirmHalf("begin"),

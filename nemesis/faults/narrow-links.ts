@@ -39,7 +39,7 @@ export const narrowLinkFaults = [
     plan: planOnLinks(linksAround, (links, { rate_kb_per_s: rate }) =>
       throttle(links, { bandwidthKbPerS: rate }, rate),
     ),
-    // This is less than a leader sends under load, and more than its heartbeats.
+    // The drawn rate is less than a leader sends under load, and more than it needs for its heartbeats.
     draw: ({ target, between }) => ({ target: target(["leader"]), rate_kb_per_s: between(6, 2) }),
   }),
   defineKind("slicing", {
@@ -73,7 +73,7 @@ const throttle = (links: readonly DirectedLink[], shape: LinkShape, rateKbPerS: 
 const windowMs = 500;
 /** The proxy delivers its bytes in portions, one in this time. So a window may have one portion more than the rate. */
 const portionMs = 100;
-/** Allows for a segment that was under way at an edge of a window. */
+/** A margin for one TCP segment that was under way at the start or the end of a window. */
 const slackBytes = 200;
 /** The share of a busy link's bytes that may be under way at an edge of a window. */
 const underWayShare = 0.02;
@@ -94,7 +94,7 @@ function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, be
     const delivered = last.delivered - first.delivered;
     const waiting = Math.min(...all.map((reading) => reading.waiting)) - waitingBefore(before, link);
 
-    // Each connection has the rate for itself.
+    // The limit applies to each connection separately, so a link with several connections may deliver more.
     const connections = Math.max(1, ...all.map(({ open }) => open));
     const allowedBytes = connections * (rateKbPerS * (overMs + portionMs) + slackBytes);
     const isWithinRate = delivered <= allowedBytes;

@@ -2,8 +2,8 @@
 //
 // The class offers what takes more than one call to the cluster, such as stopping a node and waiting until it has
 // exited, or waiting for an election. Its waits use the executor's clock, which is virtual in a simulation. It also
-// holds the state that outlives a single fault: the damaged nodes, the open membership changes, and the crash points so
-// far.
+// holds the state that outlives a single fault: the damaged nodes, the open membership changes, and the crash points
+// (`crash-point.ts`) that the nodes have reached.
 import { partOf, type Cluster, type NodeName, type NodeStatus, type System } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { ClientControl } from "./client-control.js";
@@ -29,13 +29,15 @@ const firstWritesMs = 300;
 export interface NodeControlOptions
   extends Polling, Pick<ExecutorLimits, "stopMs" | "bootMs" | "resolveMs" | "recoveryMs"> {
   readonly cluster: Cluster;
+  /** The service that each node runs, if the system has several, such as gateways and storage nodes. */
   readonly services?: System["services"];
+  /** Knows at which crash points earlier runs have injected faults. */
   readonly pointMemory?: PointMemory | undefined;
   /** The clients of the load. With null, no fault that needs them can be carried out. */
   readonly clients: ClientControl | null;
   /**
-   * Starts the time that a membership change may take, and returns the test of whether it is up. By default, a change
-   * may take most of the time limit of an action's call.
+   * Called when work on a membership change begins. Returns the function that tells whether its time is up. By
+   * default, a change may take most of the time limit of an action's `begin` or `end`.
    */
   readonly deadline?: () => IsPastDeadline;
 }
@@ -44,6 +46,7 @@ export class NodeControl {
   protected readonly cluster: Cluster;
   /** The nodes whose disks were damaged, and by which kind of fault. Such a node may refuse to serve for good. */
   readonly damaged = new Map<NodeName, DiskDamage>();
+  /** Carries out membership changes, and knows those that are not undone yet. */
   readonly members = new MemberChanges({
     statuses: () => statusesOf(this.cluster),
     members: () => partOf(this.cluster, "members"),
@@ -124,13 +127,13 @@ export class NodeControl {
     );
   }
 
-  /** Confirms one step of an action. It waits as long as a boot may take. */
+  /** Waits for a confirmation in the middle of an action, for as long as a boot or a call of the cluster may take. */
   confirm(confirmation: Confirmation): Promise<Observation> {
     const forMs = Math.max(callTimeoutMs, this.options.bootMs);
     return confirm(confirmation, this.observer, this.options, forMs, new AbortController().signal);
   }
 
-  /** Starts the node unless it runs, which it may if an action was cut short. */
+  /** Starts the node if it is down. It may still be running, if the action that was to stop it was cut short. */
   async startIfDown(node: NodeName): Promise<void> {
     const { state } = await this.cluster.processes.observe(node);
     if (state === "exited" || state === "never-started") await this.cluster.processes.start(node);
@@ -203,14 +206,15 @@ export class NodeControl {
   }
 
   /**
-   * Waits until the node's process is in this state, for at least half a call's time limit. Returns false on timeout.
+   * Waits until the node's process is in this state. Returns false after `timeoutMs` or half of `callTimeoutMs`,
+   * whichever is longer.
    */
   waitForState(node: NodeName, state: "exited" | "paused", timeoutMs = 0): Promise<boolean> {
     const hasState = async (): Promise<boolean> => (await this.cluster.processes.observe(node)).state === state;
     return this.pollUntil(hasState, Math.max(callTimeoutMs / 2, timeoutMs));
   }
 
-  /** Polls `isElected` for as long as a slow election takes, and seldom enough for it to ask for statuses. */
+  /** Polls `isElected` for as long as a slow election takes. The polls are far enough apart to ask for statuses. */
   waitForElection(isElected: () => Promise<boolean>): Promise<boolean> {
     return this.pollUntil(isElected, this.options.resolveMs + callTimeoutMs / 2, statusPollMs);
   }
@@ -229,7 +233,7 @@ export class NodeControl {
     }
   }
 
-  /** The longest wait for a majority to serve again. Clients may still hang in earlier calls. */
+  /** The longest wait for a majority to serve again. It allows for clients that still hang in earlier calls. */
   get recoveryMs(): number {
     return Math.max(callTimeoutMs, this.options.recoveryMs);
   }
@@ -262,7 +266,8 @@ export class NodeControl {
       if (readyStatuses.length < nodes.length) {
         const exits = await Promise.all(nodes.map((node) => this.hasExited(node)));
         if (exits.includes(true)) return;
-        // A standby may need the absent primary even to get ready. So once one node has booted, the wait is shortened.
+        // A node may need one of the absent nodes even to get ready, as a standby needs its primary. To avoid a long
+        // wait in vain, the time limit is shortened once one node has booted.
         if (readyStatuses.length > 0) giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs + callTimeoutMs);
       } else if (readyStatuses.every(followsOneOfThem)) {
         return this.wait(firstWritesMs);

@@ -37,7 +37,7 @@ export interface Probes {
   readonly clocks?: readonly NodeName[];
   /** Nodes on whose disks a test write is timed, and the size of that write. */
   readonly writes?: { readonly nodes: readonly NodeName[]; readonly bytes: number };
-  /** Packet counters of the links with a drop rule. */
+  /** Whether the packet counters are read, of the links that have a rule that drops packets. */
   readonly packets?: boolean;
   /** Nodes whose free disk space is read. */
   readonly disks?: readonly NodeName[];
@@ -51,7 +51,7 @@ export interface Probes {
 
 /** The answers to `Probes`. Links are keyed by their names, such as "n1>n2". */
 export interface Sample {
-  /** The nodes whose files were damaged. Only the confirmation of a heal gets them. */
+  /** The nodes whose files were damaged. The executor adds this only to the samples that confirm a heal. */
   readonly corrupt?: readonly NodeName[];
   readonly startedMs: number;
   readonly endedMs: number;
@@ -79,7 +79,7 @@ export interface Observer {
 
 /** Timeout of one read. */
 const readTimeoutMs = 2_000;
-/** A probe may have to start a program in a container, or to write to a slow disk. */
+/** The timeout of a slow read, which may have to start a program in a container, or to write to a slow disk. */
 const probeTimeoutMs = 6_000;
 
 /** The statuses of the nodes that answer. */
@@ -131,8 +131,8 @@ function shareReads<T>(read: () => Promise<T>): () => Promise<T> {
 }
 
 export function createObserver(cluster: Cluster, nowMs: () => number, clients: ClientControl | null = null): Observer {
-  // The time limit is outside of the sharing, so a read that has timed out still counts as the running one. If new
-  // reads began meanwhile, they would queue up behind it, and all be late too.
+  // The time limit is applied around `readLinks`, so a read that has timed out still counts as the running one.
+  // Otherwise new reads would begin meanwhile, queue up behind it, and all be late too.
   const readLinks = shareReads(() => partOf(cluster, "links").observe());
   const statusOf = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(readTimeoutMs));
 

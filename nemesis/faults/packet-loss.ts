@@ -28,7 +28,8 @@ export const packetLoss = defineKind("packet-loss", {
 });
 
 /**
- * If a working rule would pass all of a link's packets with a greater chance than this, they were too few to judge it.
+ * By chance, a working rule may drop none of a few packets. If that chance is greater than this, the link has carried
+ * too few packets to be judged.
  */
 const minChance = 0.001;
 

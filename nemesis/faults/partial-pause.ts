@@ -5,7 +5,8 @@
 // - `slow-call` holds the calls at a crash point (`crash-point.ts`), by default each sync, as a stalled disk does. It
 //   finds a node that still sends heartbeats or answers, although it cannot store anything.
 //
-// The state of the program's processes confirms the first, and the report of the node's interceptor the second.
+// The state of the program's processes confirms `pause-program`. A `slow-call` is confirmed by the node's interceptor,
+// which watches the node's calls and reports when it holds one.
 import { allOrFirstError } from "../../common/index.js";
 import { partOf, type Cluster, type NodeName, type Point } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
@@ -33,7 +34,7 @@ export const partialPauseFaults = [
     onlyByName: true,
     plan: planOnNodes((nodes, { program = 0 }) => pauseProgram(nodes, program)),
     draw: ({ target, members, random }) => ({
-      // A group of one has no follower.
+      // A group of one has no follower, so the slice leaves it only the role "leader".
       target: target(singleNodeRoles.slice(0, members.length)),
       program: random.integer(0, 5),
     }),
@@ -90,6 +91,7 @@ function pauseProgram(nodes: readonly NodeName[], programIndex: number): Action 
   };
 }
 
+/** The action that holds the nodes' calls at the crash points that match `pattern`, until its end. */
 function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
   const held = new Map<NodeName, JsonValue>();
   const released = new Map<NodeName, JsonValue>();

@@ -52,13 +52,13 @@ function majoritiesRing({ members, random }: ShapeContext): readonly DirectedLin
 }
 
 /**
- * All links among `members` but those of `hub`, both ways: the partial connectivity of Ng, Haridi
- * and Carbone (EuroSys 2023).
+ * All links among `members` except those from and to `hub`. When they are cut, each node reaches only the hub. This is
+ * the partial connectivity that Ng, Haridi and Carbone describe (EuroSys 2023).
  */
 const starAround = (hub: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
   linksAmong(members).filter(({ from, to }) => from !== hub && to !== hub);
 
-/** All links between nodes that are not next to each other in the row. */
+/** All links between nodes that are not neighbours in `row`. When they are cut, the nodes form a chain. */
 const rowOf = (row: readonly NodeName[]): readonly DirectedLink[] =>
   linksAmong(row).filter(({ from, to }) => Math.abs(row.indexOf(from) - row.indexOf(to)) > 1);
 
@@ -153,6 +153,7 @@ const shapes = {
 export type PartitionShape = keyof typeof shapes;
 export const partitionShapes = Object.keys(shapes) as readonly PartitionShape[];
 
+/** The definition of a shape, with its default for `minMembers`. */
 export const shapeNamed = (shape: PartitionShape): Shape & { minMembers: number } => ({
   minMembers: 2,
   ...shapes[shape],

@@ -22,7 +22,7 @@ import { group, names, object, oneOf, type Frozen } from "./fields.js";
 import { customLinks, needsLeader, partitionShapes, shapeLinks, type PartitionShape } from "./partition-shapes.js";
 import { hasCarried, readLink, type LinkReading } from "./shaping.js";
 
-/** Describes each mode, for the docs and for the description of a violation. */
+/** Two texts for each mode: `bytes` is for the docs, and `description` for the account of a violation. */
 export const modes = {
   reset: { bytes: "connections end, and new ones are refused", description: "which ends connections" },
   drop: { bytes: "bytes are discarded; the connection ends with the fault", description: "which discards messages" },
@@ -106,12 +106,13 @@ export const partition: FaultDefinition<Partition> = {
 
 /** Plans the cut of these links. */
 export function planCut(wanted: readonly DirectedLink[], mode: CutMode, view: ClusterView): PlannedFault {
-  // An earlier step of the same sequence may have cut some of these links already.
+  // The steps of a sequence are faults that overlap (`../executors/sequence.ts`). An earlier step may have cut some of
+  // these links already, so a step cuts only the others.
   const links = view.isForStep === true ? wanted.filter((link) => !view.busyLinks.has(linkName(link))) : wanted;
   return planLinkFault(links, view, {
     begin: (cluster) => partOf(cluster, "links").cut(links, mode),
     end: (cluster) => partOf(cluster, "links").heal(links),
-    // A refused connection shows a cut by reset on any link.
+    // A cut by reset is confirmed by a refused test connection, which works on a link without traffic too.
     isSeenOnUnusedLinks: (healed) => mode === "reset" && !healed,
     confirmOn: ({ last, observationMs }) =>
       mode === "reset" ? confirmReset(links, last) : confirmSilenced(links, last, observationMs),
@@ -186,7 +187,8 @@ function confirmSilenced(links: readonly DirectedLink[], before: Sample, observa
       return seenOnLink(false, { offered_bytes: 0, delivered_bytes: delivered }, { isRefuted });
     }
 
-    // The backlog since before the cut counts too, because a proxy that stops reading accepts bytes only once.
+    // A proxy that stalls a link stops reading, so its count of offered bytes may grow only once, even before the first
+    // reading. That is why the growth of the backlog since before the cut also counts as offered bytes.
     const beforeCut = readLink(before, link) ?? current;
     const backlogGrowth = current.offered - current.delivered - (beforeCut.offered - beforeCut.delivered);
     const offered = Math.max(current.offered - start.offered, backlogGrowth);

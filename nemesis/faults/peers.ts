@@ -25,7 +25,7 @@ export interface Peers {
 
 /**
  * Splits the other members of the targets' groups. Each group can serve on without those `behind`, and its leader is
- * not among them. If a group has tiers, only the targets' own tiers count.
+ * not among them. If the members run different services, only those that run the service of a target count.
  */
 export function peersOf(targeted: readonly NodeName[], view: ClusterView, random: Random): Peers {
   const tiers = view.groups.flatMap((layout) => tiersOf(layout, view.services));
@@ -49,7 +49,10 @@ export function peersOf(targeted: readonly NodeName[], view: ClusterView, random
 export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
   allOrFirstError(nodes.map((node) => cluster.processes.kill(node)));
 
-/** Starts all nodes again, those that are up to date only after an election. In it, they would repair the loss. */
+/**
+ * Starts all nodes again. Those that are up to date start only after the others have elected a leader, because one of
+ * them would otherwise win the election, and repair what the target has lost.
+ */
 export async function startUpToDateLast(
   control: NodeControl,
   targeted: readonly NodeName[],

@@ -9,6 +9,7 @@ import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.
 import type { Action, FaultAction } from "./actions.js";
 import { linksBetween, tiersOf, uniqueLinks, whyNoMajority, type ClusterView } from "./view.js";
 
+/** A fault that can be injected now. */
 export interface Planned {
   readonly type: "planned";
   /** The nodes or links that the action targets. */
@@ -67,7 +68,7 @@ export function whyDisksMustBeSpared(
 
 /**
  * Plans a fault on links. It is void while a link has another fault, or is idle because a node at its end is down. A
- * step of a sequence may act on idle links, since another step may have stopped that node.
+ * step of a sequence (`../executors/sequence.ts`) may act on idle links, since another step may have stopped that node.
  */
 export function planLinkFault(links: readonly DirectedLink[], view: ClusterView, action: Action): PlannedFault {
   if (links.length === 0) return { type: "void", reason: "the fault touches no link", transient: false };
@@ -97,7 +98,8 @@ export const planOnNodes =
 
     const reason = whyDisksMustBeSpared(nodes, view);
     if (reason === null) return plan;
-    // Damage stays, but a membership change is undone, so only then can waiting help.
+    // Damage to a disk is permanent, but a membership change is undone. So waiting can help only while one is under
+    // way.
     return { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
   };
 

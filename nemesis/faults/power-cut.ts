@@ -23,6 +23,7 @@ export const unsynced = optional(
   "What the power cut does to [data that is not synced](durability.md#what-a-cut-leaves). Default: `drop`.",
 );
 
+/** The kinds of fault that cannot be in one run with a power cut, and why. */
 const excludes = {
   "disk-full": "a run with power-cut has disks of another kind, which it cannot fill",
   "disk-slow": "a run with power-cut has disks of another kind, which it cannot slow; use hang_ms",
@@ -89,10 +90,12 @@ export const unsyncedNames = defineKind("unsynced-names", {
 });
 
 /**
- * The seed for what a cut leaves of the unsynced data. It comes from a fork, and so changes no other draw of the fault.
+ * The seed for what a cut leaves of the unsynced data. It is drawn from a separate generator (`fork`), so that it
+ * changes no other draw of the fault.
  */
 export const seedOfCut = (random: Random): number => random.fork("cut").integer(0, 2 ** 30);
 
+/** Kills the peers that are to fall behind, waits `behindMs`, cuts the targets' power, and kills the other peers. */
 function cutPower(targeted: readonly NodeName[], peers: Peers, behindMs: number, options: PowerCut): Action {
   const { behind, upToDate } = peers;
   const nodes = [...targeted, ...behind, ...upToDate];

@@ -173,10 +173,12 @@ export function confirmRestarted(
   });
 }
 
-/** A node that is down for this long stays down. If a node is allowed to exit, the cluster restarts it sooner. */
+/**
+ * A node that is down for this long counts as down for good. The cluster restarts sooner one that is allowed to exit.
+ */
 const downForGoodMs = 3_000;
 
-/** Like `confirmRestarted`, but it does not wait for a new process that has ended and stays down. */
+/** Like `confirmRestarted`, but it gives up early if a node has exited and stays down. */
 export function confirmRecovered(nodes: readonly NodeName[], before: Sample): Confirmation {
   const confirmation = confirmRestarted(nodes, before);
   let downSinceMs = Infinity;

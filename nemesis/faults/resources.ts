@@ -79,7 +79,10 @@ function confirmOutOfMemory(nodes: readonly NodeName[], before: Sample): Confirm
 
 /** Over how long CPU time is measured: several periods of the kernel's quota. */
 const windowMs = 400;
-/** The period of the quota. A measurement may include the share of one period more than its length implies. */
+/**
+ * The kernel grants CPU time once in each such period. A measurement may include one grant more than its length
+ * implies.
+ */
 const quotaPeriodMs = 100;
 /** Allows for the rounding of the CPU times in /proc. */
 const roundingMs = 20;
@@ -144,7 +147,7 @@ export function confirmCpuThrottled(nodes: readonly NodeName[], cores: number): 
   return confirmCpu(nodes, [], (_node, first, current) => {
     const elapsedAtMostMs = current.endedMs - first.startedMs;
     const allowedMs = cores * (elapsedAtMostMs + quotaPeriodMs) + roundingMs;
-    // An excess may have been used before the quota applied.
+    // Too much CPU time may only mean that the first reading was from before the quota applied, so measure again.
     if (current.cpuTimeMs - first.cpuTimeMs > allowedMs) return "start-over";
 
     const confirmed = spansWindow(first, current) && current.throttledMs > first.throttledMs;

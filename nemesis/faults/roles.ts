@@ -65,8 +65,9 @@ export function renamed(fault: Fault, nameOf: (name: string) => string | undefin
 }
 
 /**
- * Takes finished jobs out of a fault's targets. A job is a node that exits when its work is done, and no plan knows
- * which nodes those are. If no target would be left, the first node that is no job takes the place of the first job.
+ * Takes finished jobs out of a fault's targets. A job is a node that exits when its work is done, such as one that
+ * creates a schema, and no plan knows which nodes those are. If no target would be left, the first node that is no job
+ * takes the place of the first job.
  */
 export function avoidFinishedJobs(fault: Fault, nodes: readonly NodeName[], jobs: readonly string[]): Fault {
   const job = namesOf(fault).find((name) => jobs.includes(name));
@@ -79,7 +80,7 @@ export function avoidFinishedJobs(fault: Fault, nodes: readonly NodeName[], jobs
   const substitute = nodes.find((node) => !jobs.includes(node));
   const [withSubstitute] = renamed(fault, (name) => {
     if (name === job) return substitute;
-    // A link between the job and its substitute would lead from a node to itself.
+    // The substitute is dropped where it was named itself, because a link to the job would now lead to the same node.
     return name === substitute ? undefined : dropJobs(name);
   });
   return withSubstitute ?? fault;

@@ -13,7 +13,7 @@ type Shaping = Pick<Action, "begin" | "end" | "probesBeforeTimes">;
 export const shaping = (links: readonly DirectedLink[], shape: LinkShape): Shaping => ({
   begin: (cluster) => partOf(cluster, "links").shape(links, shape),
   end: (cluster) => partOf(cluster, "links").heal(links),
-  // Several samples distinguish late bytes from lost ones.
+  // Bytes that are missing in all samples before the fault are stuck or lost, and not delayed by it (`waitingBefore`).
   probesBeforeTimes: 3,
 });
 
@@ -29,7 +29,7 @@ export interface LinkReading {
   readonly waiting: number;
   /** The bytes of both directions that ended with their connection. Null if nothing counts them. */
   readonly lostBothWays: number | null;
-  /** False if some of the bytes may belong to another link. */
+  /** False if the counts are only bounds, because some of the counted bytes may belong to another link. */
   readonly isExact: boolean;
   /** The open connections between the two nodes. Whichever node has dialled one, it carries bytes of this link. */
   readonly open: number;

@@ -79,7 +79,7 @@ export function confirmConnectionsKeepEnding(links: readonly DirectedLink[], lim
     const accepted = current.accepted - first.accepted;
     const allowed = limitBytes * (first.open + accepted);
 
-    // If too much came out, some of it may have been under way when the fault began.
+    // If too much came out, some of it may have been under way when the fault began, so the count starts again.
     if (first === current || delivered > allowed) firstReadings.set(name, current);
     if (delivered > allowed) excesses.set(name, (excesses.get(name) ?? 0) + 1);
 
@@ -115,6 +115,7 @@ export function confirmConnectionsLast(links: readonly DirectedLink[], limitByte
     const overMs = current.startedMs - first.endedMs;
     const delivered = current.delivered - first.delivered;
     const confirmed = overMs >= settledMs && delivered > limitBytes * first.open;
+    // As long as no connection has ended with a loss, the link does not contradict the heal.
     const isTooLittle = current.open >= first.open || !mayHaveLost(first, current);
     const extra = { same_connections: first.open, over_ms: Math.round(overMs) };
     return seenOnLink(confirmed, { delivered_bytes: delivered, extra }, { isTooLittle });

@@ -1,8 +1,8 @@
 // Faults that only a simulated disk can have: an fsync that fails, a disk that is full, and fsyncs that hang.
 //
-// Such faults find nodes that acknowledge a write although it has not become durable. The triggers of a simulated hunt
-// (`../triggers.ts`) inject them, and real clusters refuse them. The simulated disk itself tells whether it has the
-// fault.
+// Such faults find nodes that acknowledge a write although it has not become durable. They are injected by triggers,
+// which are rules that react to a message between nodes (`../triggers.ts`). Real clusters refuse them. The simulated
+// disk itself tells whether it has the fault.
 import { partOf, type DiskFault, type Disks, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { defineKind } from "./definition.js";

@@ -16,9 +16,9 @@ import { defineKind, singleNodeRoles } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";
 
-/** A shorter delay would vanish in the time that a sample takes. */
+/** The shortest `delay_ms`. A shorter delay could not be told from the time that a sample takes. */
 const shortestDelayMs = 500;
-/** Confirming the heal has to wait for the whole delay. */
+/** The longest `delay_ms`. It is limited because the confirmation of the heal has to wait for the whole delay. */
 const longestDelayMs = 5_000;
 
 export const slowClose = defineKind("slow-close", {
@@ -36,7 +36,7 @@ export const slowClose = defineKind("slow-close", {
     confirmOn: () => confirmEndsLate(links, closeAfterMs),
     confirmOff: (_, beforeHeal) => confirmEndsInTime(links, closeAfterMs, beforeHeal),
   })),
-  // Longer than an election, so a dead leader looks connected until another one leads.
+  // The drawn delay is longer than an election, so a dead leader looks connected until another one leads.
   draw: ({ target, between }) => ({ target: target(singleNodeRoles), delay_ms: between(1_000, 2_000) }),
 });
 

@@ -10,6 +10,7 @@ import type { NoEffect } from "../../history/index.js";
 
 /** Why a fault cannot be injected now. */
 export interface NoTarget {
+  /** "void" is the stage under which the history records a fault that was not injected. */
   readonly type: "void";
   readonly reason: string;
   /** Waiting may help, for example until there is a leader. */

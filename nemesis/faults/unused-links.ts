@@ -14,12 +14,16 @@ export interface UnusedOptions {
   /** A link is unused if it was offered no byte for this long, or too few to show anything. */
   readonly unusedMs: number;
   /**
-   * Whether a heal is confirmed, and not a start. An unused link must then accept a connection and hold no bytes back.
+   * Whether the confirmation is that of a heal, and not of a start. After a heal, a link counts as unused only if it
+   * accepts a test connection and holds no bytes back.
    */
   readonly healed: boolean;
 }
 
-/** Wraps a confirmation of links, so that each link may be confirmed or unused. A start needs one confirmed link. */
+/**
+ * Wraps a confirmation of links, so that it succeeds when each link is either confirmed or unused. For the start of a
+ * fault, at least one link must be confirmed.
+ */
 export function confirmOnUsedLinks(
   links: readonly DirectedLink[],
   confirmation: Confirmation,
@@ -68,7 +72,7 @@ export function confirmOnUsedLinks(
   };
 }
 
-/** Replaces the counts of the unused links, which show nothing, by that fact. */
+/** Replaces the evidence of each unused link by `{ unused: true }`, because its counts show nothing. */
 function withUnused(evidence: FaultEvidence, unused: readonly string[]): FaultEvidence {
   if (unused.length === 0) return evidence;
 

@@ -34,6 +34,7 @@ export const upgradeNode = defineKind("upgrade-node", {
 export const hasUpgrade = (faults: readonly { readonly kind: string }[]): boolean =>
   faults.some(({ kind }) => kind === upgradeNode.kind);
 
+/** The confirmation of an upgrade that was refused. It fails at once. */
 const neverConfirmed = confirmGathered(() => ({ ...notYet(), isFinal: true }));
 
 function replaceVersion(nodes: readonly NodeName[], to: string): Action {
@@ -43,7 +44,7 @@ function replaceVersion(nodes: readonly NodeName[], to: string): Action {
   return {
     async begin(cluster, control) {
       const clusterVersions = partOf(cluster, "versions");
-      // No system has to survive a mix of versions that skips a step.
+      // No system has to survive a mix of versions that skips a step of the upgrade, so such a fault is refused.
       for (const node of nodes) {
         const obstacle = clusterVersions.whyNotNext(node, to) ?? null;
         if (obstacle !== null) throw new Error(obstacle);

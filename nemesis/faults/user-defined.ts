@@ -128,11 +128,13 @@ export function defineFault<const F extends Fields>(definition: OwnFault<F>): Fa
 
 type ProbeName = "seenOn" | "seenOff";
 
+/** Wraps the user's `start`, and the three functions that it returns, in an action. */
 function userAction(start: (cluster: Cluster) => Active | Promise<Active>): Action {
   /** The result of `start`. It is kept even if it comes after the time limit. */
   let started: Promise<Active> | undefined;
   /**
-   * Null unless the latest call of `start` or `heal` has succeeded. What is seen after a failed one confirms nothing.
+   * What the probes need. It is null unless the latest call of `start` or `heal` has succeeded, because nothing that is
+   * seen after a failed call may confirm the fault.
    */
   let afterSuccess: { readonly active: Active; readonly control: NodeControl } | null = null;
 
@@ -169,7 +171,8 @@ function userAction(start: (cluster: Cluster) => Active | Promise<Active>): Acti
       });
       afterSuccess = { active, control };
     },
-    // This extends the executor's time limit, so that those above run out first. Only their errors name the hung call.
+    // This extends the executor's time limit, so that the limits of `callWithTimeout` above run out first. Only their
+    // errors say which of the user's functions has hung.
     hasSteps: true,
     outlastsFinalHeal: () => true,
     confirmOn: () => confirmWith("seenOn"),

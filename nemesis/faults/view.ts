@@ -14,7 +14,7 @@ import {
 export interface ClusterView {
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
-  /** The service that each node runs, if the system has several tiers. */
+  /** The service that each node runs, if the system has several, such as gateways and storage nodes. */
   readonly services?: System["services"];
   /** The leader that a group's members agree on; absent or null where they do not. */
   readonly leaders: ReadonlyMap<number, NodeName | null>;
@@ -25,7 +25,10 @@ export interface ClusterView {
   readonly lost?: ReadonlySet<NodeName>;
   /** Nodes that a fault adds, removes or replaces, until that is undone. */
   readonly changing?: ReadonlyMap<NodeName, Changing>;
-  /** The fault to be planned is a step of a sequence, so other steps may have cut its links or stopped their nodes. */
+  /**
+   * Whether the fault to be planned is a step of a sequence (`../executors/sequence.ts`). The steps overlap, so others
+   * may have cut its links or stopped their nodes.
+   */
   readonly isForStep?: boolean;
 }
 
@@ -83,7 +86,8 @@ export const stayingIn = ({ members, spares = [] }: GroupLayout, changing: Reado
 
 /**
  * Why a group might lose its majority for good if the disks of the `harmed` nodes are damaged. Null if it cannot.
- * A replaced node counts as a member that never votes, because the group may add it under its old disk first.
+ * A node that is being replaced counts as a member that never votes. The group may first add it under the identity of
+ * its old disk, which is gone.
  */
 export function whyNoMajority(
   layout: GroupLayout,

@@ -2,13 +2,13 @@
 //
 // If only the leader serves, the followers refuse at once, and their threads would use up most of the load. So after a
 // few failures in a row, the threads of a node rest. They send one operation now and then, as a probe, and the first
-// success ends the rest. This goes by answers and not by statuses, so a deposed leader keeps its load while it accepts
-// it.
+// success ends the rest. The decision depends on the answers and not on the nodes' statuses, so a deposed leader keeps
+// getting operations for as long as it accepts them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Generator } from "../../workloads/index.js";
 
 export interface BackOffOptions {
-  /** Thread t is pinned to node t mod n, unless its operations name another. */
+  /** The servers. Thread t sends to node t mod n, unless its operations name another node. */
   readonly nodes: readonly NodeName[];
   /** The rate of the load, or Infinity if it goes as fast as the system answers. */
   readonly ratePerS: number;
@@ -25,16 +25,20 @@ interface NodeState {
 
 /** A node rests after more misses in a row than this. Transactions that conflict also fail, but seldom so often. */
 const toleratedMisses = 3;
-/** Served operations between two probes of a node. The minimum `node_share` requires one operation in twenty. */
+/**
+ * A resting node gets its next probe after this many operations have succeeded at other nodes. That keeps its share of
+ * the load above the one operation in twenty that the test-strength requirement `node_share` asks for.
+ */
 const servedPerProbe = 10;
 /**
- * Rests double with each miss, and may grow to at least this. A high rate says nothing about how fast the system
- * serves.
+ * A rest doubles with each miss, up to the time in which the load plans `servedPerProbe` operations, or up to this time
+ * if that is longer. At a high rate, the system may serve far fewer operations than the load plans.
  */
 const longRestMs = 20;
 /**
- * After a success, the system counts as serving for this long at most. This is half of the shortest recovery bound,
- * because a new leader that gets no request would be blamed for its silence.
+ * After a success, the system counts as serving for this long at most. Then all rests of a load with a rate end,
+ * because a new leader that got no request would be blamed for its silence. This is half of the shortest
+ * `recovery_bound_ms` that a plan may have.
  */
 const longestServiceMs = 250;
 
@@ -58,8 +62,9 @@ export function withBackOff(load: Generator, { nodes, ratePerS }: BackOffOptions
     const state = stateOf(thread);
     return state !== undefined && servedCount < state.restsUntilServed ? state.restsUntilMs : 0;
   };
-  // Until these times, the system counts as serving, and some node may be resting.
+  /** Until this time, the system counts as serving. */
   let servesUntilMs = -Infinity;
+  /** After this time, no node rests. */
   let anyRestsUntilMs = 0;
 
   return {
@@ -87,7 +92,8 @@ export function withBackOff(load: Generator, { nodes, ratePerS }: BackOffOptions
 
       // Nothing starts now, and some threads rest. Wait until the first of them wakes up, or until the load is due.
       const awakeMs = Math.min(...context.freeThreads.map(restEndOf).filter((untilMs) => untilMs > nowMs));
-      // A load whose threads have their own times may name that of a resting thread, which is past.
+      // A load that keeps a time for each thread may name the time of a resting thread, which has passed already. Then
+      // wait for a millisecond, so that the loop does not spin.
       const dueMs = step?.untilMs ?? Infinity;
       const untilMs = Math.min(awakeMs, dueMs > nowMs ? dueMs : nowMs + 1);
       return { type: "wait", untilMs: untilMs === Infinity ? null : untilMs };

@@ -10,8 +10,9 @@ import {
 } from "../../nemesis/index.js";
 
 /**
- * Faults that overlap need a host: a cluster that injects them within a millisecond, as a simulated one does. In all
- * other cases, the executor confirms each fault by observing its targets.
+ * A schedule with overlapping faults gets the overlapping executor, if the cluster has a `FaultHost`: a means to inject
+ * a fault within a millisecond, as a simulation has. All other runs get the executor that confirms each fault by
+ * observing its targets.
  */
 export function chooseExecutor(run: ExecutorRun, cluster: Cluster, system: System): Executor {
   if (run.schedule.timing !== "overlapping") return createExecutor(run);

@@ -10,14 +10,14 @@ import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 
-/** Virtual time from a request to its client's death: shorter than most answers take. */
+/** In a simulation, a client dies this long after its request. That is less than most answers take. */
 export const deathAfterNs = 1e6;
 
 /** The state of the clients of one server. `ClientCounts` explains the counts. */
 interface NodeClients extends Mutable<Omit<ClientCounts, "unanswered">> {
   /** The fault that these clients have now. */
   trouble: ClientTrouble | null;
-  /** Carries out that fault, if it breaks connections. */
+  /** Carries out `trouble` if that is a fault that breaks connections. */
   breaker: Breaker | null;
   /** The threads whose client has died since the trouble began. None dies twice. */
   readonly died: Set<number>;
@@ -52,13 +52,17 @@ export class ClientFaults implements ClientControl {
   readonly #underWay = new Map<number, NodeName>();
   /** Threads whose client dies and has not reported its operation's outcome yet. */
   readonly #dying = new Map<number, NodeName>();
-  /** Only real runs have connections, and they cannot be repeated, so one seed serves all. */
+  /**
+   * What the breakers learn about the clients. Its seed is fixed and not that of the run, because only real runs have
+   * connections, and no seed could repeat those exactly anyway.
+   */
   readonly #memory: BreakerMemory = { random: createRandom(0, "connections"), lengths: new Map(), redials: new Set() };
+  /** Whether any fault of connections has begun in this run. Until then, no breaker needs to hear of writes. */
   #hasBreakers = false;
 
   /**
-   * `kill` must call `dies` a moment later, and close the thread's client if it returns true.
-   * `serversOf` gives the servers whose clients may depend on a fault's target.
+   * `kill` is asked to kill a thread's client. It must call `dies` a moment later, and close the client if that returns
+   * true. `serversOf` maps the target of a fault to the servers whose clients the fault hits.
    */
   constructor(
     private readonly kill: (thread: number) => void,
@@ -104,7 +108,9 @@ export class ClientFaults implements ClientControl {
     return [...servers].reduce((sum, server) => sum + this.#clients(server).writes, 0);
   }
 
-  /** Counts an acknowledged write. A comparison that did not match has written nothing. */
+  /**
+   * Takes the reply to an operation, and counts it if it is an acknowledged write. A refused cas has written nothing.
+   */
   answered(node: NodeName, request: ClientRequest, { outcome, output }: Pick<ClientReply, "outcome" | "output">): void {
     if (outcome !== "ok" || onlyReads(request)) return;
     if (request.function === "cas" && (fieldOf(output, "status") ?? "ok") !== "ok") return;
@@ -112,7 +118,7 @@ export class ClientFaults implements ClientControl {
     if (this.#hasBreakers) for (const { breaker } of this.#nodes.values()) breaker?.written(request.key);
   }
 
-  /** The fault of connections that the clients of this node have now. */
+  /** The breaker of this node's clients. It is null if they have no fault of connections, or cannot use a relay. */
   breakerFor(node: NodeName): Breaker | null {
     return cannotUseRelays(this.#clients(node)) ? null : this.#clients(node).breaker;
   }
@@ -123,7 +129,7 @@ export class ClientFaults implements ClientControl {
     return trouble?.how === "repeat" ? trouble.repeat : null;
   }
 
-  /** Counts an operation whose request is leaving. Its client is killed if that is its trouble. */
+  /** Counts an operation whose request is leaving. If the clients of its node are to die, its client is killed. */
   called(thread: number, node: NodeName, isRead = false): void {
     const clients = this.#clients(node);
     clients.called += 1;

@@ -3,7 +3,7 @@ import type { ClusterEvent, LeaderChange } from "../../cluster/index.js";
 import type { HeaderRecord, NodeDetails, OtherRecord } from "../../history/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 
-/** The model in the header of a history that a user's code has judged. No checker of Minos has this name. */
+/** The `model` in the header of a history that a user's own checker has judged. No checker of Minos has this name. */
 export const ownChecker = "own-checker";
 
 /** The header of a run's history. */
@@ -23,7 +23,7 @@ export function historyHeader(test: PreparedTest, run: string, startedAt: Date):
   };
 }
 
-/** Lines of a dead node's log that the history keeps; the whole log is in the results folder. */
+/** The history keeps this many of the last lines of a dead node's log. The whole log is in the run's folder. */
 const tailLines = 20;
 
 /** The event of the history for an event of the cluster. The recorder adds the time. */

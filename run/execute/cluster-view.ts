@@ -9,7 +9,10 @@ export class ClusterView {
   readonly #latest = new Map<NodeName, { readonly status: NodeStatus; readonly atMs: number }>();
   /** The greatest epoch that was reported of each group. A group's epoch grows with each change of its members. */
   readonly #epochs = new Map<number, number>();
-  /** The nodes that have reported a group. A node that is no member in its first report is a spare. */
+  /**
+   * The nodes that have reported a group. A node that its first report does not list as a member is a spare: a node
+   * that may join the group later.
+   */
   readonly #nodesHeardFrom = new Set<NodeName>();
   /** The members of each group in its newest epoch. */
   groups: readonly GroupLayout[] = [];
@@ -22,7 +25,10 @@ export class ClusterView {
     for (const reported of status?.groups ?? []) if (reported.members.length > 0) this.#updateMembers(node, reported);
   }
 
-  /** Only a greater epoch changes the members: without epochs, a node may list just those it hears. */
+  /**
+   * Takes the members of a group from a node's status. Once a group is known, only a report with a greater epoch
+   * changes its members, because a node of a system without epochs may list just the members that it currently hears.
+   */
   #updateMembers(node: NodeName, { group, epoch, members }: GroupStatus): void {
     const known = this.groups.find((layout) => layout.group === group);
     let layout = known ?? { group, members };

@@ -18,18 +18,20 @@ import { canonical, type JsonValue, type Mutable, type Outcome, type BrokenConne
 import type { ClientCounts, ConnectionFault } from "../../nemesis/index.js";
 
 /**
- * Many indeterminate outcomes make a history hard to judge. So a thread may have a few, and earns a further one with
- * every so many operations. A break that the library hides costs none.
+ * Limits the indeterminate outcomes that breaks cause, because many of them make a history hard to judge. A thread may
+ * have `atFirst` of them, and earns a further one with every `operationsForOne` operations. A break costs nothing if
+ * its operation still ends with a definite outcome.
  */
 const allowance = { atFirst: 3, operationsForOne: 20 };
 /**
- * The operations that pass show how many requests a function takes. Mistakes in reads do little harm, and an operation
- * of one request keeps nothing in its connection.
+ * The share of the operations that are hit. Some must pass undisturbed, to show how many requests a function takes.
+ * The small share `ofOthers` is for the operations in which a break seldom finds a bug: reads, and under
+ * `closed-connections` operations of one request, which keep no state in their connection.
  */
 const hitShare = { ofWrites: 0.75, ofOthers: 0.05 };
 /** For each function, the lengths of this many operations are kept. */
 const rememberedLengths = 8;
-/** A break waits at most this long for a rival. */
+/** A break waits at most this long for a rival, which is another client's write of the same key. */
 const maxRivalMs = 300;
 
 /** What the faults of one run share. */
@@ -37,9 +39,12 @@ export interface BreakerMemory {
   readonly random: Random;
   /** How many requests the last undisturbed operations took, by function. */
   readonly lengths: Map<string, readonly number[]>;
-  /** Set once an operation has looked like a write. Until then, the apparent reads may be writes such as `generate`. */
+  /**
+   * Set once an operation has looked like a write. Until then no operation is treated as a read, because a workload may
+   * have only functions that look like reads and still change something, such as `generate`.
+   */
   hasWrites?: true;
-  /** The functions that open a connection for each request, and so keep nothing in one. */
+  /** The functions that open a new connection for each request, and so keep no state in a connection. */
   readonly redials: Set<string>;
 }
 
@@ -54,6 +59,7 @@ interface WatchedOperation {
   /** The name of its function. */
   readonly name: string;
   readonly isRead: boolean;
+  /** The relay's record of the operation's requests and of its break. */
   readonly relayed: RelayedOperation;
 }
 
@@ -85,13 +91,18 @@ function drawPoint(fault: ConnectionFault, length: number, random: Random): Brea
 
 /** Carries out one fault of connections for the clients of one node. */
 export class Breaker {
-  readonly #over = new AbortController();
-  /** By thread, how much of its allowance it has used. */
-  readonly #indeterminate = new Map<number, number>();
-  /** By thread, the request that waits for its next write. Until then, the thread's operations pass. */
+  /** Aborts when the fault ends. */
+  readonly #faultEnded = new AbortController();
+  /** How much of its `allowance` of indeterminate outcomes each thread has used. */
+  readonly #usedAllowances = new Map<number, number>();
+  /**
+   * For each thread, the request that `late-requests` holds back until the thread's next write is over. No other
+   * operation of that thread is hit meanwhile.
+   */
   readonly #held = new Map<number, { readonly held: HeldRequest; readonly arrived: (isAnswered: boolean) => void }>();
   /** The one operation whose break waits for a write of its key. */
   #waiting: { readonly relayed: RelayedOperation; readonly key: JsonValue } | null = null;
+  /** Whether this fault has broken any connection so far. */
   #hasBroken = false;
 
   constructor(
@@ -99,35 +110,38 @@ export class Breaker {
     private readonly memory: BreakerMemory,
     private readonly counts: Counts,
   ) {
-    setMaxListeners(0, this.#over.signal);
+    setMaxListeners(0, this.#faultEnded.signal);
   }
 
-  /** Plans an operation that is about to be sent. Its client gets `relayed`, and `completed` takes its outcome. */
+  /**
+   * Decides whether and where to break an operation that is about to be sent. The caller passes the returned `relayed`
+   * to the client, and calls the returned `completed` with the operation's outcome.
+   */
   begin({ thread, function: name, key, timeoutMs }: PlannedRequest, seemsRead: boolean) {
     const { random, lengths, redials, hasWrites = false } = this.memory;
     const isRead = seemsRead && hasWrites;
     const knownLengths = lengths.get(name) ?? [];
 
-    const usedAllowance = Math.max(0, (this.#indeterminate.get(thread) ?? 0) - 1 / allowance.operationsForOne);
-    this.#indeterminate.set(thread, usedAllowance);
+    const usedAllowance = Math.max(0, (this.#usedAllowances.get(thread) ?? 0) - 1 / allowance.operationsForOne);
+    this.#usedAllowances.set(thread, usedAllowance);
     const isSpared =
       knownLengths.length === 0 ||
       this.#held.has(thread) ||
       usedAllowance + 1 > allowance.atFirst ||
       (isRead && this.fault === "late-requests");
 
-    // Of two lengths, the greater one is more often that of an operation which went on to write.
+    // The greater of two drawn lengths is used, because an operation that went on to write usually took more requests.
     const drawnLength = isSpared ? 0 : Math.max(random.pick(knownLengths), random.pick(knownLengths));
     const length = this.fault === "closed-connections" && redials.has(name) ? 1 : drawnLength;
     const isMinor = isRead || (this.fault === "closed-connections" && length === 1 && this.#hasBroken);
     const isHit = !isSpared && random.chance(isMinor ? hitShare.ofOthers : hitShare.ofWrites);
     const point = isHit ? drawPoint(this.fault, length, random) : null;
 
-    // If all clients waited for a rival, there would be none.
+    // Only one break waits for a rival at a time. If all clients waited, none would be left to write.
     const waitsForRival = point !== null && !isRead && this.#waiting === null;
     const relayed = new RelayedOperation(
       point,
-      this.#over.signal,
+      this.#faultEnded.signal,
       waitsForRival ? Math.min(maxRivalMs, timeoutMs / 3) : 0,
     );
     if (waitsForRival) this.#waiting = { relayed, key };
@@ -137,7 +151,7 @@ export class Breaker {
     return { relayed, completed };
   }
 
-  /** A write of this key was acknowledged, at any node. A transaction has the key null. */
+  /** Notes that a write of this key was acknowledged at any node, which may be the rival that a break waits for. */
   written(key: JsonValue): void {
     if (this.#waiting !== null && canonical(this.#waiting.key) === canonical(key)) this.#waiting.relayed.onRival();
   }
@@ -160,12 +174,14 @@ export class Breaker {
       return;
     }
 
-    // An operation that ends well without a further request has not needed the bytes that it lost, or got them late.
-    const isUnhurt = broken.how === "answer-lost" || (broken.how.endsWith("withheld") && this.#over.signal.aborted);
+    // If the operation succeeded without a further request, it did not need the bytes that were dropped, or it got them
+    // late when the fault ended. That does not count as a break.
+    const isUnhurt =
+      broken.how === "answer-lost" || (broken.how.endsWith("withheld") && this.#faultEnded.signal.aborted);
     if (outcome === "ok" && isUnhurt && requests.length === broken.request) return;
 
     this.#hasBroken = true;
-    if (outcome === "info") this.#indeterminate.set(thread, (this.#indeterminate.get(thread) ?? 0) + 1);
+    if (outcome === "info") this.#usedAllowances.set(thread, (this.#usedAllowances.get(thread) ?? 0) + 1);
 
     const isSentAgain = (request: Buffer | undefined): boolean =>
       request !== undefined && requests.slice(broken.request).some((later) => later.includes(request));
@@ -180,7 +196,7 @@ export class Breaker {
     if (outcome !== "ok") operation.onReuse = () => record({ ...evidence, reused: true });
 
     if (held === null) counts.broken += 1;
-    else if (this.#over.signal.aborted) held.discard();
+    else if (this.#faultEnded.signal.aborted) held.discard();
     else {
       const arrived = (isAnswered: boolean): void => {
         counts.broken += 1;
@@ -191,7 +207,8 @@ export class Breaker {
   }
 
   /**
-   * Remembers how many requests an undisturbed operation took, unless some may have been the greeting of a connection.
+   * Remembers how many requests an undisturbed operation took. It skips an operation that may include the handshake of
+   * a new connection, since those requests would make the function look longer.
    */
   #learnLength({ name, relayed: { requests, connections, mayGreet } }: WatchedOperation): void {
     if (requests.length === 0 || mayGreet) return;
@@ -201,9 +218,12 @@ export class Breaker {
     if (requests.length > 1 && connections >= requests.length) redials.add(name);
   }
 
-  /** Ends all silence. No request arrives late after this, because the final reads must find a system at rest. */
+  /**
+   * Ends the fault: silent connections carry bytes again, and held requests are discarded. None may arrive later,
+   * because the final reads must find a system at rest.
+   */
   end(): void {
-    this.#over.abort();
+    this.#faultEnded.abort();
     for (const { held } of this.#held.values()) held.discard();
     this.#held.clear();
   }

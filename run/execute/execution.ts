@@ -3,9 +3,10 @@
 //   boot ─► wait for leaders ─► load and faults ─► heal ─► settle ─► final reads ─► teardown
 //                               └─────────────────── phases.ts ────────────────┘
 //
-// This file wires the parts together. What steers the run is here: the pacing of faults, the background readers, the
-// checks of the growing history, and the freeze at a violation. What only gathers evidence is in collectors/.
-// Time and clients come from the cluster's runtime, so a real and a simulated run differ only there.
+// This file wires the parts together. What steers the run is set up here: the wait for the system between faults
+// (paced/), further clients that only read (real/background-readers.ts), the checks of the growing history, and the
+// freeze of all nodes at a violation (real/freeze.ts). What only gathers evidence is in collectors/. Time and clients
+// come from the cluster's runtime, so a real and a simulated run differ mostly there.
 import { assertionChecker, type Violation } from "../../checker/index.js";
 import {
   lacksRoom,
@@ -63,6 +64,7 @@ const loadAfterViolationNs = 3e9;
 /** Up to this rate, each call is in the history file before its request leaves. Faster runs write in batches. */
 const unbatchedRatePerS = 1_000;
 const progressEveryMs = 250;
+/** The reason for ending a run early when a violation was seen. */
 const byViolation = { reason: "a violation was seen", cause: "violation" } as const;
 
 /** The state of one run under way. */
@@ -78,8 +80,11 @@ export class Execution {
   readonly #readerCount: number;
   #workload: WorkloadRun | null = null;
   #executor: Executor | null = null;
+  /** The report of the final heal, or null before it. */
   #heal: HealReport | null = null;
+  /** The first violation that a check has seen while the run went on. */
   #seenLive: Violation | null = null;
+  /** The clients of the keys that are written only once (written-once.ts), if the run has such keys. */
   #writtenOnce: WrittenOnce | undefined;
 
   constructor(
@@ -128,7 +133,8 @@ export class Execution {
     const recording = this.#recording;
 
     let moduleError: ModuleError | null = null;
-    // On the real clock, a user's module may throw where nobody awaits it. An error ends a simulated run by itself.
+    // In a real run, a user's module may throw where nobody awaits it, so its errors are caught here. A simulated run
+    // needs no such listener, because any error ends it.
     const unsubscribe = this.#isVirtual
       ? null
       : onModuleError((error) => {
@@ -140,7 +146,7 @@ export class Execution {
     try {
       loaded = await this.#bootAndLoad();
     } catch (error) {
-      // A broken description is the module's error.
+      // If the system's description comes from a user's module, a mistake in it is reported as that module's error.
       if (error instanceof DescriptionError && isLoadedModule(system.name))
         moduleError ??= new ModuleError(system.name, error);
       throw moduleError ?? error;
@@ -164,7 +170,7 @@ export class Execution {
       writtenOnce: writtenOnce && { checker: writtenOnce.checker, coverage: writtenOnce.coverage },
       decisions: collected.decisions ?? [],
       snapshots: collected.snapshots,
-      // An executor that may skip faults must not skip them all.
+      // The number of faults that must be confirmed. Skipped faults do not count, but a plan with faults needs one.
       faults: Math.max(executor?.tally?.faults ?? plannedFaults, Math.min(1, plannedFaults)),
       skippedFaults: executor?.tally?.skipped ?? 0,
       checkers: [this.cluster.checker, this.cluster.versions?.checker, executor?.checker, ...collected.checkers],
@@ -191,13 +197,13 @@ export class Execution {
     this.#collectors.afterBoot();
 
     const driver = this.#runtime.begin();
-    // The id or the date of a folder would make two equal simulated runs differ.
+    // A simulated run gets a fixed id and date, because those of a folder would make two equal runs differ.
     const simulatedIdentity = { id: `simulation-${plan.seed}`, startedAt: new Date(0) };
     const { id, startedAt } = this.#isVirtual || folder === null ? simulatedIdentity : folder;
     const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#readerCount };
     const isBatched = plan.rate_per_s === "max" || plan.rate_per_s > unbatchedRatePerS;
     const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header, isBatched });
-    // A simulated run is short, so its report is quickly packed at the end.
+    // A simulated run is short, so its events need not be packed for the report before its end.
     if (!this.#isVirtual) folder?.packWhileRecording(recorder);
     recording.begin(recorder);
 
@@ -214,15 +220,16 @@ export class Execution {
         recording.note(`group ${group} had no leader ${limit}; the load begins without one`);
       if (leaderless[0] !== undefined) this.#runtime.inside?.leaderless?.(leaderless[0]);
       const { messages } = this.cluster;
-      // The cluster now reports what went wrong during its boot, so the history must be open.
+      // This call makes the cluster report what went wrong during its boot, so it must come after the history has
+      // begun.
       messages?.loadBegins(() => driver.now());
       await this.#runtime.drive(() => this.#performPhases(recorder, driver));
       await this.cluster.readLogs?.();
       if (messages !== undefined)
         recording.record({ type: "runner", what: "message-counts", detail: messages.counts() });
 
-      // The judge appends the last event together with its findings. So the file of a run that is killed earlier has no
-      // end.
+      // The file is closed before the last event, because the judge appends that event together with its findings. So
+      // the file of a run that was killed before its verdict has no "end" event.
       recording.closeFile(recorder);
       recording.record({ type: "phase", phase: "end" });
     } finally {
@@ -364,7 +371,9 @@ export class Execution {
     else driver.at(driver.now() + loadAfterViolationNs, () => this.#endByViolation());
   }
 
-  /** Ends the faults, unless the plan wants to go on or to freeze. */
+  /**
+   * Ends the run because of a violation, unless the plan says to go on or to freeze. A real run keeps its load a while.
+   */
   #endByViolation(): void {
     if (this.input.plan.on_violation === "continue" || this.#freeze !== null) return;
     // A simulated run can be repeated, and a short one reads better, so its load ends too.
@@ -391,7 +400,8 @@ export class Execution {
     const { problems, linksHealed, refused: reported } = report;
     const recording = this.#recording;
     for (const problem of problems) recording.note(`heal: ${problem}`);
-    // Simulated links always heal, so silence on them is the system's.
+    // If real links were not seen to heal, the network may be to blame for whatever follows, so the run ends without
+    // blaming the system. Simulated links always heal.
     if (!linksHealed && !this.#isVirtual)
       recording.cut({ reason: `the links were not seen to heal: ${problems.join("; ")}`, cause: "infrastructure" });
     const refused = this.#runtime.inside?.refused() ?? reported;
@@ -402,8 +412,8 @@ export class Execution {
 
   #createExecutor(loop: RunLoop, recorder: Recorder, pace: ExecutorRun["pace"]): Executor {
     const { plan, system } = this.input;
-    // A paced fault may last a millisecond, so it waits until it has met an operation.
     const minInFlight = plan.requirements.in_flight_at_fault;
+    // A paced fault may last only a millisecond, so by default it is prolonged until one operation was called.
     const minCalled = plan.requirements.called_during_fault ?? (pace === undefined ? 0 : 1);
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, minCalled };
 
@@ -427,7 +437,8 @@ export class Execution {
       pace,
       pointMemory: this.input.pointMemory,
       clients: loop.clients,
-      // Without such requirements, a fault does not wait for the load: a scripted workload may count on its exact time.
+      // Without such requirements, a fault does not wait for the load. A workload with a fixed script of operations may
+      // depend on the exact times of its faults.
       ...(minInFlight === undefined && minCalled === 0 ? {} : { load }),
     };
     return chooseExecutor(options, this.cluster, system);

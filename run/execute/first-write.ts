@@ -7,7 +7,7 @@ import type { Recording } from "./recording.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { hasWrites, keysChanged } from "../../workloads/index.js";
 
-/** A long run does not wait longer for a system that never writes, unless its recovery bound says so. */
+/** The longest wait for the first write, unless the plan's `recovery_bound_ms` is longer. */
 const maxWaitMs = 60_000;
 
 /** Whether the faults of this test wait for the first acknowledged write. */
@@ -26,7 +26,7 @@ export async function untilFirstWrite(
 ): Promise<boolean> {
   const written = new AbortController();
   const unsubscribe = recorder.subscribe((event) => {
-    // The answer of a transaction repeats its steps.
+    // An `ok` event has no input. The output of a transaction repeats its steps, so it serves as the input here.
     if (event.type === "ok" && keysChanged({ ...event, input: event.output }, workload).length > 0) written.abort();
   });
 

@@ -29,6 +29,7 @@ const maxOperations = 100_000;
 /** The operations of a run's load as a list. */
 export function listOperations(events: readonly HistoryEvent[]): readonly ListedOperation[] {
   const calls = events.filter((event) => event.type === "invoke");
+  /** The threads that have sent operations to more than one node. */
   const roamingThreads = new Set<number>();
   for (const [thread, callsOfThread] of groupBy(calls, (call) => call.thread)) {
     if (callsOfThread.some(({ node }) => node !== callsOfThread[0]?.node)) roamingThreads.add(thread);
@@ -36,7 +37,7 @@ export function listOperations(events: readonly HistoryEvent[]): readonly Listed
 
   const callsOfLoad = calls.filter(({ phase }) => phase !== "final-read");
   return callsOfLoad.map(({ intended, time, thread, function: name, key, input, node }) => {
-    // Half a nanosecond early, so that rounding up gives the original time.
+    // The run loop rounds times up to whole nanoseconds. Half a nanosecond is subtracted so that it gets the original.
     const atMs = ((intended ?? time) - 0.5) / 1e6;
     const operation = { at_ms: Math.max(0, atMs), thread, function: name, key, input };
     return node !== null && roamingThreads.has(thread) ? { ...operation, node: node as NodeName } : operation;
@@ -74,7 +75,9 @@ export function createLoad(
 
   const { ratePerS, nodes } = options;
   const { clientsRoute, onlyLeaderServes } = servingIn(test);
-  // A scripted workload counts on each of its threads. The errors of a client that routes are not those of one node.
+  // Threads rest at a node that keeps refusing (back-off.ts), with two exceptions. A workload with `requirements` of
+  // its own follows a script, which needs each of its threads. And if a client chooses its node by itself, its errors
+  // say nothing about one node.
   const backsOff = workload.requirements === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
   if (operations === null) {
     const load = backsOff ? withBackOff(generated.load, { nodes, ratePerS }) : generated.load;

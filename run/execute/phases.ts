@@ -45,13 +45,18 @@ export interface PhasesOptions {
 
 const pollEveryMs = 20;
 const pause = ({ runtime }: PhasesOptions): Promise<void> => runtime.delay(pollEveryMs, new AbortController().signal);
+/** Stands in for the report of the final heal, if a node's mistake has decided the verdict and the heal is skipped. */
 const skippedHeal: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
 
-/** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
+/**
+ * A slow load may not reach every node and group. So after this time, the wait for the system to settle ignores those
+ * that have had no request.
+ */
 const unaskedMs = 1_000;
 
 /**
- * By default, the load goes on this long after a node returns. Redis loses writes 8 s after a deposed primary is back.
+ * By default, the load goes on for this long after the last node has returned from a fault. Some bugs show that late:
+ * Redis, for example, loses writes 8 s after a deposed primary is back.
  */
 const defaultAfterReturnMs = 10_000;
 
@@ -109,7 +114,7 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
   const damagedNodeByProcess = new Map<number, NodeName | undefined>();
   const silent = new Set<NodeName>();
 
-  // A read is repeated until it is answered, so a node's last outcome tells.
+  // A final read is repeated until it is answered, so a node counts as silent only if its last read did not succeed.
   const unsubscribe = recorder.subscribe((event) => {
     if (event.type === "invoke") {
       const damagedNode = corrupt.find((name) => name === event.node);
@@ -137,6 +142,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   const noMoreFaults = recording.stop.signal;
   const noMoreLoad = recording.stopLoad.signal;
 
+  /** The errors of the load, the readers and the nemesis. The first is thrown when all of them have ended. */
   const failures: unknown[] = [];
   const fail = (error: unknown): void => {
     failures.push(error);
@@ -168,9 +174,9 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   // Never interrupt healing: it must not leave paused nodes or cut links.
   const report = recording.decided.signal.aborted ? skippedHeal : await nemesis.finalHeal(new AbortController().signal);
   const quiet = { sinceNs: nowNs(), refused: options.healed(report), corrupt: report.corrupt ?? [] };
-  // The checkers require no recovery of a run that was interrupted.
+  // A fault that may still be on is recorded as an interruption, so that the checkers do not require a recovery.
   for (const detail of report.stillOn ?? []) recording.record({ type: "runner", what: "interrupted", detail });
-  // Whatever was still broken is back only now.
+  // If the final heal had problems, a node may have returned only now, so the wait for answers starts from here.
   if (!report.healed) settling.returned(quiet.sinceNs);
 
   recording.record({ type: "phase", phase: "quiet" });
@@ -190,7 +196,10 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   return quiet;
 }
 
-/** The nodes that need not answer now. A follower is among them only while it names another leader. */
+/**
+ * The nodes that need not answer now. Besides those that refuse to serve, these are the followers of a system in which
+ * only the leader serves. A node counts as a follower while its status names another leader.
+ */
 function notServing({ system, nodes, groups, statusOf }: PhasesOptions, refused: Quiet["refused"]): Quiet["refused"] {
   if (system.onlyLeaderServes !== true) return refused;
   const follows = (node: NodeName): boolean =>
@@ -202,7 +211,7 @@ function notServing({ system, nodes, groups, statusOf }: PhasesOptions, refused:
 interface Quiet {
   /** When the heal ended. */
   readonly sinceNs: number;
-  /** The nodes that rightly refuse to serve, because their files are damaged. */
+  /** The nodes that refuse to serve because their files are damaged, which is correct. */
   readonly refused: ReadonlySet<NodeName>;
   /** The nodes that run on damaged files. They need not answer, but their answers must be right. */
   readonly corrupt: readonly NodeName[];
@@ -251,7 +260,7 @@ interface CatchUpOptions {
  */
 export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> {
   const { groups, statusOf, boundMs, nowMs, pause, signal } = options;
-  // Skip nodes that report no index, but wait for nodes that do not answer.
+  // A node whose status has no index gets null, and is not waited for. A node that does not answer gets 0, and so lags.
   const decidedIndexOf = (node: NodeName, group: number): number | null => {
     const status = statusOf(node, group);
     return status === null ? 0 : (status.decidedIndex ?? null);
@@ -264,7 +273,7 @@ export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> 
   const isBehind = ({ node, group, target }: (typeof required)[number]): boolean =>
     (decidedIndexOf(node, group) ?? target) < target;
 
-  // The judge compares samples, so the last one has to come from after the bound.
+  // The judge decides by the sampled statuses, so the wait is longer by the time until each node is sampled once more.
   const deadlineMs = nowMs() + boundMs + sampleAllowanceMs;
   while (required.some(isBehind)) {
     if (nowMs() >= deadlineMs || signal?.aborted === true) return false;

@@ -18,21 +18,21 @@ import { recordOfClusterEvent } from "./cluster-records.js";
 const afterFaultMs = 5_000;
 
 export class Recording {
-  /** Ends the faults. After a violation, clients continue until the system has settled. */
+  /** Aborts to end the faults. After a violation, the clients go on until the system has settled. */
   readonly stop = new AbortController();
-  /** Ends the load at once. */
+  /** Aborts to end the load at once. */
   readonly stopLoad = new AbortController();
-  /** A node's mistake has decided the verdict, so the run needs neither a heal nor final reads. */
+  /** Aborts when a node's mistake has decided the verdict, so that the run needs neither a heal nor final reads. */
   readonly decided = new AbortController();
   #recorder: Recorder | null = null;
   #cutShort: CutShort | null = null;
-  /** Why nothing more could be written, if that happened. */
+  /** What showed that the disk of the run's folder is full, or null. */
   diskFull: string | null = null;
   /** A system reports each assertion only once, so those of the boot wait here until the history begins. */
   readonly #assertionsOfBoot: ClusterEvent[] = [];
 
   constructor(readonly note: (text: string) => void) {
-    // All faults may wait on it at once.
+    // All faults may wait on this signal at once, so Node's warning about many listeners is turned off.
     setMaxListeners(0, this.stop.signal);
   }
 
@@ -52,6 +52,7 @@ export class Recording {
 
   begin(recorder: Recorder): void {
     this.#recorder = recorder;
+    // `splice(0)` empties the list, and returns what it held.
     for (const event of this.#assertionsOfBoot.splice(0)) this.see(event);
   }
 
@@ -77,7 +78,10 @@ export class Recording {
     }
   }
 
-  /** Records the cluster's events, and adds what only the run knows to the evidence about the ends of nodes. */
+  /**
+   * Records the cluster's events. When a node exits, the cluster must judge why, so it is also told what only the run
+   * knows: whether a fault was on, and whether the run's disk is full (`isFullNow`).
+   */
   follow(cluster: Pick<Cluster, "exits" | "onEvent">, isFullNow: () => boolean): void {
     const exits = cluster.exits ?? new ExpectedExits();
     exits.addEvidence(() => {
@@ -93,7 +97,7 @@ export class Recording {
     });
   }
 
-  /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
+  /** Records an event of the cluster, tells the user of trouble, and ends the run if the event is fatal. */
   see(event: ClusterEvent): void {
     if (event.type === "output") return this.note(event.line);
     if (event.type === "assertion" && !this.isOn) this.#assertionsOfBoot.push(event);
@@ -109,7 +113,8 @@ export class Recording {
       this.note(`${event.node} exited by itself (${event.signal ?? `code ${event.code}`})`);
 
     if ("unknown" in event && event.unknown !== undefined && isMachineFailure(event.unknown)) {
-      // A run goes on after a violation, and would then blame the node for its absence.
+      // The machine has ended this node. After a violation the run would go on to its final reads, and blame the node
+      // for its absence. So the violation is dropped as the reason for the end, and this failure takes its place.
       if (this.endedByViolation) this.#cutShort = null;
       this.cut({ reason: `${event.node} has ended, and ${event.unknown.why}`, cause: "infrastructure" });
     }
@@ -140,7 +145,7 @@ export class Recording {
   /** Ends the run because of an error of the machine, of a client, or of Minos' own files. */
   cutByError(error: unknown): void {
     const reason = messageOf(error);
-    // The file may end in a torn line, so the run gets no last one.
+    // After a failed write, the history file may end in the middle of a line, so nothing more is recorded.
     if (error instanceof SinkError) this.end();
     if (isDiskFull(error)) this.diskFull ??= reason;
     this.cut({ reason, cause: error instanceof ClientFailed ? "client" : "infrastructure" });

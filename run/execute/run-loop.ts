@@ -17,11 +17,17 @@ export interface RunLoopOptions {
   readonly recorder: Recorder;
   /** The servers that get operations. */
   readonly nodes: readonly NodeName[];
-  /** Each client chooses nodes by itself. It keeps its first server, and the history names none. Default: false. */
+  /**
+   * Whether each client chooses the nodes for its requests by itself. A thread then always connects to the same server,
+   * and the history names no node. Default: false.
+   */
   readonly clientsRoute?: boolean;
   /** Number of threads. Thread t is pinned to node t mod n. */
   readonly concurrency: number;
-  /** For a run with several loops, whose threads and processes must differ: this loop's first thread, and the total. */
+  /**
+   * Set if the run has several loops, whose numbers of threads and processes must not collide. It gives the number of
+   * this loop's first thread, and how many threads all loops have together.
+   */
   readonly among?: { readonly firstThread: number; readonly threads: number };
   readonly operationTimeoutMs: number;
 }
@@ -50,7 +56,8 @@ export class RunLoop {
 
   constructor(private readonly options: RunLoopOptions) {
     const { nodes, concurrency, driver, clientsRoute = false } = options;
-    // A fault of the clients of a node that serves none, or of clients that route, hits all clients.
+    // A fault of a node's clients hits all clients if that node has none of its own, or if the clients choose their
+    // nodes.
     const serversOf = (node: NodeName) => (clientsRoute || !nodes.includes(node) ? nodes : [node]);
     const killClientSoon = (thread: number): void => {
       const die = (): void => {
@@ -82,9 +89,9 @@ export class RunLoop {
   }
 
   /**
-   * Runs a generator until it is done or `signal` aborts, then waits for open operations.
-   * The generator receives `keepGoing`, so that late faults still happen under load. Rejects if the
-   * recorder cannot write.
+   * Runs a generator until it is done or `signal` aborts, and then waits for the open operations. While `keepGoing` is
+   * true, the generator is asked to go on beyond its time limit, so that late faults still happen under load. Rejects
+   * if the recorder cannot write.
    */
   drive(generator: Generator, signal: AbortSignal, keepGoing: () => boolean = () => false): Promise<void> {
     const busy = this.#threads.find((thread) => thread.open !== null);
@@ -96,14 +103,14 @@ export class RunLoop {
         if (this.#failure === null) resolve();
         else reject(this.#failure);
       };
-      const shared = { ...this.options, threads: this.#threads, clients: this.clients, counts: this.counts };
-      new Drive(shared, generator, signal, keepGoing, ended).pump();
+      const loopState = { ...this.options, threads: this.#threads, clients: this.clients, counts: this.counts };
+      new Drive(loopState, generator, signal, keepGoing, ended).pump();
     });
   }
 }
 
-/** The loop's state that all generators share. */
-interface Shared extends RunLoopOptions {
+/** The options and the state of a `RunLoop`, which outlive a single call of `drive`. */
+interface LoopState extends RunLoopOptions {
   readonly threads: readonly Thread[];
   readonly clients: ClientFaults;
   readonly counts: { called: number; ok: number; fail: number; info: number };
@@ -111,7 +118,7 @@ interface Shared extends RunLoopOptions {
 
 /** One call of `RunLoop.drive`: feeds the operations of one generator to the threads until it is done. */
 class Drive {
-  /** The generator's times count from this one. */
+  /** The driver's time at which this drive began. The generator's times count from it. */
   readonly #originNs: number;
   /** The threads without an open operation, in ascending order. */
   readonly #freeThreads: number[];
@@ -122,7 +129,7 @@ class Drive {
   #failure: Error | null = null;
 
   constructor(
-    private readonly loop: Shared,
+    private readonly loop: LoopState,
     private readonly generator: Generator,
     private readonly signal: AbortSignal,
     private readonly keepGoing: () => boolean,
@@ -164,7 +171,8 @@ class Drive {
   }
 
   /**
-   * Sets the one timer, or with null cancels it. Most answers leave the next arrival where it is, and its timer stays.
+   * Sets the drive's only timer, or with null cancels it. A timer that is set for this time already is kept, which is
+   * the usual case, because most answers do not change when the next operation is due.
    */
   #wakeAt(atMs: number | null): void {
     if (this.#timer?.atMs === atMs) return;
@@ -254,7 +262,7 @@ class Drive {
         done: (reply) => {
           try {
             if (!call.called) {
-              // Nothing was handed to the socket: the call is recorded late, with its end.
+              // The client ended the operation without sending a request, so its call is recorded now, with its end.
               if (reply.outcome === "ok") throw new ClientFailed(neverCalled);
               recordCall();
             }
@@ -284,7 +292,7 @@ class Drive {
     );
   }
 
-  /** A request that was held back reports from a socket's handler, where nothing may throw. */
+  /** Records a broken connection. It never throws, because a socket's event handler may be the caller. */
   #recordBreak(evidence: BrokenConnection): void {
     try {
       this.loop.recorder.record({ type: "runner", what: "broken-connection", detail: evidence });
@@ -317,8 +325,8 @@ class Drive {
 }
 
 /**
- * Converts to nanoseconds and rounds up, despite floating-point errors. A timer that fired early would stall virtual
- * time.
+ * Converts milliseconds to nanoseconds, and rounds up even where floating-point errors would round down. A timer that
+ * fired early would be set again for the same moment, and so stall virtual time.
  */
 export function nanosecondsUntil(untilMs: number): number {
   const nanoseconds = Math.ceil(untilMs * 1e6);

@@ -17,7 +17,9 @@ export interface SettlingOptions {
   readonly afterReturnMs: number;
 }
 
-/** The nodes or groups that were sent a request which counts, and those that have answered one successfully. */
+/**
+ * The nodes or groups that have got a request since `countsFromNs`, and those at which such a request has succeeded.
+ */
 interface Heard<T> {
   readonly asked: Set<T>;
   readonly answered: Set<T>;
@@ -29,10 +31,14 @@ export class Settling {
   readonly #nodes: Heard<NodeName> = { asked: new Set(), answered: new Set() };
   /** For a group, only writes count. */
   readonly #groups: Heard<number> = { asked: new Set(), answered: new Set() };
+  /** When the last fault ended, or the last node started. */
   #returnedNs: TimeNs | null = null;
   /** Every node and every group has answered, so further operations add nothing. */
   #hasHeardAll = false;
-  /** The final heal is over. A node that ends by design may start again and again, and must not prolong the run. */
+  /**
+   * Whether the phase `quiet` has begun, which follows the final heal. Starts of nodes are ignored then, because a node
+   * that exits by design may start again and again, and must not prolong the run.
+   */
   #isQuiet = false;
 
   constructor(private readonly options: SettlingOptions) {}
@@ -42,7 +48,7 @@ export class Settling {
     return this.#returnedNs === null ? null : this.#returnedNs + this.options.afterReturnMs * 1e6;
   }
 
-  /** A fault has ended, or a node was started, at this time. All answers so far stop counting. */
+  /** Notes that a fault has ended, or that a node was started, at this time. All answers so far stop counting. */
   returned(timeNs: TimeNs): void {
     this.#returnedNs = timeNs;
     this.#hasHeardAll = false;
@@ -58,9 +64,9 @@ export class Settling {
     else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
     else if (event.type === "phase") this.#isQuiet = event.phase === "quiet";
     else if (event.type === "node" && event.what === "started" && !this.#isQuiet) this.returned(event.time);
-    // The final heal retries faults whose end was not confirmed.
+    // A fault whose end was not confirmed counts as ended too. If it is still on, the final heal tries again.
     else if (event.type === "fault" && (event.stage === "confirmed-off" || event.stage === "unconfirmed")) {
-      // No node was away during a fault of the clients' connections.
+      // A fault of the clients' connections takes no node away, so it needs no time to settle.
       if (!isConnectionFault(event.kind)) this.returned(event.time);
     }
   }

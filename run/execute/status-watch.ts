@@ -33,7 +33,10 @@ export class StatusWatch {
   readonly #view = new ClusterView();
   readonly #latest = new Map<NodeName, StatusSample>();
   readonly #leaders: LeaderWatch;
-  /** Compares the replicas. Null after the first divergence, and in a simulation, whose invariants see one sooner. */
+  /**
+   * Compares the replicas by their statuses. It is null after the first divergence. It is also null in a simulation,
+   * whose own invariants notice a divergence sooner.
+   */
   #agreement: Agreement | null;
 
   constructor(private readonly options: StatusWatchOptions) {
@@ -53,7 +56,7 @@ export class StatusWatch {
     return this.#view.statusOf(node, group);
   };
 
-  /** Updates the status of a simulated node, which takes no time. A real node is only sampled. */
+  /** Fetches the current status of a simulated node, which takes no time. For a real node, this does nothing. */
   refresh(node: NodeName): void {
     const { inside, nowMs } = this.options.runtime;
     if (inside !== undefined) this.#view.update(node, inside.statusOf(node), nowMs());
@@ -73,6 +76,7 @@ export class StatusWatch {
     const expectedGroups = Math.max(1, Math.floor((plan.nodes - sparesOf(system)) / plan.replication));
     const limitMs = system.timing.bootTimeoutMs;
     const deadlineMs = runtime.nowMs() + limitMs;
+    // A real system whose statuses name no leaders may have none, so the run does not wait for one.
     const needsLeader = (group: number): boolean =>
       runtime.inside?.leaderless !== undefined || this.#view.reportsLeaders(group);
     const leaderless = (): GroupLayout[] =>
@@ -109,7 +113,8 @@ export class StatusWatch {
       if (recording.isOn) this.#recordSample(sample);
     }
 
-    // Real samples come one by one, and a fault may be injected before the first of the load.
+    // In a real run, the leaders are tracked before the recording too. A fault may come before the first sample of the
+    // load, and the change of leader that it causes would otherwise be missed.
     if (recording.isOn || runtime.inside === undefined) this.#leaders.update(samples[0]?.time_ns ?? 0, this.#latest);
   }
 

@@ -27,7 +27,7 @@ export interface PrefixWatch {
   readonly clock: Pick<Driver, "now" | "at">;
   /** On a virtual clock, neither the machine's speed nor its memory may decide anything. */
   readonly isVirtual: boolean;
-  /** Checks follow each other closely, as a freeze needs. Default: false. */
+  /** Whether the checks follow each other closely, so that a freeze of the nodes comes soon. Default: false. */
   readonly isUrgent?: boolean;
   /** Called at most once, and never while the recorder writes an event. */
   onViolation(violation: Violation): void;
@@ -35,22 +35,28 @@ export interface PrefixWatch {
   onGivenUp(why: string): void;
 }
 
+/** The limits of one check, on the real clock and on a virtual one. */
 const realBudget = { timeMs: 150 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
-/** Each check judges some old operations again, so rare checks cost far less. */
+/** The shortest pause between two checks. Each check judges some old operations again, so rare checks cost far less. */
 const minRealPauseNs = { normal: 500e6, urgent: 50e6 };
 /**
- * After this many unchecked answers, the minimal pause no longer holds, because a long check would delay the clients.
+ * Once this many answers are unchecked, the next check does not wait for `minRealPauseNs`. More answers would make the
+ * check long, and it would delay the clients.
  */
 const maxUnchecked = 2_000;
-/** A longer pause would only leave more for the next check. */
+/** The longest pause between two checks. A longer one would only leave more work for the next check. */
 const maxRealPauseNs = 1e9;
 /** A pause is this many times as long as the check before it. */
 const pausePerCheck = 12;
-/** A simulated run can be repeated, so it need not end promptly. Few checks keep a hunt fast. */
+/**
+ * The shortest pause in virtual time. It is long, because a simulated run can be repeated and so need not end promptly,
+ * and because few checks keep a search through thousands of runs fast.
+ */
 const minVirtualPauseNs = 1e9;
-/** The clients wait during a check. So the checks end when slow ones in a row add up to much. */
+/** A check that takes longer than this counts as slow. The clients wait during a check. */
 const slowMs = 100;
+/** The checks end for good once slow checks in a row have taken this long together. */
 const maxSlowMs = 2_000;
 
 /** Starts the checks. Returns a function that ends them. */
@@ -78,13 +84,16 @@ export function watchPrefix(watch: PrefixWatch): () => void {
 
   /** When the next check is due. */
   let dueNs = isVirtual ? minVirtualPauseNs : 0;
-  /** The end of the pause that the last check has earned. No number of answers brings a check before it. */
+  /**
+   * The earliest time of the next check, which follows from the length of the last. It holds even after `maxUnchecked`.
+   */
   let soonestNs = 0;
+  /** How long the latest slow checks in a row have taken together. */
   let slowStreakNs = 0;
   let uncheckedAnswers = 0;
   let cancel: (() => void) | null = null;
 
-  // Only an answer can make a history wrong.
+  // Only an `ok` or a `fail` can make a history wrong, so only these lead to a check.
   const unsubscribe = recorder.subscribe(({ type }) => {
     if (type !== "ok" && type !== "fail") return;
 
@@ -128,7 +137,8 @@ export function watchPrefix(watch: PrefixWatch): () => void {
 
     const nowNs = clock.now();
     const { user, system } = process.cpuUsage(cpuBegan);
-    // A busy machine makes a check long but not costly. On a virtual clock a check takes no time.
+    // A busy machine makes a check long but not costly, so the processor time counts if it is less than the elapsed
+    // time.
     const tookNs = Math.min(nowNs - beganNs, (user + system) * 1e3);
     const pauseNs = isVirtual
       ? Math.max(minVirtualPauseNs, nowNs / 2)
@@ -137,7 +147,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     dueNs = Math.max(soonestNs, nowNs + minPauseNs);
     uncheckedAnswers = 0;
 
-    // One long check alone may have met the garbage collector.
+    // A single long check may only have met the garbage collector, so no check counts for more than `maxRealPauseNs`.
     slowStreakNs = tookNs > slowMs * 1e6 ? slowStreakNs + Math.min(tookNs, maxRealPauseNs) : 0;
     return slowStreakNs < maxSlowMs * 1e6 ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;
   }

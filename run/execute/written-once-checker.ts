@@ -22,7 +22,7 @@ export interface Written {
 /** An answered read. */
 interface Read {
   readonly written: Written;
-  /** The node that answered, or "The system" if the clients route. */
+  /** The node that answered, or "The system" if the clients choose their nodes themselves. */
   readonly reader: string;
   readonly callNs: TimeNs;
   readonly output: JsonValue;
@@ -38,7 +38,10 @@ export class WrittenOnceChecker {
   readonly name = "written-once";
   /** A value that a read from this time on still lacks is lost. */
   lostFromNs = Infinity;
-  /** The keys that a read has shown. Without any, the system's `get` and `put` may mean something else. */
+  /**
+   * The keys for which some read has returned the written value. If there is none, the system's `get` and `put` may
+   * mean something else than they do for a register, so no violation is reported.
+   */
   readonly shown = new Set<string>();
   /** The misses by reader and key. */
   readonly #misses = new Map<string, Miss>();
@@ -50,7 +53,8 @@ export class WrittenOnceChecker {
   ) {}
 
   /**
-   * Takes an answered read, and returns whether it was right. A system that stores texts may return a number as one.
+   * Takes an answered read, and returns whether it was right. A system that stores only text may return the number 7 as
+   * "7", which counts as right.
    */
   take(read: Read): boolean {
     const { key, value } = read.written;
@@ -88,7 +92,8 @@ export class WrittenOnceChecker {
   }
 
   /**
-   * The class of the violation, or null if the miss is allowed. A system that has not settled may still find a value.
+   * The class of the violation, or null if the miss is allowed. If the system has not settled after its faults, a
+   * missing value may still come back, so it does not count as lost.
    */
   #classOf({ output, lastNs }: Miss, isUnsettled: boolean): string | null {
     if (output !== null && canonical(output) !== canonical(this.initialValue)) return "value from nowhere";

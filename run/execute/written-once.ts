@@ -1,10 +1,10 @@
 // Keys that are written only once, to find a replica that has skipped a write.
 //
-// A load overwrites its keys within moments, and so repairs such a replica before anyone reads it. So a run with paced
-// faults, or under a model that allows stale reads, also puts keys named once1, once2, … that nothing overwrites. A
-// sweep reads some of them through each server: after each paced fault, and at the end. Two more clients of each server
-// do all this outside of the history, so that neither a workload's checker nor the test strength depends on these keys.
-// written-once-checker.ts judges the reads.
+// A load overwrites its keys within moments, and so repairs such a replica before anyone reads it. So some runs also
+// put keys named once1, once2, … that nothing overwrites: those with paced faults (paced/pacing.ts), and those whose
+// consistency model allows stale reads. A sweep reads some of these keys through each server: after each paced fault,
+// and at the end. Two more clients of each server do all this outside of the history, so that neither the workload's
+// checker nor the measures of test strength depend on these keys. written-once-checker.ts judges the reads.
 import { setMaxListeners } from "node:events";
 import { allowsStaleReads, judgesRegisters, type Violation } from "../../checker/index.js";
 import type { ClientReply, Driver, NodeName, Runtime } from "../../cluster/index.js";
@@ -20,7 +20,7 @@ import { WrittenOnceChecker, type Written } from "./written-once-checker.js";
 export interface WrittenOnceOptions {
   readonly driver: Pick<Driver, "now" | "invoke" | "retire">;
   readonly runtime: Pick<Runtime, "delay">;
-  /** The run uses no thread from this one on. */
+  /** The first thread that the rest of the run does not use. These clients take the threads from this one on. */
   readonly firstThread: number;
   /** Whether a fault wants no writes for now. */
   readonly writesRest: () => boolean;
@@ -34,11 +34,17 @@ interface Client {
   readonly unread: Set<Written>;
   /** Whether the client shall write a new key next. */
   isWriteDue?: boolean;
-  /** A sweep does not wait for a follower that refuses, or for a removed member, until it answers again. */
+  /**
+   * Whether a sweep waits for this client. It turns false if the client's node is a follower that refuses reads, or if
+   * it has let a sweep time out, as a removed member does. It turns true again with the next successful read.
+   */
   isAwaited: boolean;
 }
 
-/** One key follows so many writes of the load. A gap of 50 entries then holds one, even if the log has reads too. */
+/**
+ * A new key is written after every so many writes of the load. If a replica skips 50 entries of its log, one of them is
+ * then such a key, even if the log has entries for reads too.
+ */
 const writesPerKey = 8;
 const pollMs = 10;
 const retryMs = 100;
@@ -50,26 +56,34 @@ const staleMs = 1_000;
  */
 const sweepAfterFault = { newest: 8, older: 16, waitMs: 1_000 };
 const sweepAtEnd = { newest: 32, older: 224, waitMs: 5_000 };
-/** Damage may have hit any key, so its node gets a read of each, up to so many. */
+/** Damage to a node's files may have hit any key, so that node gets a read of each older key, up to this many. */
 const maxAfterDamage = 2_000;
-/** These requests are not in the history, so nothing needs their times. */
+/** Hooks that do nothing. These requests are not in the history, so nothing needs their times. */
 const untimed = { called: () => undefined, returned: () => undefined };
 
-/** Begins to write such keys, unless the run can have none, or its workload does not tell what a `get` promises. */
+/**
+ * Begins to write such keys. Returns undefined if the run cannot have them, or if it is unclear what a read of such a
+ * key must return.
+ */
 export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): WrittenOnce | undefined {
   const { system, on, workload, plan } = test;
   const { checker, functions, notTested = {} } = workload;
 
-  // Further clients would alter a simulated, a wrapped or a scripted run.
+  // Further clients would alter a simulation, a run whose system wraps the driver, and a workload that follows a
+  // script.
   if (on.isVirtual === true || system.wrapDriver !== undefined || workload.requirements !== undefined) return undefined;
   if (!system.functions.includes("get") || !system.functions.includes("put")) return undefined;
   // A system with one register may ignore the key, and a further put would then overwrite that register.
   if (plan.keys === 1) return undefined;
 
   const isRegister = judgesRegisters(checker);
+  /** Whether a node may return a value late, as long as it has it in the end. */
   const mayLag = !isRegister || allowsStaleReads(plan.consistency);
+  /** Whether the workload says that it does not test for stale reads. */
   const mayBeStale = "stale-reads" in (typeof notTested === "function" ? notTested(plan.consistency) : notTested);
+  /** Whether `get` and `put` may mean something else in this workload than they do for a register. */
   const hasOwnMeaning = checker.model === undefined || functions.includes("get") || functions.includes("put");
+  /** Whether the system is allowed to lose an acknowledged put. */
   const mayLose = system.guaranteesRecovery === false || system.buffered?.includes("put") === true;
 
   if (!isRegister && (mayBeStale || hasOwnMeaning)) return undefined;
@@ -79,7 +93,9 @@ export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): Writ
 
 export class WrittenOnce {
   readonly #clients: readonly Client[];
+  /** The keys whose write was acknowledged, in that order. */
   readonly #keys: Written[] = [];
+  /** The latest call of each process of the load. An `ok` event lacks its node and its phase. */
   readonly #calls = new Map<number, InvokeEvent>();
   /** The nodes whose files were damaged since the last sweep. */
   readonly #damaged = new Set<string>();
@@ -101,7 +117,10 @@ export class WrittenOnce {
     for (const client of this.#clients) void this.#runClient(client);
   }
 
-  /** Takes each event of the history. A key goes to a server that has just taken a write, because others may hang. */
+  /**
+   * Takes each event of the history. When a new key is due, it is written through the server that has just acknowledged
+   * a write, because other servers may hang.
+   */
   see(event: HistoryEvent): void {
     if (isDamage(event, "confirmed-on")) for (const node of event.targets) this.#damaged.add(node);
     if (event.type === "invoke") this.#calls.set(event.process, event);
@@ -118,7 +137,7 @@ export class WrittenOnce {
     if (client !== undefined) client.isWriteDue = true;
   }
 
-  /** Begins to read keys through each server, and waits for that a while. Reads that take longer go on afterwards. */
+  /** Begins to read keys through each server, and waits up to `waitMs` for them. Slower reads go on afterwards. */
   async sweep(signal: AbortSignal, { newest, older, waitMs } = sweepAfterFault): Promise<void> {
     const { driver, runtime } = this.options;
     const firstUnswept = Math.max(0, this.#counts.swept - newest);
@@ -159,6 +178,8 @@ export class WrittenOnce {
   }
 
   get coverage(): WrittenOnceCoverage {
+    // If only the leader serves, it is enough that its two clients have no unread keys. Otherwise no client may have
+    // any.
     const allowedUnread = servingIn(this.test).onlyLeaderServes ? this.#clients.length - 1 : 1;
     return {
       hasKeys: this.checker.shown.size > 0,
@@ -180,13 +201,13 @@ export class WrittenOnce {
     }
   }
 
-  /** An indeterminate write may or may not be there, so no client reads it. */
+  /** Writes a new key. It is read later only if the write was acknowledged, since otherwise it may or may not exist. */
   async #write(client: Client): Promise<void> {
     const serial = ++this.#counts.puts;
     const { system, plan } = this.test;
     const key = `once${serial}`;
     const random = createRandom(plan.seed, `size ${serial}`);
-    // Each doubling of the size is equally likely, and nine values of ten are short.
+    // The size is drawn on a logarithmic scale: up to 256 bytes for nine values in ten, and otherwise up to 64 KiB.
     const bytes = Math.min(system.maxValueBytes ?? 0, random.chance(0.1) ? 2 ** 16 : 2 ** 8) ** random.unit();
     const value = system.maxValueBytes === undefined ? serial : `v${serial}`.padEnd(bytes, `-${serial}`);
 
@@ -195,6 +216,7 @@ export class WrittenOnce {
     if (outcome === "ok") this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now() });
   }
 
+  /** Reads a key and has the checker judge the answer. Returns false if there was no answer. */
   async #read(client: Client, written: Written): Promise<boolean> {
     const { driver, onViolation } = this.options;
     const { clientsRoute, onlyLeaderServes } = servingIn(this.test);
@@ -212,7 +234,7 @@ export class WrittenOnce {
     }
 
     const isRight = this.checker.take({ written, reader, callNs, output });
-    // During the final reads, no load is left that a violation could end.
+    // A violation is reported at once only so that it can end the load. During the final reads, that is over.
     const isDuringLoad = this.checker.lostFromNs === Infinity;
     if (!isRight && isDuringLoad) {
       const [violation] = this.checker.check({}).violations;

@@ -20,7 +20,10 @@ export interface AnnotatedRun {
 
 interface Annotation {
   readonly apply: (verdict: Verdict, run: AnnotatedRun) => Verdict;
-  /** Set if the annotation guesses a cause. In a canary run the cause is known: Minos has falsified the answers. */
+  /**
+   * Set if the annotation guesses a cause. It is then skipped in a canary run, in which Minos itself falsifies answers
+   * to show that the test can fail, so that the cause is known.
+   */
   readonly skipsCanary?: true;
 }
 
@@ -40,7 +43,7 @@ const annotations: readonly Annotation[] = [
   },
   // A clock that was more wrong than the system tolerates.
   { apply: (verdict, { faults }) => withClockWarning(verdict, faults) },
-  // A known flaw of the system's client library. A client command does not use that library.
+  // A known flaw of the system's client library. It does not apply if the client is a command that the user wrote.
   {
     apply(verdict, { test, history }) {
       const flaws = hasClientCommand(test) ? [] : (test.system.libraryFlaws ?? []);

@@ -38,8 +38,8 @@ export function brokenConnections(history: History): readonly Suspect[] {
 }
 
 /**
- * A fault of connections has no effect on clients that connect around their relay. A run with other faults can still
- * be valid, and then lists broken connections as not tested.
+ * A fault of connections has no effect on clients that connect around their relay, which is the proxy that breaks their
+ * connections. A run with other faults can still be valid, and then lists broken connections as not tested.
  */
 export function notTestedIfBypassed(events: readonly HistoryEvent[]): readonly NotTested[] {
   const why = faultSpans(events).find(({ isBypassed }) => isBypassed)?.trouble?.why;
@@ -49,8 +49,11 @@ export function notTestedIfBypassed(events: readonly HistoryEvent[]): readonly N
   return [{ id: "bypassed-relays", topic, message: `A fault of connections had no effect: ${why}.` }];
 }
 
-/** A break explains only what follows soon. A system's own bug would otherwise find an old break to hide behind. */
-const nearNs = 3e9;
+/**
+ * A break can explain only what follows within this time. Without a limit, some old break would always fit, and hide a
+ * bug of the system itself.
+ */
+const maxCauseAgeNs = 3e9;
 
 /** Whether the server may have carried out the request that was hit. */
 export function hasArrived({ how, answered_late }: BrokenConnection): boolean {
@@ -102,15 +105,18 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
   const scoreOf = (suspect: Suspect): number => {
     const { hit } = suspect;
     const isInvolved = involved.has(hit.index);
-    const isNear = hit.callNs >= firstNs - nearNs && hit.callNs <= lastNs;
+    const isNear = hit.callNs >= firstNs - maxCauseAgeNs && hit.callNs <= lastNs;
 
-    // The client had no more use for that connection.
+    // A connection that was closed after the operation's last request has done no harm.
     if (suspect.how === "closed-after-answer" && suspect.later_requests === 0) return 0;
-    // A fault of the nodes explains what follows it better, unless an operation of the violation was repeated.
+    // If a node had a fault since the break, that is the likelier cause, unless the break made the client repeat one of
+    // the violation's own operations.
     if (hasNodeFaultSince(hit) && !(isInvolved && isRepeated(suspect))) return 0;
-    // On a connection that is used again, a late answer passes for that of a later operation, on any key.
+    // A break that the client has reported can do harm in one way only. If the client goes on using the connection, it
+    // may take the late answer for that of a later operation, on any key.
     if (!isHidden(suspect)) return suspect.reused === true && isNear && isFollowedBy(hit, involved, history) ? 1 : 0;
 
+    // A hidden break fits best if it hit an operation of the violation, and less if it hit a nearby write of its key.
     if (isInvolved) return 4 + harmOf(suspect);
     const mayShareKey = hit.key === null || key === null || canonical(hit.key) === canonical(key);
     return !onlyReads(hit) && mayShareKey && isNear ? 2 + harmOf(suspect) : 0;
@@ -130,7 +136,7 @@ function harmOf(suspect: Suspect): number {
 function isFollowedBy(hit: Operation, indexes: ReadonlySet<number>, history: History): boolean {
   return [...indexes].some((index) => {
     const afterNs = history.callNs(index) - history.completedNs(hit.index);
-    return history.node(index) === hit.node && afterNs > 0 && afterNs < nearNs;
+    return history.node(index) === hit.node && afterNs > 0 && afterNs < maxCauseAgeNs;
   });
 }
 

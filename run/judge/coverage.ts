@@ -1,6 +1,6 @@
 // Which faults have hit which operations. A run covers a pair such as "kill of leader amid put" if such a fault was
-// requested while such an operation was open, and the fault was then confirmed. A campaign adds up the pairs of its
-// runs, and so shows which combinations it has never tried.
+// requested while such an operation was open, and the fault was then confirmed. A campaign, which is many runs with one
+// summary, adds up their pairs, and so shows which combinations it has never tried.
 import { type History } from "../../history/index.js";
 import { faultOf, type Fault } from "../../nemesis/index.js";
 

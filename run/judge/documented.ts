@@ -29,7 +29,8 @@ export function withDocumentation(
     const weakness = weaknesses.find((candidate) => explains(candidate, violation, faults));
     if (weakness === undefined) return violation;
 
-    // A violation's `name` interprets it. A stale read that the documentation allows is no sign of a loss.
+    // A violation's optional `name` is an interpretation, such as that a stale read points to a lost write. That is
+    // dropped, because it does not hold for behaviour that the documentation allows.
     const { name: _, ...unnamed } = violation;
     return { ...unnamed, documented: { message: weakness.message, source: weakness.source } };
   });

@@ -38,7 +38,8 @@ export function judgeRun(input: RunInput, folder: RunFolder, record: RunRecord):
     if (diskFull === null) return judged;
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
-      // If the verifier contradicts the verdict, the error names the history file.
+      // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is
+      // completed with the path of the history, so that it can be reported.
       throw error instanceof CertificateMismatch ? error.keptAt(folder.directory.historyFile) : error;
     }
     diskFull ??= messageOf(error);
@@ -93,7 +94,7 @@ function judgeAndStore(input: RunInput, folder: RunFolder, record: RunRecord): J
   return { verdict, coverage };
 }
 
-/** To write a longer history as EDN would take more time than all else that follows the run. */
+/** A longer history is not written as EDN, because that would take more time than all other work after the run. */
 const maxOperationsInEdn = 250_000;
 
 /** Writes the history in Jepsen's format, or tells the user how to get it. */
@@ -112,8 +113,8 @@ function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples
   const subject = input.subject ?? { title: systemOfPlan(plan, system.clientCommand) };
   const report = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
 
-  // The diagram of a trace needs the events themselves. Any other report can take those that were packed during the
-  // load.
+  // A report with a trace of messages draws a diagram, which needs the events as objects. Any other report can use the
+  // compact form that was prepared during the load (`RunFolder.packWhileRecording`).
   const packed = report.trace === undefined ? folder.packed : null;
   writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
 }

@@ -1,5 +1,5 @@
-// Marks the violations that a known bug explains, so that a campaign can go on looking for new ones. A marked violation
-// is still a violation.
+// Marks the violations that a known bug explains, so that a series of many runs can go on looking for new bugs. A
+// marked violation is still a violation.
 //
 // The class of a violation, such as "lost write", does not identify a bug. So an entry in a list of known bugs also
 // names a sign: a line that the bug writes to a node's log, or an assertion that it fails. The bug explains a violation
@@ -73,8 +73,8 @@ function violationsExplainedBy(
     return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
   });
 
-  // A line that also came during the boot, or long before any harm, belongs to a healthy system too, and proves
-  // nothing.
+  // If the bug's line also came during the boot, or long before any violation, then a healthy system writes it too. It
+  // proves nothing, so only the failed assertions count.
   const firstCausedNs = timesOf(caused).reduce((minNs, timeNs) => Math.min(minNs, timeNs), Infinity);
   const isLineHarmless = loggedNs.some((timeNs) => timeNs < Math.max(0, firstCausedNs - withinNs));
   if (isLineHarmless) return failedAssertions;
@@ -113,7 +113,8 @@ function explainsCrash({ line, assertion }: KnownBug, timeNs: number, events: re
   const processOf = ({ node, time }: NodeEvent): NodeEvent | string =>
     nodeEvents.findLast((event) => event.what === "started" && event.node === node && event.time <= time) ?? node;
 
-  // One crash may be recorded both as a panic and as an exit, and each of the two quotes other lines.
+  // One crash may be recorded both as a panic and as an exit, and the two quote different lines. So all unexpected
+  // events near this time are searched for the sign.
   const nearby = nodeEvents.filter(({ expected, time }) => !expected && Math.abs(time - timeNs) <= readLagNs);
   const isSign = (text: string): boolean => text === assertion || line?.test(text) === true;
   const processesWithSign = nearby.filter((event) => textsOf(event).some(isSign)).map(processOf);

@@ -19,7 +19,7 @@ export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocumen
     orMalformed(() => readHistory(openSource(historyFile), { format: "jsonl" })),
   );
   if (document instanceof Error) throw new DamagedFile(historyFile, `is damaged: ${document.message}`);
-  // Only the header names the model, and a guess could accuse a correct system.
+  // Only the header names the model to check against. Guessing one could accuse a correct system, so this is an error.
   if (document.header === null) throw new DamagedFile(historyFile, "lacks its header");
   return document;
 }
@@ -39,7 +39,7 @@ export interface ReportOfRun {
 export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
   const { directory, plan, verdict, samples, rerun } = run;
   const environment = run.environment instanceof DamagedFile ? null : run.environment;
-  // Minos itself writes the logs of simulated nodes, so they add nothing.
+  // Minos itself writes the logs of simulated nodes, so they would add nothing to the report.
   const logs = environment?.virtual_time === true ? [] : logExcerptsOf(run, environment?.clock_zero_unix_ms ?? null);
   const trace = orDamage(() => readTrace(directory));
 
@@ -70,7 +70,7 @@ function logExcerptsOf({ directory, verdict }: ReportOfRun, zeroMs: number | nul
 
 const traceEventSchema = v.object({ time_ns: v.number(), what: v.string() });
 
-/** The trace of the messages of a simulated run or of programs, or null if the run has none. Throws DamagedFile. */
+/** The trace of the messages between nodes, or null if the run has none. Throws DamagedFile. */
 export function readTrace(directory: RunDirectory): TraceDocument | null {
   if (!existsSync(directory.traceFile)) return null;
 

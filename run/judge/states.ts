@@ -1,4 +1,4 @@
-// What a run has reached, so that a hunt can tell whether its runs still find anything new.
+// What a run has reached, so that a search through many runs can tell whether they still find anything new.
 //
 // A state is a short text for something that happened: a crash point that a node came to, an assertion that it reached,
 // or a kind of line in its log. The kind of a line is its first plain words, so "Elected leader at term 7" and "Elected
@@ -21,10 +21,13 @@ const maxStatesInMemory = 20_000;
 
 /** Captures the message of a log line in JSON (`"msg": "…"`) or logfmt (`msg="…"`). */
 const structuredMessage = /\b(?:msg|message)(?:": ?|=)"((?:[^"\\]|\\.)*)/;
-/** A word of prose. Numbers, paths, quoted names and random ids have other characters, mix their cases, or are hex. */
+/**
+ * Matches a word of prose: a whole word of letters only, which is in lower case, capitalized, or all in capitals. It
+ * must not match numbers, paths, quoted names or random ids, so words of only the hex digits a to f are excluded too.
+ */
 const plainWord = /(?<=^|[\s[(])(?![a-f]+\b|[A-F]+\b)(?:[A-Za-z][a-z]{1,15}|[A-Z]{2,12})(?=[\]):,.;!]*(?:\s|$))/g;
 
-/** The first plain words of a log line's message. An indented line continues another one, and has none. */
+/** The first plain words of a log line's message. An indented line continues another one, so its kind is empty. */
 export function kindOfLine(line: string): string {
   if (/^\s/.test(line)) return "";
 
@@ -48,7 +51,7 @@ export async function statesOfLogs(directory: RunDirectory): Promise<readonly st
   return [...kinds].map((kind) => `log: ${kind}`);
 }
 
-/** How much a run has done. A campaign adds these numbers up. */
+/** How much a run has done. The summary of many runs adds these numbers up. */
 export type Sizes = {
   /** The operations with any outcome. */
   readonly operations: number;
@@ -76,8 +79,8 @@ export function sizesOf({ counts }: Verdict, { faults, skippedFaults, endedNs }:
 }
 
 /**
- * How often earlier runs have reached each state. A missing or damaged file has none, which costs only some repeated
- * faults.
+ * How often earlier runs have reached each state. A missing or damaged file gives an empty map and no error, since the
+ * only harm is that some faults are tried again.
  */
 export function readMemory(file: string): Map<string, number> {
   const stored = orDamage(() => readStored(file, v.record(v.string(), v.number())) as Record<string, number>);

@@ -106,17 +106,21 @@ function listTested(
   });
 }
 
-/** A load that overwrites its keys repairs a replica that has skipped a write. Keys that are written once show that. */
+/**
+ * Whether the run may have missed a write that a replica has skipped. A load that overwrites its keys repairs such a
+ * replica, so only keys that are written once can show the bug (../execute/written-once.ts).
+ */
 function notTestedByWrittenOnce({ writtenOnce }: RunRecord, { plan, workload }: PreparedTest): readonly NotTested[] {
   if (writtenOnce !== undefined) return gapsOfWrittenOnce(writtenOnce.coverage);
 
-  // Logs, and keys that the load stops using, keep their damage until the final reads anyway.
+  // A workload that only appends, or that keeps moving on to new keys, overwrites nothing, and so needs no such keys.
   const keepsDamage = workload.createsKeys ?? workload.hasOwnFinalReads ?? false;
   return timingOf(plan.nemesis) === "paced" && !keepsDamage ? [entriesOfStatuses.noWrittenOnce] : [];
 }
 
 /**
- * Makes a run unknown whose faults have tested nothing. A run that ended early had no chance, and has another reason.
+ * The checker that makes a run unknown if its faults have tested nothing. A run that ended early does not get it,
+ * because its faults had no chance, and its verdict has another reason already.
  */
 function nothingTestedChecker(record: RunRecord, { unknown }: TestedLists): Checker | undefined {
   const hasEndedEarly = record.cutShort !== null || record.endedByViolation;

@@ -9,7 +9,10 @@ import { hasTransactions, type Workload } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
 import type { CompleteTest } from "./test.js";
 
-/** The plan's `convergence`, which is absent if it is on. Throws UsageError if nothing would be left to judge. */
+/**
+ * The plan's `convergence`, which says whether replicas must agree in the end. The field is absent if they must. Throws
+ * UsageError if it is off under eventual consistency, because nothing would be left to judge.
+ */
 export function convergenceOf(test: CompleteTest): Pick<Plan, "convergence"> {
   const convergence = test.convergence ?? test.system.defaults?.convergence;
   if (convergence !== "off") return {};

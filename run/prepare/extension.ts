@@ -1,5 +1,6 @@
-// The types by which a system brings its own workloads, backends and hunts, without a change to the rest of Minos.
-// `maelstrom/` uses them for programs, and a user's module adds its parts in the same way.
+// The types by which a system brings its own workloads, backends and hunts, without a change to the rest of Minos. A
+// hunt is a search through many short runs, each with a plan that is drawn from a seed. `maelstrom/` uses these types
+// for programs that speak Maelstrom's protocol, and a user's module adds its parts in the same way.
 import type { Operation } from "../../history/index.js";
 import type { Option } from "commander";
 import type { Checker } from "../../checker/index.js";
@@ -16,10 +17,10 @@ export interface Parts {
   readonly isClosed?: boolean;
   /** Reads the value of `--nemesis` in its own way. Throws UsageError. */
   readonly nemesis?: (text: string) => Nemesis;
-  /** The plan that a hunt draws from a seed, for a virtual one of `backends`. Throws UsageError. */
+  /** Draws the plan of one run of a hunt, for one of the `backends` that run in virtual time. Throws UsageError. */
   readonly huntPlan?: (seed: number, options: HuntPlanOptions) => Plan;
   /**
-   * Fits the settings of a hunt to the pace of the system, and resolves to them as `NAME=VALUE,…`. `firstOkMs` runs a
+   * Fits the settings of a hunt to the speed of the system, and resolves to them as `NAME=VALUE,…`. `firstOkMs` runs a
    * plan, and gives the time of its first successful operation.
    */
   readonly fitHunt?: (
@@ -45,7 +46,7 @@ export interface HuntPlanOptions {
   readonly settings?: string | undefined;
 }
 
-/** The parts travel with their system, so no registry has to remember them. */
+/** A system that carries its own parts, so that no registry has to remember them. */
 export interface SystemWithParts extends System {
   readonly parts?: Parts;
 }
@@ -53,7 +54,10 @@ export interface SystemWithParts extends System {
 /** A checker that `minos check` chooses by its `model`. */
 export interface FileModel {
   readonly checker: Checker;
-  /** What is wrong with the shape of an operation that may have happened, or null. */
+  /**
+   * Says what is wrong with the shape of an operation that may have happened, or returns null. Its property `functions`
+   * lists the functions that the model knows.
+   */
   readonly validate: ((operation: Operation) => string | null) & { readonly functions?: readonly string[] };
   /** Set if the checker judges what the reads at the end of a run show. */
   readonly needsFinalReads?: true;

@@ -2,8 +2,7 @@
 //
 // `assertFields` finds fields that are missing or have the wrong type. `assertSpelling` finds unknown fields whose
 // names are close to known ones: a run would silently ignore a `cheker`, and would take the default for an
-// `initalValue`.
-// Other unknown fields are allowed, because a system or a workload may keep its own state in them.
+// `initalValue`. Other unknown fields are allowed, because a system or a workload may keep its own state in them.
 import * as v from "valibot";
 import { plainCopyOf, type SystemDescription, type TimingDescription } from "../../cluster/index.js";
 import type { Workload } from "../../workloads/index.js";
@@ -15,7 +14,9 @@ const flag = v.boolean("expected true or false");
 const list = v.array(v.unknown(), "expected an array");
 const object = v.looseObject({}, "expected an object");
 const method = v.function("expected a function");
-/** For a field in which any value is valid, or whose reader has a better message than a schema could give. */
+/**
+ * For a field in which any value is valid, or which other code checks with a better message than a schema could give.
+ */
 const anything = v.unknown();
 
 /** The schema of each field, by its name. */
@@ -141,7 +142,7 @@ function assertSpellingOf(part: unknown, schemas: Schemas, path: string): void {
 }
 
 function isMisspelling(name: string, value: unknown, knownName: string): boolean {
-  // An object may well keep `names` of its own. If it has misspelt `name`, it lacks a required field.
+  // A field such as `names` may well be the object's own. A misspelt `name` is noticed anyway, since it is required.
   if (knownName === "name") return false;
   // An object may also keep a `port` or `parts` of its own, so the value must look like `ports` too.
   if (knownName === "ports" && fieldOf(value, "client") === undefined) return false;

@@ -184,7 +184,8 @@ function planOf(
     version: 2,
     name: test.name ?? workload.name,
     system: system.name,
-    // A release of the catalogue has a version. The store and modules have the hash of their build.
+    // A third-party release is identified by its version. The included store and users' modules have a hash of their
+    // build.
     ...(system.buildHash === null && system.version !== "" ? { system_version: system.version } : {}),
     ...upgrade,
     build: system.buildHash,
@@ -207,7 +208,7 @@ function planOf(
   };
 }
 
-/** A test that a hunt has drawn from a seed. */
+/** One test of a hunt, which is a search through many short simulated runs. Each is drawn from a seed. */
 export interface HuntTest extends Omit<CompleteTest, "on"> {
   readonly nemesis: HuntNemesis;
   readonly requirements: Plan["requirements"];
@@ -232,7 +233,7 @@ export function planOfHunt(huntTest: HuntTest): Plan {
     timeLimitMs: numbers.time_limit_ms,
   });
 
-  // The seed has drawn the settings, whatever the system was loaded with.
+  // The settings are those that the seed has drawn (`labels`), and not those with which the system was loaded.
   const plan = {
     ...planOf(test, { numbers, options: load?.options ?? {}, drawn, requirements: { requirements } }),
     settings: labels?.settings,
@@ -307,8 +308,8 @@ function defaultNemesis(
   nodes: number,
   workloadFaults: Parameters<typeof schedule>[0] | undefined,
 ): Nemesis {
-  // `standard` injects no faults into a group that cannot lose a member. A pause of its only node would block all
-  // clients.
+  // The preset `standard` injects no faults into a group that cannot lose a member, so a single node gets `kill`.
+  // A pause would be of no use there, because it would block all clients.
   const fallback = nodes === 1 && electsLeaders === true ? "kill" : "standard";
   const name = workloadFaults?.length === 0 ? "none" : (defaults?.nemesis ?? fallback);
   return workloadFaults === undefined
@@ -393,7 +394,7 @@ export async function scheduleLimits({ system, on, workload, plan }: TestToSched
 
 /** Predicts the groups, to draw a schedule before boot. Only their number and size matter. */
 export function expectedGroups(nodes: GroupLayout["members"], size: number, spareCount = 0): readonly GroupLayout[] {
-  // The last nodes are the spares, and the groups get them in turn.
+  // The last nodes are spares, which may join a group later. They are dealt out to the groups in rotation.
   const count = Math.floor((nodes.length - spareCount) / size);
   return Array.from({ length: count }, (_, group) => {
     const spares = nodes.slice(nodes.length - spareCount).filter((_name, index) => index % count === group);

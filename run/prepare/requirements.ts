@@ -11,7 +11,9 @@ import { hasTransactions, type WorkloadOptions } from "../../workloads/index.js"
 import { UsageError } from "../../common/index.js";
 import type { CompleteTest } from "./test.js";
 
-/** For runs whose own test strength does not matter, such as one of a hunt's many. */
+/**
+ * Requirements that ask for nearly nothing. They are for runs that are one of many, and so need not be strong alone.
+ */
 export const noRequirements: Requirements = {
   completed_operations: 0,
   confirmed_faults: 0,
@@ -20,7 +22,7 @@ export const noRequirements: Requirements = {
   max_runner_lag_ms: maxRunnerLagMs,
 };
 
-/** Shorter or slower runs have no room for the requirements of presets. `--rate max` counts as this rate. */
+/** A shorter or slower run cannot meet the requirements of presets. `--rate max` counts as `minRatePerS`. */
 const minTimeMs = 20_000;
 const minRatePerS = 100;
 
@@ -65,6 +67,7 @@ export function requirementsOf(
   return { requirements, ...(isPreset ? { requirements_not_asked: waived } : {}), needsBursts };
 }
 
+/** The requirements that do not apply because the consistency model is weaker than linearizability, and why. */
 function waivedByModel({ consistency, system }: CompleteTest): Record<string, string> {
   if (!isWeaker(consistency ?? system.defaults?.consistency)) return {};
 
@@ -92,7 +95,7 @@ function plannedTestOf(
   const nodes = options.groups.flatMap(({ members, spares = [] }) => [...members, ...spares]);
   const { servers, clientsRoute, onlyLeaderServes } = servingOf(system, nodes);
 
-  // If only leaders serve, they get their share of the load, and a node may complete nothing.
+  // If only leaders serve, only their share of the load is expected to succeed, and a follower may complete nothing.
   const operations = (timeLimitMs / 1000) * (ratePerS / (onlyLeaderServes ? replication : 1));
 
   return {

@@ -109,7 +109,8 @@ function numberInRangeOf(
 }
 
 /**
- * The schema of a part of a test. One method tells the part from a name, a promise, or a function that was not called.
+ * The schema of a part of a test, which is recognized by one of its methods. That is enough to catch the usual
+ * mistakes: a name, a promise, or a function that was not called, in place of the part.
  */
 const objectWithMethod = (method: string, example: string) =>
   v.custom((value) => typeof Reflect.get(Object(value), method) === "function", `expected ${example}`);

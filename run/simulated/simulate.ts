@@ -1,4 +1,4 @@
-// Executes a run in virtual time and keeps nothing on disk, because a hunt needs thousands of such runs.
+// Executes a run in virtual time and keeps nothing on disk, because a search for bugs makes thousands of such runs.
 import { nodesOn, type DeterministicSystem, type Inside, type NodeName } from "../../cluster/index.js";
 import { WorldCluster, type WorldClusterOptions } from "../../cluster/simulation/index.js";
 import type { HistoryEvent } from "../../history/index.js";
@@ -9,8 +9,8 @@ import type { RunRecord } from "../run-record.js";
 export interface SimulateInput
   extends PreparedTest, Pick<ExecutionInput, "live">, Pick<WorldClusterOptions, "invariants" | "trace"> {
   /**
-   * The code of the nodes, for a world: Minos' own simulation of network, disks and clocks. Default: that of the
-   * system. A system without such code must bring a virtual backend of its own, as Maelstrom programs do.
+   * The code of the nodes, for Minos' own simulation of network, disks and clocks, which is called a world. Default:
+   * that of the system. A system without such code must bring a virtual backend of its own, as Maelstrom programs do.
    */
   readonly deterministic?: DeterministicSystem | undefined;
 }
@@ -30,7 +30,7 @@ export interface SimulatedRun extends RunRecord {
   /** How many events, messages and writes were simulated. */
   readonly counts: ReturnType<Inside["counts"]>;
   readonly simulatedMs: number;
-  /** The settings of the world, which a plan can pin. Null if the backend is no world. */
+  /** The settings of the world, such as its latencies. Null if the backend is no world. */
   readonly worldSettings: World["settings"] | null;
   /** The lines of each node's log. */
   readonly logs: ReadonlyMap<NodeName, readonly string[]>;

@@ -1,4 +1,5 @@
-// Reads what strace has printed for one node, and finds when each tag (tags.ts) was written and synced.
+// Reads what strace has printed for one node, and finds when each tag was written and synced. A tag is a short, unique
+// text that a client sends in place of a value, so that the value can be recognized in the trace (tags.ts).
 //
 //   4711 1700000000.000100 write(7</data/log>, "…mQz000001X…", 64) = 64 <0.000020>     the tag is written, but dirty
 //   4711 1700000000.000200 fdatasync(7</data/log>) = 0 <0.001500>                       it is durable 1.5 ms later
@@ -8,6 +9,7 @@ import { normalize } from "node:path";
 import { getOrCreate } from "../../checker/index.js";
 import { tagLength, tagsIn } from "./tags.js";
 
+/** The system calls that are traced, by what they do. */
 const calls = {
   write: ["write", "pwrite64", "writev", "pwritev", "pwritev2"],
   // sync_file_range is absent, because it flushes neither metadata nor the disk's cache.
@@ -40,7 +42,7 @@ interface File {
   readonly dirty: Set<string>;
   /** The numbers of the file's descriptors with O_DSYNC or O_SYNC. */
   readonly syncing: Set<number>;
-  /** The last bytes of the last write, which may begin a tag. */
+  /** The last bytes of the previous write. A tag may begin there, and end in the next write. */
   tail: string;
 }
 
@@ -64,7 +66,7 @@ function descriptorAt(text: string): Descriptor {
   return { number: Number(number), path: bytesOf(path).toString() };
 }
 
-/** Applies a call that has succeeded. */
+/** What a call does to the state of the trace. It is applied if the call succeeds, with the call's result and end. */
 type Effect = (result: string, endMs: number) => void;
 
 /** What one node did with its files. All times are Unix times of the wall clock. */
@@ -79,7 +81,10 @@ export class DiskTrace {
   /** The effect of the call that each thread has begun and not finished. */
   readonly #unfinished = new Map<string, Effect | null>();
 
-  /** Only files below `dataDirectory` count. `syncing` were open with O_DSYNC or O_SYNC before the trace. */
+  /**
+   * Only files below `dataDirectory` count. `syncing` lists the descriptors that were opened with O_DSYNC or O_SYNC
+   * before the trace began.
+   */
   constructor(
     private readonly dataDirectory: string,
     syncing: readonly Descriptor[] = [],
@@ -87,7 +92,7 @@ export class DiskTrace {
     for (const { path, number } of syncing) this.#file(path)?.syncing.add(number);
   }
 
-  /** Takes the next line. strace prints a call in two lines if another thread comes between. */
+  /** Takes the next line. strace prints a call in two lines if a call of another thread comes before it returns. */
   read(line: string): void {
     const [head, thread = "", seconds, name] = lineStart.exec(line) ?? [];
     if (head === undefined) return;
@@ -129,7 +134,9 @@ export class DiskTrace {
     };
   }
 
-  /** A sync covers only the writes that have ended before its start. */
+  /**
+   * The effect of a sync. The dirty tags are noted at its start, because it covers only the writes that ended before.
+   */
   #sync(files: readonly File[]): Effect {
     const covered = files.flatMap((file) => [...file.dirty].map((tag) => ({ file, tag })));
     return (_, endMs) => covered.forEach(({ file, tag }) => this.#markSynced(file, tag, endMs));
@@ -149,7 +156,7 @@ export class DiskTrace {
     };
   }
 
-  /** The trace does not show the working directory, so a relative name matches the end of a path. */
+  /** Follows a renamed file. The trace does not show the working directory, so a relative name matches a path's end. */
   #rename([from = "", to = ""]: readonly string[]): void {
     const [path, file] =
       [...this.#files].find(([knownPath]) => knownPath === from || knownPath.endsWith(`/${from}`)) ?? [];

@@ -43,7 +43,8 @@ function copiesOf(tag: string, calledMs: number, answeredMs: number, disks: read
   if (disks.some(({ writtenMs }) => isInTime(writtenMs.get(tag))))
     return disks.filter(({ syncedMs }) => isInTime(syncedMs.get(tag))).length;
 
-  // A value that shows only after its answer may have been in a mapped log before.
+  // No trace shows the value before its answer. That proves 0 copies only if it shows later, and if no hidden call,
+  // such as an msync of a memory-mapped log, can have synced it in time.
   const mayBeHidden = disks.some(({ hiddenMs }) => hiddenMs.some((atMs) => atMs >= calledMs && isInTime(atMs)));
   return !mayBeHidden && disks.some(({ writtenMs }) => writtenMs.has(tag)) ? 0 : null;
 }
@@ -53,7 +54,7 @@ export const notCounted = (why: string): Result => ({
   warnings: [`Synced copies were not counted: ${why}.`],
 });
 
-/** The result is always valid, because a system need not promise any copy. */
+/** The checker's result for these counts. It is always valid, because a system need not promise any synced copy. */
 export function resultOfCopies(details: SyncedCopies): Result {
   const { counted, not_found: notFound, not_unique: notUnique } = details;
   const missing = `Minos did not find the values of ${plural(notFound, "write")} in the write calls to the data directories. A system may compress or encrypt them, use mmap or io_uring, or write them later or never`;

@@ -13,8 +13,8 @@ export const tagLength = 10;
 export const tagsIn = (bytes: string): readonly string[] => bytes.match(/mQz[\da-z]{6}X/g) ?? [];
 const tagOf = (serial: number): string => `mQz${serial.toString(36).padStart(6, "0")}X`;
 /**
- * A text repeats its tag, so that one stays whole. A page's header may cut the text, and PostgreSQL
- * logs an update without the first and last bytes that it shares with the old row.
+ * How often a text repeats its tag, so that at least one copy reaches the disk whole. A page's header may cut the text
+ * in two, and PostgreSQL logs an update without the first and last bytes that it shares with the old row.
  */
 const tagsInText = 3;
 
@@ -65,7 +65,7 @@ function mapStep(step: JsonValue, change: MapValue): JsonValue {
   ];
 }
 
-/** The value that an ok request has stored, if any. Of a transaction it is the last, which nothing overwrites. */
+/** The value that a successful request has stored, if any. For a transaction, that is the value of its last write. */
 function storedBy({ function: name, input }: ClientRequest, output: JsonValue): JsonValue | undefined {
   if (name === "put" || name === "enqueue") return input;
   if (name === "cas") return fieldOf(output, "status") === "ok" ? fieldOf(input, "new") : undefined;
@@ -105,7 +105,8 @@ export class Tags {
           if (reply.outcome !== "ok") return events.done(reply);
           this.#recordWrite(storedBy(sent, reply.output), calledMs, answeredMs ?? steadyUnixMs());
           const output = this.#outputOf(sent, reply.output);
-          // A correct system for numbers or short texts may change our text. That must not accuse it.
+          // A system that stores only numbers or short texts may change the tagged text, and still be correct. So an
+          // answer with an unknown value is recorded as indeterminate, and causes no violation.
           const indeterminate = { outcome: "info", output: null, error: "a value that no client sent" } as const;
           events.done({ ...reply, ...(output === undefined ? indeterminate : { output }) });
         },

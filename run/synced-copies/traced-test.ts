@@ -10,7 +10,7 @@ import { checkerName, countCopies, notCounted, resultOfCopies } from "./finding.
 import { taggableFunctions, Tags } from "./tags.js";
 import { requireStrace, trace, type EndTrace } from "./tracer.js";
 
-/** strace slows nodes down, and its files grow by up to megabytes a second. */
+/** The load of a traced run is small, because strace slows nodes down, and its files can grow by megabytes a second. */
 const defaults = { timeLimitMs: 10_000, ratePerS: 30 };
 const maxLoad = { timeLimitMs: 120_000, ratePerS: 200 };
 /**
@@ -102,6 +102,7 @@ function traced(cluster: Cluster, directory: string, newTags: () => Tags): Clust
   } satisfies Partial<Cluster>);
 }
 
+/** Ends all traces, and counts the copies. `aheadMs` is what `wallClockAheadMs` gave when the traces began. */
 async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: number): Promise<Result> {
   const traces = await Promise.all(ends.map((end) => end().catch(messageOf)));
   const trouble = traces.find((result) => typeof result === "string");
@@ -112,7 +113,10 @@ async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: n
   return resultOfCopies(countCopies(writes, disks, aheadMs));
 }
 
-/** No checker has seen an answer with a foreign value, so the run cannot be valid. */
+/**
+ * Makes the result unknown if the system has returned a `foreign` value, which no client sent. Such an answer was
+ * recorded as indeterminate, so no checker has judged it.
+ */
 function withUnknownReason(result: Result, foreign: string | null): Result {
   if (foreign === null) return result;
   const message = `--synced-copies sends texts as values, and the system returned ${foreign.slice(0, 80)}, which no client sent`;
@@ -121,8 +125,9 @@ function withUnknownReason(result: Result, foreign: string | null): Result {
 }
 
 /**
- * How far the wall clock, which strace reads, is ahead of `steadyUnixMs`. `Date.now` has only whole
- * milliseconds, so this narrows the difference down until it has seen a tick from both sides.
+ * How far the wall clock, which strace reads, is ahead of `steadyUnixMs`. `Date.now` has only whole milliseconds, so
+ * one reading gives only a lower and an upper bound. The loop narrows them until it has read just before and just after
+ * a change of the millisecond.
  */
 function wallClockAheadMs(): number {
   let minMs = -Infinity;

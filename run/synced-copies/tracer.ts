@@ -1,4 +1,4 @@
-// Attaches strace to all processes of a running node. It ends with them, so it cannot stay behind.
+// Attaches strace to all processes of a running node. strace exits when they do, so it cannot be left running.
 import { spawn } from "node:child_process";
 import { constants, createReadStream, readFileSync, readlinkSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ export type EndTrace = () => Promise<DiskTrace>;
 export async function trace(folder: string, pids: () => Promise<readonly number[]>): Promise<EndTrace> {
   const file = join(folder, "strace.txt");
   let complaint = "";
-  // strace misses a child that is born just before it attaches to the parent.
+  // strace misses a child that is born just before it attaches to the parent, so it may take several attempts.
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
     const strace = await attach(file, await pids());
     const currentPids = await pids();
@@ -68,11 +68,11 @@ const maxErrorOutputLength = 2_000;
 
 /** Starts strace, and waits until it has attached to these processes, has ended, or has had its time. */
 async function attach(file: string, pids: readonly number[]): Promise<Strace> {
-  // The trace also shows what the node writes to sockets, such as passwords.
+  // The trace also shows what the node writes to sockets, such as passwords, so only the owner may read the file.
   writeFileSync(file, "", { mode: 0o600 });
 
   const args = ["-q", "-o", file, ...traceOptions, "-p", pids.join(",")];
-  // In a group of its own it outlives Ctrl-C, as the nodes do.
+  // strace gets a process group of its own, as the nodes do, so that Ctrl-C does not end it before them.
   const child = spawn(requireStrace(), args, { stdio: ["ignore", "ignore", "pipe"], detached: true });
   let errorOutput = "";
   child.stderr.on("data", (text) => {
@@ -84,6 +84,7 @@ async function attach(file: string, pids: readonly number[]): Promise<Strace> {
   const closed = new Promise((resolve) => child.on("close", resolve));
 
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
+  // Matches the /proc status of a thread that this strace traces, or that has ended (state Z or X).
   const isTracedOrDead = new RegExp(`^TracerPid:\\s${child.pid}$|^State:\\s[ZX]`, "m");
   const isAttachedTo = (pid: number): boolean =>
     namesIn(`/proc/${pid}/task`)
@@ -103,7 +104,7 @@ async function attach(file: string, pids: readonly number[]): Promise<Strace> {
       const timer = setTimeout(() => child.kill("SIGKILL"), patienceMs);
       await closed;
       clearTimeout(timer);
-      // strace names its file when it cannot write to it, and goes on.
+      // If strace cannot write to its file, it prints the file's name and goes on. The trace is then incomplete.
       return wasRunning && !errorOutput.includes(file);
     },
   };
@@ -119,7 +120,7 @@ const syncingDescriptorsOf = (pid: number): readonly Descriptor[] =>
     }),
   );
 
-/** A thread may end, and a file may close, while Minos reads /proc. */
+/** Returns the result of `read`, or an empty list if the thread has ended or the file was closed in the meantime. */
 function unlessGone<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

@@ -26,6 +26,7 @@ type EndFault = () => Promise<void>;
 
 export interface ScenePlayerOptions {
   readonly world: World;
+  /** Injects a fault, and records it in the history. */
   readonly begin: BeginInjection;
   readonly random: Random;
   /** The world's time at which the load began. */
@@ -33,6 +34,7 @@ export interface ScenePlayerOptions {
   /** The end of the load, counted from its start. No fault starts after it. */
   readonly endMs: number;
   readonly groups: () => readonly GroupLayout[];
+  /** Measures how long a group has served no client. */
   readonly serving: ServingWatch;
 }
 
@@ -41,7 +43,10 @@ const pollEveryMs = 10;
 /** A group with a majority must serve a request within this many election timeouts. */
 const servingBoundTimeouts = 2;
 
-/** The time within which a group must serve. It allows for two slow fsyncs and eight slow messages. */
+/**
+ * The time within which a group must serve. Beyond the election timeouts, it allows for two slow fsyncs and eight slow
+ * messages.
+ */
 function servingBoundMs(electionTimeoutMs: number, settings: WorldSettings): number {
   const { slowFsyncChance, slowFsyncNs, latencyNs, tailChance, tailFactor } = settings;
   const fsyncNs = slowFsyncChance > 0 ? slowFsyncNs : 0;
@@ -49,12 +54,12 @@ function servingBoundMs(electionTimeoutMs: number, settings: WorldSettings): num
   return Math.ceil(servingBoundTimeouts * electionTimeoutMs + (2 * fsyncNs + 8 * messageNs) / 1e6);
 }
 
-/** Fewer requests than this leave it open whether the group could have served. */
+/** If a group has served nothing but has got fewer requests than this, it is unknown whether it could have served. */
 const minRequests = 3;
 
 interface Leader {
   readonly node: SimulatedNode;
-  /** How far the node's log is decided. */
+  /** How many entries of the node's log are decided, which Raft calls committed. */
   readonly decided: number;
   /** The number of its ballot, which Raft calls a term. */
   readonly ballot: number;
@@ -150,8 +155,8 @@ export class ScenePlayer {
     const endFaults: EndFault[] = [];
     let remainingLinks = links;
 
-    // In a constrained election, only one follower, the hub, will hear a majority. It is cut off from the leader
-    // first, so that its log is behind when it has to take over.
+    // In the shape `constrained-election`, only one follower, the hub, will hear a majority. It is cut off from the
+    // leader first, so that its log is behind when it has to take over.
     if (scene.scene === "constrained-election") {
       const reachesAllFollowers = (node: NodeName): boolean =>
         !links.some(({ from, to }) => from === node && to !== leader);

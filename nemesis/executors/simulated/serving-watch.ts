@@ -65,7 +65,8 @@ export class ServingWatch {
       }
       this.#callTimesNs.set(event.process, event.time);
     } else if (event.type === "ok") {
-      // An operation that was called earlier may have been decided before the links were cut.
+      // Only an operation that was called since `sinceNs` shows that the group serves. An earlier one may have been
+      // committed before the links were cut.
       const calledNs = this.#callTimesNs.get(event.process) ?? -1;
       if (calledNs >= this.sinceNs) this.#restart(event.time);
     }

@@ -1,7 +1,8 @@
 // Lets the executor of overlapping faults run in a simulated world (see `../fault-host.ts` for the interface).
 //
 // A world is the whole simulated cluster: its nodes, disks, network and clock. All of that is in this process, so the
-// host can watch each message for triggers, read the effect of each fault at once, and play scenes.
+// host can read the effect of each fault at once. It can also watch each message for triggers, which are rules that
+// inject a fault when a message passes (`../../triggers.ts`), and play scenes, which are scripts of several faults.
 import { diskFaults, linkName, type DirectedLink, type NodeName, type System } from "../../../cluster/index.js";
 import { ScenePlayer } from "./play-scenes.js";
 import { ServingWatch } from "./serving-watch.js";
@@ -52,7 +53,8 @@ export class WorldHost implements FaultHost {
     const { nameOf } = world.options.system;
     if (notice === null) return world.watchMessages(null);
 
-    // A trigger may also wait for a new file. That is reported like a message that the node sends to itself.
+    // A trigger may also wait for a new file. That is reported like a message that the node sends to itself. The last
+    // argument of `notice` gets what a trigger waits for, and returns its name if this event is such a one, or null.
     for (const { name, disk } of world.nodes)
       disk.onNewFile = () => notice("sent", name, name, (awaited) => (awaited === newFile ? newFile : null));
 
@@ -77,6 +79,7 @@ export class WorldHost implements FaultHost {
     return played.filter((wasPlayed) => !wasPlayed).length;
   }
 
+  /** A world notices messages only by their names, and only a cut can have `companions`. */
   takes(trigger: Trigger): boolean {
     return typeof trigger.on === "string" && (trigger.do === "cut" || trigger.companions === undefined);
   }
@@ -84,7 +87,7 @@ export class WorldHost implements FaultHost {
   injectionOf(trigger: Trigger, name: NodeName, moment: Moment): Injection | null {
     const { world } = this;
     const node = world.nodeNamed(name);
-    // A node that joins or leaves is a target too. It may be in no list of members, but it knows its group.
+    // A node that joins or leaves can be a target too. It may be in no list of members, so it is asked for its group.
     const reported = node.node?.inspect()?.group;
     const group = this.options.groups().find((layout) => layout.members.includes(name) || layout.group === reported);
     if (group === undefined) return null;
@@ -102,7 +105,8 @@ export class WorldHost implements FaultHost {
     const { world } = this;
     const { groups, leaderOf, askStatuses, kinds } = this.options;
 
-    // Links of a dead node may be cut too, to test what it misses after its return.
+    // The links of a dead node may be cut too, to test what it misses after its return. So for a fault of links, the
+    // view below shows every node as running.
     const isLinkFault = definitionOf(spec, kinds).layer === "links";
     // A node that refuses to serve for good (`lost`) is left out, so that faults hit the others. But a membership
     // change must count all members, so that it leaves a majority with intact disks.

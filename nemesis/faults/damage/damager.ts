@@ -33,16 +33,16 @@ interface DamageOptions {
 }
 
 export class Damager {
-  /** How often each pattern was damaged: in all, and in each mode. */
+  /** How often a file of each pattern was damaged. There is one key for the pattern, and one for each of its modes. */
   readonly #tries = new Map<string, number>();
   readonly #lastDamage = new Map<NodeName, DamagedFile>();
 
   constructor(private readonly cluster: Pick<Cluster, "disks">) {}
 
   /**
-   * Damages one file that matches one of the patterns. Patterns take turns, so that many files of one sort do not hide
-   * a single one of another, and each pattern gets a mode before any gets it again. Rejects with ClusterError if no
-   * such file has data, or if the damage is not read back.
+   * Damages one file that matches one of the patterns. It prefers the pattern that has had this mode of damage least
+   * often, so that a pattern with a single file is tried as often as one with many. Rejects with ClusterError if no
+   * matching file has data, or if the damage is not read back.
    */
   async damage(node: NodeName, patterns: readonly string[], options: DamageOptions, random: Random): Promise<Damage> {
     const disks = partOf(this.cluster, "disks");
@@ -74,7 +74,7 @@ export class Damager {
     throw new ClusterError(`no file of ${node} with data matches ${wanted}; name another, or damage it later`);
   }
 
-  /** Takes the node's last damage back. If the node has changed that file since, it stays, so that no write is lost. */
+  /** Takes the node's last damage back. A file that the node has changed since is left alone, so no write is lost. */
   async undo(node: NodeName): Promise<void> {
     const disks = partOf(this.cluster, "disks");
     const last = this.#lastDamage.get(node);
@@ -102,7 +102,8 @@ interface DamagedContent {
 const pageBytes = 4096;
 const emptyPage = Buffer.alloc(pageBytes);
 /**
- * How often pieces are drawn. A draw fails if it changes nothing: two pieces may be equal, or one may hold only zeros.
+ * The most attempts to draw a piece whose damage changes the file. Zeroing a piece of zeros changes nothing, and
+ * neither does swapping two equal pieces.
  */
 const maxDraws = 64;
 

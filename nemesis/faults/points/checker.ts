@@ -66,7 +66,7 @@ function checkCoverage({ points, selections }: Coverage): Result {
   return { valid: "unknown", unknown: [reason], table };
 }
 
-/** Warns of the sorts of fault of which none has met its point. */
+/** Warns of each combination of `how` and point pattern for which no fault has met its point. */
 function warningsOfMisses(selections: Coverage["selections"]): readonly string[] {
   const labels = [...selections].filter(([, { hasHit }]) => !hasHit).map(([label]) => label);
   if (labels.length === 0) return [];

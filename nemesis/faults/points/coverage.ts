@@ -25,10 +25,11 @@ export interface KnownPoint {
   readonly visits: Map<Occasion, number>;
   /** The tiers whose nodes have come to it. Undefined stands for all nodes of a system without tiers. */
   readonly tiers: Set<string | undefined>;
+  /** How many faults were injected at the point. */
   injections: number;
 }
 
-/** A point that came less often than this while nodes served is not worth a wait. */
+/** A point counts as frequent, and so as worth a wait, once it was reported this often while nodes served. */
 const minVisits = 3;
 /** When the least tried point is chosen, a miss counts as this many tries. */
 const triesPerMiss = 3;
@@ -58,7 +59,7 @@ function increment<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
-/** How the faults that selected their points alike have fared. */
+/** The outcome of all faults that have the same `how` and the same pattern of points. */
 interface Selection {
   /** Whether they aimed at a file, and not at a log line. */
   readonly isAtFile: boolean;
@@ -71,7 +72,7 @@ function allowsMode(fault: Omit<PointSpec, "how">, mode: PointSpec): boolean {
   if (mode.power_cut === true && fault.power_cut !== true) return false;
   if (mode.point === undefined || fault.point === undefined) return true;
 
-  // The point of a mode is a call and `*`, such as "sync *".
+  // The point of a mode is a call and `*`, such as "sync *". Without the `*`, it must begin the fault's own point.
   const call = mode.point.slice(0, -1);
   return fault.point.startsWith(call);
 }
@@ -88,7 +89,10 @@ export class PointCoverage {
   readonly #pointsByOccasion = new Map<Occasion, Set<KnownPoint>>([["serving", new Set()]]);
   /** The tiers in which a node has started since this object began to listen. */
   readonly #restartedTiers = new Set<string | undefined>();
-  /** How often each failure mode was chosen, and each point and file for a given mode and occasion. */
+  /**
+   * Counts choices. One sort of key is the name of a failure mode. The other is a point or a file together with the
+   * mode and the occasion for which it was chosen (`tryKey` in `choose`).
+   */
   readonly #tries = new Map<string, number>();
   /** How often each point was awaited in vain, by `missKey`. */
   readonly #misses = new Map<string, number>();
@@ -137,14 +141,15 @@ export class PointCoverage {
     return getOrCreate(this.#points, point, () => ({ point, visits: new Map(), tiers: new Set(), injections: 0 }));
   }
 
-  /** Notes that the node enters an occasion. The points that it reaches from now on belong to that. */
+  /** Notes that the node enters an occasion. The points that it reaches from now on belong to this occasion. */
   enter(node: NodeName, occasion: Occasion): void {
     this.#occasions.set(node, occasion);
     if (!this.hasWatched(occasion)) this.#pointsByOccasion.set(occasion, new Set());
   }
 
   /**
-   * Ends all starts and admin actions. No node says when it has caught up, so an occasion lasts until the next fault.
+   * Notes that all nodes are serving again. No node says when it has caught up after a start or an admin action, so
+   * such an occasion lasts until the executor calls this before the next fault.
    */
   markAllServing(): void {
     this.#occasions.clear();
@@ -160,14 +165,18 @@ export class PointCoverage {
   }
 
   /**
-   * Whether the point still needs the fault's mode: no run has tried that there, and the point is not missed too often.
+   * Whether the point still needs the fault's mode: no run has injected this mode at this point, and faults have not
+   * waited for the point in vain too often.
    */
   #isDue(spec: PointSpec, point: Point): boolean {
     const misses = this.#missesOf(point, occasionOf(spec));
     return !this.memory.hasTried(spec, point) && misses < this.#known(point).injections + maxMisses;
   }
 
-  /** Completes a fault that has `how: any` with the mode of the best rank, and among those with the least used one. */
+  /**
+   * Chooses the failure mode of a fault that has `how: any`. It takes the mode with the best rank (`#rankOf`), and
+   * among those of equal rank the one that was used least.
+   */
   chooseFailureMode(fault: Omit<PointSpec, "how">, tier?: string): PointSpec {
     const options = failureModes
       .filter((mode) => allowsMode(fault, mode))
@@ -187,7 +196,14 @@ export class PointCoverage {
     return spec;
   }
 
-  /** How promising a mode is, from 0 for the best. `spec` is the fault with that mode. */
+  /**
+   * How promising a mode is, from 0 for the best. `spec` is the fault with that mode.
+   *
+   *   0, 1   a known point is due for the mode; 0 if the mode cuts the power
+   *   2      the mode has known points, but none is due
+   *   3, 4   no point is known, and the mode needs no particular call; 3 if it cuts the power
+   *   5      no point is known, and the mode needs a particular call
+   */
   #rankOf(mode: PointSpec, spec: PointSpec, tier: string | undefined): number {
     const cutsPower = spec.power_cut === true;
     const points = this.#candidates(occasionOf(spec), spec.point, tier);
@@ -201,13 +217,14 @@ export class PointCoverage {
 
   /**
    * Chooses a point for a node of this tier, and counts the try. Returns null if no point fits. Points that are due for
-   * the fault's mode come first. Beyond that, files take turns, and so do the calls of one file. A busy file gets more
-   * turns, because it holds the data.
+   * the fault's mode come first. Among the others, the file that was tried least comes first, and within a file the
+   * call that was tried least. A file that is changed often is chosen more often, because it holds the data.
    */
   choose(spec: PointSpec, tier?: string): Point | null {
     const occasion = occasionOf(spec);
     const isAdminAction = occasion.startsWith("operation");
-    // A fault that also kills the rest of the group is slow and rare, so it keeps to the files that hold the data.
+    // A fault that also kills the rest of the group is slow, so a run has few of them. They ignore which points are
+    // due, and so go to the busy files, which hold the data.
     const killsPeers = spec.behind_ms !== undefined;
     const losesData = isCallError(spec.how) || spec.power_cut === true;
 
@@ -215,22 +232,25 @@ export class PointCoverage {
       `${occasion}, ${failureModeName(spec)}, ${killsPeers}, ${pointOrFile}`;
     const triesOf = (pointOrFile: string): number => this.#tries.get(tryKey(pointOrFile)) ?? 0;
 
-    /** 0 unless the point is due. Errors and power cuts begin at the busiest call, since that has most to lose. */
+    /**
+     * Points with a higher urgency are chosen first. It is 0 for a point that is not due. For a mode that loses data,
+     * the most frequent call is the most urgent, because most data can be lost there.
+     */
     const urgencyOf = (point: Point): number => {
       if (killsPeers || !this.#isDue(spec, point)) return 0;
       if (losesData && occasion === "serving") return this.#known(point).visits.get(occasion) ?? 1;
       return 1;
     };
 
-    /** How large a share of the faults the point's file deserves. */
     const visitsByFile = this.#servingVisitsByFile();
+    /** How large a share of the faults the point's file deserves. It grows slowly with the file's visits. */
     const weightOf = (point: Point): number => {
-      // The points of an admin action weigh the same, and so take their turns in the order of its steps.
+      // The points of an admin action all weigh the same, so they are chosen in the order in which it reaches them.
       if (isAdminAction && !isFrequent(this.#known(point))) return 1;
       return Math.log10(10 + (visitsByFile.get(fileOf(point)) ?? 0));
     };
 
-    /** How much the point and its file have been tried already, for their weight. */
+    /** How much the point and its file have been tried already, divided by the file's weight. */
     const usageOf = (point: Point): number => {
       const injections = killsPeers || isAdminAction ? 0 : this.#known(point).injections;
       const misses = triesPerMiss * this.#missesOf(point, occasion);
@@ -261,7 +281,8 @@ export class PointCoverage {
 
   /**
    * Whether a fault should be skipped because its target's tier changes no file on that occasion, as with a gateway.
-   * That concerns only a droppable `crash-point` fault at a named node, which would be nothing but a plain kill.
+   * Such a fault would be nothing but a plain kill. Only a `crash-point` fault that names its node, and that the plan
+   * marks as `droppable`, is ever skipped.
    */
   hasNoCrashPoint(fault: Fault): boolean {
     if (fault.kind !== "crash-point" || fault.droppable !== true || fault.target.by !== "name") return false;
@@ -277,7 +298,8 @@ export class PointCoverage {
   }
 
   /**
-   * The matching points that are worth a wait on this occasion: its own, or else those that are frequent in serving.
+   * The matching points that are worth a wait on this occasion. These are the points that belong to the occasion or, if
+   * it has none, the points that are frequent while nodes serve.
    */
   #candidates(occasion: Occasion, pattern: string | undefined, tier: string | undefined): readonly Point[] {
     const matchingOn = (when: Occasion): readonly KnownPoint[] => {
@@ -287,7 +309,8 @@ export class PointCoverage {
 
     // The load goes on during an admin action, so only points that come at no other time are surely the action's own.
     const ofOccasion = matchingOn(occasion).filter((known) => occasion === "start" || isOnlyOfAdminActions(known));
-    // A tier may get no writes until it has started. Its first start gets no candidate, and so waits for any write.
+    // The points at which a tier serves are no substitute for those of its start, because it may get no writes until it
+    // has started. If no point of its start is known, the result is empty, and the fault then waits for any write.
     const isStartOfTier = tier !== undefined && occasion === "start";
     const candidates = ofOccasion.length > 0 || isStartOfTier ? ofOccasion : matchingOn("serving").filter(isFrequent);
     return candidates.map(({ point }) => point);

@@ -4,17 +4,20 @@
 // A fault with `how: any` takes a mode that its points have not had yet (`coverage.ts`).
 import type { PointSpec } from "./wait-at-point.js";
 
+// The next four constants are parts from which the modes below are built.
 const atWrite = { point: "write *" } as const;
 const cutAtSync = { point: "sync *", power_cut: true } as const;
-/** Soon after an error, no later write has repaired the loss. */
+/** The node dies soon after the error, before a later write can repair the loss. */
 const dieSoon = { live_ms: 20 } as const;
-/** Long after an error, the node has built on the loss, for example with a snapshot. */
+/** The node dies long after the error, when it has built on the loss, for example with a snapshot. */
 const dieLate = { live_ms: 1_000 } as const;
 
-/** The modes are tried in this order. A slow system gets only through the first ones, so those differ most. */
+/**
+ * Modes that are equally promising are tried in this order. A short run gets only to the first, so those differ most.
+ */
 export const failureModes: readonly [PointSpec, ...PointSpec[]] = [
   { how: "hang" },
-  // Writes and reads go on while the sync waits, so a client may see what the cut then takes.
+  // Writes and reads go on while the sync is held, so a client may see data that the power cut then destroys.
   { how: "hold", ...cutAtSync },
   { how: "EIO", ...dieSoon },
   { how: "hang", ...cutAtSync, unsynced: "zero" },
@@ -31,7 +34,10 @@ export const failureModes: readonly [PointSpec, ...PointSpec[]] = [
   { how: "EIO", ...dieLate },
 ];
 
-/** The name under which runs count the tries of a mode, such as "EIO 20 drop". Files of memory keep these names. */
+/**
+ * The name under which runs count the tries of a mode: `how`, `live_ms` and, for a power cut, `unsynced`, as in
+ * "EIO 20 drop". These names are stored and passed on to later runs (`memory.ts`).
+ */
 export function failureModeName({ how, live_ms: liveMs, power_cut: cutsPower, unsynced = "drop" }: PointSpec): string {
   const parts: (string | number)[] = [how];
   if (liveMs !== undefined) parts.push(liveMs);

@@ -17,11 +17,13 @@ import { isCallError, isExactPoint, occasionOf, type PointSpec } from "./wait-at
 import { failureModeName } from "./failure-modes.js";
 
 /**
- * After this many runs have waited for a point in vain, it is given up. The settings of one run may never lead to it.
+ * A point is given up once this many runs have waited for it in vain. It may come only with the settings of the run
+ * that first saw it.
  */
 const maxMisses = 10;
-/** With each of its first `maxExtraSteps` misses, the wait for a point gets this much longer. */
+/** Each time that an earlier run has missed a point, the wait for it gets this much longer. */
 const extraStepMs = 2_000;
+/** The wait for a point gets longer at most this many times. */
 const maxExtraSteps = 2;
 
 /** The points for which a fault should wait first, because no run has injected one there. */
@@ -33,14 +35,15 @@ export interface AwaitedPoints {
   readonly extraMs: number;
 }
 
-/** An occasion promises most if it has many untried points that have seldom been missed. */
-const promiseOf = ({ untried, extraMs }: AwaitedPoints): number => untried.length / (extraMs + extraStepMs);
+/** How promising an occasion is. The score is highest for many untried points that have seldom been missed. */
+const scoreOf = ({ untried, extraMs }: AwaitedPoints): number => untried.length / (extraMs + extraStepMs);
 
 /** Whether a state of a run says that it has injected a fault at a point. */
 export const isFaultAtPoint = (state: string): boolean => state.startsWith("fault: ");
 
 /** The state which says that the fault's mode was injected at the point, on the fault's occasion. */
-const tryOf = (spec: PointSpec, point: Point): string => `${failureModeName(spec)}, ${occasionOf(spec)}: ${point}`;
+const triedStateOf = (spec: PointSpec, point: Point): string =>
+  `${failureModeName(spec)}, ${occasionOf(spec)}: ${point}`;
 
 export class PointMemory {
   /** The states of this run. */
@@ -48,22 +51,26 @@ export class PointMemory {
   /** An entry for each untried point and occasion that this run has awaited in vain. */
   readonly misses: string[] = [];
 
-  /** `earlier` counts the states and misses of earlier runs. Without it, this only takes notes. */
+  /**
+   * `earlier` gives, for each state and each miss, the number of earlier runs that had it. Without `earlier`, this
+   * object records the states of the run, but steers no fault.
+   */
   constructor(private readonly earlier?: ReadonlyMap<string, number>) {}
 
   /** Notes that a node has reached a point, on an occasion or in a tier. */
   note(point: Point, context: Occasion | `tier ${string}`): void {
-    // Log lines are left out. A hunt reads those from the logs, since a run may have no interceptor.
+    // Log lines are left out. A search over many runs learns them from the nodes' logs, which every run has.
     if (!isLogPoint(point)) this.states.add(`${context}: ${point}`);
   }
 
+  /** Notes that a fault with this failure mode was injected at the point. */
   noteFault(spec: PointSpec, point: Point): void {
-    this.states.add(`fault: ${point}`).add(failureModeName(spec)).add(tryOf(spec, point));
+    this.states.add(`fault: ${point}`).add(failureModeName(spec)).add(triedStateOf(spec, point));
   }
 
   /** Whether this run or an earlier one has injected the fault's mode at the point, on the fault's occasion. */
   readonly hasTried = (spec: PointSpec, point: Point): boolean =>
-    this.states.has(tryOf(spec, point)) || this.earlier?.has(tryOf(spec, point)) === true;
+    this.states.has(triedStateOf(spec, point)) || this.earlier?.has(triedStateOf(spec, point)) === true;
 
   /** How many earlier runs have injected a fault with this one's failure mode. */
   readonly earlierRunsWith = (spec: PointSpec): number => this.earlier?.get(failureModeName(spec)) ?? 0;
@@ -76,7 +83,8 @@ export class PointMemory {
     const { earlier } = this;
     const prefix = `${occasionOf(spec)}: `;
 
-    // A fault that also kills the rest of the group keeps to the files that hold the data, unless it is about a start.
+    // A fault that also kills the rest of the group should hit the busy files, which hold the data. So it is not
+    // steered to rare points, unless it strikes during a start.
     const keepsToDataFiles = spec.behind_ms !== undefined && spec.starting !== true;
     const maySteer = earlier !== undefined && !isExactPoint(spec.point) && !keepsToDataFiles;
     const states = new Set(maySteer ? [...this.states, ...earlier.keys()] : []);
@@ -105,8 +113,9 @@ export class PointMemory {
   }
 
   /**
-   * Returns the fault with the fields that lead it to an untried point, or unchanged if there is none. A plain kill may
-   * move to the occasion that promises most: serving, a start, or an admin action that needs no leader.
+   * Returns the fault with the fields that lead it to an untried point, or unchanged if there is none. A fault that
+   * only kills its target may be moved to the most promising occasion: serving, a start, or an admin action that needs
+   * no leader.
    */
   steer(spec: PointSpec, { adminActions }: Cluster, node = "", tier?: string): PointSpec {
     const variants = [spec];
@@ -123,13 +132,13 @@ export class PointMemory {
     const [best] = variants
       .map((variant) => ({ variant, ...this.awaited(variant, tier) }))
       .filter(({ untried }) => untried.length > 0)
-      .toSorted((one, other) => promiseOf(other) - promiseOf(one));
+      .toSorted((one, other) => scoreOf(other) - scoreOf(one));
     if (best === undefined) return spec;
 
     // If earlier starts have missed the points, the node first stays down, so that it has more to catch up on.
     const { variant, extraMs } = best;
     const absence = variant.starting === true && extraMs > 0 ? { absent_ms: extraMs } : {};
-    // A rare point may come only once, so no call may pass.
+    // A rare point may come only once, so the interceptor must skip no call there.
     return { ...variant, ...absence, skip: 0 };
   }
 }

@@ -1,7 +1,7 @@
 // Waits until one node reaches a crash point, and brings it to the moment of the kill or power cut.
 //
-// The node's interceptor is armed with an order: the point to wait for, and what to do there. Once it reports that it
-// holds such a call, the fault's `how` decides what follows:
+// The node's interceptor, which sees each call that changes a file, is armed with an order: the point to wait for, and
+// what to do there. Once it reports that it holds such a call, the fault's `how` decides what follows:
 //
 //   hang      this call and all later changes of files wait for `heldMs`                       -> crash
 //   hold      only the calls at this point wait for `heldMs`, so other files run ahead         -> crash
@@ -59,7 +59,8 @@ export function occasionOf({ starting, operation }: PointSpec): Occasion {
 /** What the interceptor is to do at the point. */
 function orderOf({ how, skip = 0 }: PointSpec): Pick<InterceptorOrder, "act" | "skip"> {
   if (how === "hold" || how === "release") return { act: "hold", skip };
-  // Before an error too, all changes of files wait, so that the interceptor knows what the failed call leaves out.
+  // A call that is to fail is first held, together with all other changes of files. The interceptor can then tell
+  // exactly which bytes are missing because of the error.
   return { act: isShortWrite(how) ? "hang-write" : "hang", skip };
 }
 
@@ -93,12 +94,15 @@ export class PointWait {
       return point;
     } finally {
       this.#finished.abort();
-      // After an error, the node may live on, and must not wait for ever.
+      // If this method has thrown, the node may still be alive, and its held call must not wait for ever.
       await partOf(this.cluster, "interceptors").release(this.node);
     }
   }
 
-  /** Waits until the node is held at a point, and returns that. It falls back from the best points to any write. */
+  /**
+   * Waits until the node is held at a point, and returns that point, or null. Unless the plan names an exact point, it
+   * waits first for the points that no run has tried, then for the least tried point of this run, and then for any.
+   */
   async #reachPoint(): Promise<Point | null> {
     const { point: pattern, skip = 0, starting: isStart = false } = this.spec;
     const { points } = this.control;
@@ -107,7 +111,7 @@ export class PointWait {
     points.enter(this.node, occasion);
     if (isExactPoint(pattern)) return this.#waitAt(pattern, namedPointTimeoutMs);
 
-    // The points of an admin action are unknown until it has run once.
+    // The points of an admin action are unknown until it has run once, so the first fault lets it run undisturbed.
     if (isNewOccasion) await this.control.withTimeout(namedPointTimeoutMs, () => this.#performAdminAction());
     const anyPoint = pattern ?? "write *";
     const tier = points.tiers[this.node];
@@ -126,7 +130,7 @@ export class PointWait {
       if (isStart) return this.#waitAt(anyPoint, chosenPointTimeoutMs);
     }
 
-    // Next comes the least tried point of this run. Calls that are to be skipped need more time.
+    // Next comes the least tried point of this run. If calls are to be skipped first, the wait is longer.
     const chosen = points.choose(this.spec, tier) ?? anyPoint;
     const reached = await this.#waitAt(chosen, (1 + Math.min(skip, 2)) * chosenPointTimeoutMs);
     if (reached !== null || chosen === anyPoint) return reached;
@@ -187,10 +191,10 @@ export class PointWait {
     const { live_ms: liveMs, power_cut: cutsPower = false } = this.spec;
     const interceptors = partOf(this.cluster, "interceptors");
 
-    // Only a power cut asks for durability, so only then may a failed sync lose data.
+    // A failed sync drops the unsynced data only if a power cut follows. A plain kill must not lose any data.
     this.files = await interceptors.fail(node, error, cutsPower);
     if (liveMs === undefined) {
-      // The next sync would save what the cut is to drop.
+      // A later sync would save the data that the power cut is to drop, so all further syncs are held.
       if (cutsPower) await interceptors.arm(node, { point: "sync *", skip: 0, act: "hold" });
       return true;
     }
@@ -204,7 +208,10 @@ export class PointWait {
     return true;
   }
 
-  /** Holds a call and lets it go on. Threads queue up behind it meanwhile, and then run in an unusual order. */
+  /**
+   * Holds a call, and then lets it go on. Other threads queue up behind the call meanwhile, and then run in an unusual
+   * order. If the requests for the admin action do not queue up at this point, another point is tried.
+   */
   async #holdAndRelease(triesLeft = maxReleases): Promise<Point | null> {
     const { control } = this;
     const { operation, release_ms: releaseMs = defaultReleaseMs } = this.spec;
@@ -223,7 +230,7 @@ export class PointWait {
       return this.#holdAndRelease(triesLeft - 1);
     }
 
-    // The crash must come soon, because later work may repair what that order has left on the disk.
+    // The crash must come soon, because later work may repair what the unusual order has left on the disk.
     await control.withTimeout(releaseMs, () => allAnswered);
     return point;
   }

@@ -4,7 +4,7 @@
 //                                      └───────────── onStatus ──────────────────┘
 //
 // A collector hands over what it has found in one of two ways. It records a runner event, which is stored with the
-// history and which a witness rule can read. Or it returns `Findings`, which go into the `RunRecord`.
+// history, where the judge can read it. Or it returns `Findings`, which go into the `RunRecord`.
 import type { Checker } from "../../../checker/index.js";
 import type { Cluster, GroupLayout, Runtime, StatusSample } from "../../../cluster/index.js";
 import type { History } from "../../../history/index.js";
@@ -41,7 +41,7 @@ export interface CollectorContext {
 
 /** The state of a run after its final reads. */
 export interface EndOfLoad {
-  /** The groups without the nodes that rightly refuse to serve. */
+  /** The groups without the nodes that refuse to serve because a fault has damaged their disks. */
   readonly groups: readonly GroupLayout[];
   /** What the final heal has found. */
   readonly heal: HealReport | null;

@@ -37,11 +37,14 @@ interface LogReader {
   readonly isFull: () => boolean;
   /** Stores a page of decisions in place of those from its first index on. Returns whether to ask for another. */
   readonly take: (page: readonly Decision[]) => boolean;
-  /** The run is over, and the node has given all of its log. */
+  /** Call this when the run is over and the node has given all of its log. The log then counts as complete. */
   readonly finish: () => void;
 }
 
-/** A decision takes about 400 bytes. Beyond this, only the hashes in the statuses compare the replicas. */
+/**
+ * The most decisions that are kept of one log. Each takes about 400 bytes of memory. The rest of a longer log is
+ * compared only by the hashes in the nodes' statuses.
+ */
 const maxDecisions = 200_000;
 
 const isFull = ({ decisions }: Pick<KeptLog, "decisions">): boolean => decisions.length >= maxDecisions;
@@ -50,7 +53,10 @@ const isFull = ({ decisions }: Pick<KeptLog, "decisions">): boolean => decisions
 export class DecisionArchive {
   readonly #logs = new Map<string, KeptLog>();
 
-  /** After a restart the log is read anew, because the node may have lost or changed its end. */
+  /**
+   * Returns the reader of a node's log. `incarnation` identifies the node's current process. If it has changed, the log
+   * is read again from its start, because a restart may have lost or changed the log's end.
+   */
   reader(node: NodeName, group: number, incarnation: unknown): LogReader {
     const empty = (): KeptLog => ({ node, group, decisions: [], from: 0, incarnation, isPartial: true });
     const log = getOrCreate(this.#logs, `${group} ${node}`, empty);
@@ -64,6 +70,7 @@ export class DecisionArchive {
         const last = page.at(-1);
         if (first === undefined || last === undefined || (log.from > 0 && last.index <= log.from)) return false;
 
+        // Drop the kept decisions from the page's first index on, and append the page.
         log.decisions.length = log.decisions.findLastIndex(({ index }) => index < first.index) + 1;
         for (const decision of page) log.decisions.push(decision);
         log.from = last.index;
@@ -92,7 +99,10 @@ export class DecisionArchive {
 const maxPages = 10_000;
 /** During the run, fewer new decisions than this are not worth a request. */
 const minNewDecisions = 25;
-/** A node trims only what a snapshot holds, so there is less hurry while it has none beyond what was read. */
+/**
+ * The same minimum for a node whose latest snapshot ends within what was read already. It is higher because there is no
+ * hurry: a node trims only the decisions that a snapshot holds.
+ */
 const minNewWithoutSnapshot = 250;
 /** During the run, a page with fewer decisions than this is taken to be the current end of the log. */
 const shortPageLength = 250;
@@ -109,7 +119,10 @@ class DecisionFetcher {
     runtime.inside?.onSnapshot?.((node, group) => void this.#read(node, group).catch(() => undefined));
   }
 
-  /** A simulated node announces each snapshot. For a real node, only its status tells when to read. */
+  /**
+   * Starts to read a real node's log if its status shows enough new decisions. A simulated node needs no such polling,
+   * because it announces each snapshot (see the constructor).
+   */
   onStatus({ node, status }: StatusSample): void {
     if (this.runtime.inside !== undefined || status === null || this.#isOver) return;
     this.#incarnations.set(node, status.incarnation);
@@ -130,7 +143,7 @@ class DecisionFetcher {
     this.#reading.set(node, reading);
   }
 
-  /** Fetches the rest of all decided logs. A node that does not answer is reported. */
+  /** Fetches the rest of all decided logs. `note` is told of each node that does not give its log. */
   async finish(groups: readonly GroupLayout[], note: (text: string) => void): Promise<readonly NodeDecisions[]> {
     this.#isOver = true;
     await Promise.all(this.#reading.values());
@@ -150,7 +163,7 @@ class DecisionFetcher {
     return this.#archive.reader(node, group, this.runtime.inside?.incarnationOf(node) ?? this.#incarnations.get(node));
   }
 
-  /** A node gives its decided log in pages; an empty one is the end. */
+  /** Reads a node's decided log page by page, until an empty page shows its end. */
   async #read(node: NodeName, group: number): Promise<LogReader> {
     const reader = this.#reader(node, group);
     for (let page = 0; page < maxPages; page++) {
@@ -159,11 +172,11 @@ class DecisionFetcher {
 
       // A simulated node answers at once and is read without an await, because its next event may trim the log.
       const decisions = answer instanceof Promise ? await answer : answer;
-      // Under load a real log never ends. A later status will continue the read from here.
+      // Under load a real log keeps growing, so the read stops at a short page. A later status continues it.
       const isEnough = answer instanceof Promise && !this.#isOver && decisions.length < shortPageLength;
       if (!reader.take(decisions) || isEnough) return reader;
     }
-    // A truncated log would look like lost writes.
+    // Returning a truncated log would make the later writes look lost, so this is an error.
     throw new Error(`it has more than ${reader.from()} decisions`);
   }
 }

@@ -9,7 +9,7 @@ export function collectPowerCuts({ test, cluster, runtime, recording }: Collecto
   return {
     async afterFinalReads() {
       for (const node of cluster.nodes) {
-        // A disk that does not answer only leaves its cuts without a witness.
+        // An error is ignored. The judge then lacks the evidence for this node, and does not count its cuts as tests.
         const cuts = (await cluster.power?.cuts?.(node).catch(() => undefined)) ?? [];
         if (cuts.length > 0) recording.record({ type: "runner", what: "power-cuts", detail: { node, cuts } });
       }

@@ -35,7 +35,7 @@ export interface ComparisonInput extends Pick<PreparedTest, "plan" | "system"> {
   readonly runtime: Pick<Runtime, "nowMs" | "delay" | "inside">;
   readonly recording: Pick<Recording, "record" | "stop">;
   readonly history: History;
-  /** The groups without the nodes that rightly refuse to serve. */
+  /** The groups without the nodes that refuse to serve because a fault has damaged their disks. */
   readonly groups: readonly GroupLayout[];
   readonly heal: HealReport | null;
 }
@@ -46,7 +46,7 @@ type Replica = Digest & { readonly node: NodeName; readonly group: number };
 interface Round {
   /** Each set has the replicas that must be equal: those of one group and shard, at one position. */
   readonly sets: readonly (readonly Replica[])[];
-  /** Why each other replica is in no set. */
+  /** One sentence for each replica that could not be compared, with the reason. */
   readonly leftOut: readonly string[];
   /** For each node with damaged files: its replica, together with the intact ones that it should equal. */
   readonly setsWithDamaged: readonly (readonly Replica[])[];
@@ -55,6 +55,7 @@ interface Round {
 interface Difference {
   /** Which nodes hold which value under the first key that differs. This also identifies the difference. */
   readonly summary: string;
+  /** The position in the log that the differing digests state, or null if they state none. */
   readonly position: NonNullable<Digest["position"]> | null;
   /** How long the difference must stay to be a violation. */
   readonly mustLastMs: number;
@@ -64,7 +65,7 @@ interface Difference {
 
 /** The time limit of one digest, and of the wait for replicas that lag or do not answer. */
 const patienceMs = 10_000;
-/** A difference at one position must stay this long. */
+/** A difference between digests of the same position is a violation once it has stayed for this long. */
 const confirmMs = 5_000;
 const retryMs = 250;
 
@@ -72,7 +73,8 @@ const retryMs = 250;
 export async function compareReplicas(input: ComparisonInput): Promise<Checker | undefined> {
   const { plan, system, runtime, recording, history, heal } = input;
   const { signal } = recording.stop;
-  // Without recovery, a node may still be cut off or outside of its group, or hold a write that waits for its majority.
+  // Replicas are compared only if the system has recovered. Otherwise a node may still be cut off or outside of its
+  // group, or hold a write that waits for its majority.
   const hasRecovered = heal?.healed === true && heal.stillOn === undefined && !endsUnsettled(history);
   const mustConverge = system.guaranteesRecovery !== false && plan.convergence !== "off";
   if (!hasRecovered || !mustConverge || runtime.inside !== undefined || signal.aborted) return undefined;
@@ -102,7 +104,7 @@ export async function compareReplicas(input: ComparisonInput): Promise<Checker |
 }
 
 function recordComparison(recording: ComparisonInput["recording"], { sets }: Round, doubts: readonly string[]): void {
-  // Digests that are all empty would agree whatever the nodes hold.
+  // Digests that are all empty would agree whatever the nodes hold, so their nodes do not count as compared.
   const compared = sets.filter((set) => keysOf(set).length > 0).flatMap((set) => set.map(({ node }) => node));
   const gaps = compared.length < sets.flat().length ? [...doubts, "the digests are empty"] : doubts;
   if (compared.length === 0 && gaps.length === 0) return;
@@ -111,17 +113,20 @@ function recordComparison(recording: ComparisonInput["recording"], { sets }: Rou
   recording.record({ type: "runner", what: "replicas-compared", detail: { nodes: compared, incomplete } });
 }
 
+/** The checker that reports the lasting differences. Returns undefined if there is nothing to report. */
 function checkerOf(lasting: readonly Difference[], round: Round, history: History): Checker | undefined {
   const violations = lasting.map(({ message }) =>
     systemViolation("replica divergence", "digests", "data", history.endNs, message),
   );
-  // A node may hold corrupt data as long as it serves none, and the final reads have checked that.
+  // A node with damaged files may hold wrong data as long as it serves none, which the final reads have checked. So its
+  // differences are only warnings.
   const warnings = differencesIn(round.setsWithDamaged, 0).map(
     ({ summary }) => `a node runs on damaged files, and its data differs: ${summary}`,
   );
   if (violations.length === 0 && warnings.length === 0) return undefined;
 
-  // Without a position, a replica that a busy machine has slowed down looks like one that differs.
+  // Without a position, a replica that a busy machine has slowed down looks like one that differs. So such a result is
+  // marked as depending on time.
   const timing = lasting.every(({ position }) => position === null) ? ({ isBoundByTime: true } as const) : {};
   return { name: "digests", check: () => ({ ...resultOf("digests", violations), ...timing, warnings }) };
 }
@@ -147,7 +152,8 @@ async function readReplicas({ cluster, system, groups, heal }: ComparisonInput, 
 
   const sets: (readonly Replica[])[] = [];
   for (const ofShard of groupBy(intact, ({ group, shard }) => canonical([group, shard ?? null])).values()) {
-    // Two replicas that both lag may be in the middle of a catch-up, so only the commonest position counts.
+    // Only the replicas at the most common position are compared. Two that lag alike may be in the middle of a
+    // catch-up.
     const byPosition = [...groupBy(ofShard, ({ position }) => position ?? null).values()];
     const [commonest = [], ...others] = byPosition.toSorted((a, b) => b.length - a.length);
     for (const { node, position } of others.flat()) {

@@ -1,5 +1,6 @@
-// Counts the snapshots in the nodes' logs. A run may set a small threshold so that nodes take snapshots often, but only
-// these counts show that they did. The system's description has the patterns of the lines, in `snapshotLines`.
+// Counts the snapshots in the nodes' logs. A run may lower a threshold of the system, such as the number of entries
+// between two snapshots, so that nodes take them often. Only these counts show that they did. The system's description
+// has the patterns of the log lines, in `snapshotLines`.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { logFile } from "../../../cluster/index.js";

@@ -9,7 +9,7 @@ export function collectUsedLinks({ test, cluster, runtime, recording }: Collecto
 
   /** Resolves to undefined if there is nothing to count, or if the counters cannot be read. */
   const readCounters = async () => {
-    // A cluster that carries the messages itself counts them anyway.
+    // If the nodes' messages pass through Minos, as those of Maelstrom programs do, they are counted there already.
     if (cluster.messages !== undefined || cluster.nodes.length < 2) return undefined;
     return cluster.links?.observe().catch(() => undefined);
   };

@@ -14,16 +14,17 @@ import { Sweep } from "./sweep.js";
 
 export interface PacedLoadOptions {
   readonly load: Generator;
-  /** The requests that read all keys now. None if each read changes something, as that of a queue does. */
+  /** The requests that read all keys now. The list is empty if reading changes the state, as a dequeue does. */
   readonly reads: () => readonly ClientRequest[];
   /** The functions that change nothing, if the workload declares them. */
   readonly readFunctions: readonly string[] | undefined;
   readonly serving: Serving;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
+  /** How long the system may take to serve again after a fault. */
   readonly boundMs: number;
   /**
-   * The system has not served within the bound. These servers have yet to answer; if there are none, a write is
-   * missing.
+   * Called if the system has not served within `boundMs`. `pendingServers` have yet to answer. If that list is empty,
+   * all have answered the sweep, and it is the load's own write or read that has not succeeded.
    */
   readonly onStall: (pendingServers: readonly NodeName[]) => void;
 }
@@ -34,19 +35,25 @@ const damagedGraceMs = 2_000;
 
 export class PacedLoad implements Generator {
   #sweep: Sweep | null = null;
-  /** After a restart, the load waits for the reads, because a later put hides a lost one. */
+  /**
+   * Set after a restart, until the sweep is done. The workload waits meanwhile, since a new put would hide a lost one.
+   */
   #isHeld = false;
   /** A fault has asked for no operations until this time. */
   #idleUntilMs = 0;
   /** The time at the last call of `next`, which comes at least every `pollEveryMs` while a thread is free. */
   #nowMs = 0;
-  #isOver = false;
+  /** Set once the final heal has begun. Later restarts cause no sweep. */
+  #areFaultsOver = false;
   /** The nodes that have started since the last wait for service. Each of them must answer all reads of a sweep. */
   readonly #restarted = new Set<NodeName>();
+  /** The nodes whose files a fault has damaged. */
   readonly #damaged = new Set<string>();
   /** For each thread that is making a read of a sweep, the function that takes its outcome. */
   readonly #reading = new Map<number, (update: GeneratorUpdate) => void>();
-  /** The threads that began an operation of the load since the last fault, and what these have achieved. */
+  /**
+   * The threads that began an operation of the workload since the last fault, and whether a write and a read succeeded.
+   */
   #sinceFault = { threads: new Set<number>(), hasWritten: false, hasRead: false };
 
   constructor(private readonly options: PacedLoadOptions) {}
@@ -55,11 +62,11 @@ export class PacedLoad implements Generator {
   see(event: HistoryEvent): void {
     if (event.type === "phase" && event.phase === "heal") {
       this.#sweep = null;
-      this.#isOver = true;
+      this.#areFaultsOver = true;
     }
     if (isDamage(event, "confirmed-on")) for (const node of event.targets) this.#damaged.add(node);
 
-    if (event.type !== "node" || event.what !== "started" || this.#isOver) return;
+    if (event.type !== "node" || event.what !== "started" || this.#areFaultsOver) return;
     this.#restarted.add(event.node as NodeName);
     this.#sweep = new Sweep(this.options.reads(), this.options.serving.servers, []);
     this.#isHeld = true;
@@ -112,7 +119,8 @@ export class PacedLoad implements Generator {
   }
 
   next(context: GeneratorContext): GeneratorStep {
-    // The faults are over and the system has settled, so the rest of the time limit would show nothing.
+    // `keepGoing` turns false once the faults are over and the system has settled. The load ends then, even before its
+    // time limit, because the remaining time would show nothing.
     if (context.keepGoing !== true) return { type: "done" };
     this.#nowMs = context.nowMs;
 

@@ -1,5 +1,6 @@
-// Connects the nemesis and the load of a run with paced faults. The nemesis gets a `Pace`, by which it waits after each
-// fault until the system has served. The load gets the reads that show this (paced-load.ts).
+// Connects the nemesis and the load of a run with paced faults, in which each fault begins as soon as the system serves
+// again. The nemesis gets a `Pace`, by which it waits for that. The load gets a sweep after each fault, which is one
+// read of each key (paced-load.ts).
 import { allowsStaleReads, isCrash } from "../../../checker/index.js";
 import type { ClientRequest, Runtime } from "../../../cluster/index.js";
 import type { Recorder } from "../../../history/index.js";
@@ -18,11 +19,14 @@ interface PacingContext extends WrittenOnceOptions {
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly recorder: Pick<Recorder, "subscribe">;
   readonly recording: Recording;
-  /** A check of the growing history has seen a violation. */
+  /** Whether a check of the growing history has seen a violation. */
   readonly isViolated: () => boolean;
 }
 
-/** Of keys that come and go, only the newest are still written. A sweep reads this many for each key in use. */
+/**
+ * Some workloads keep replacing their keys with new ones. A sweep then reads only the newest keys: this many times as
+ * many as are in use at once.
+ */
 const sweptGenerations = 4;
 
 interface Pacing {
@@ -34,7 +38,10 @@ interface Pacing {
   readonly writtenOnce?: WrittenOnce | undefined;
 }
 
-/** Sets up the pacing, and starts the clients of the keys that are written once. Other schedules keep their load. */
+/**
+ * Sets up the pacing, and starts the clients of the keys that are written only once (../written-once.ts). If the faults
+ * are not paced, the workload's run is returned unchanged.
+ */
 export function pacing(
   test: PreparedTest,
   run: WorkloadRun,
@@ -54,7 +61,7 @@ export function pacing(
   const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
   const reads = (): readonly ClientRequest[] => {
     const keys = workload.createsKeys === true ? run.keys.slice(-sweptGenerations * plan.keys) : run.keys;
-    // A read that changes something, as that of a queue does, must wait for the end of the run.
+    // A read that changes the state, such as a dequeue, is left out. It must wait for the final reads.
     return readsOf(keys, options).filter((request) => workload.reads?.includes(request.function) ?? true);
   };
 
@@ -76,12 +83,12 @@ export function pacing(
   const endsAtViolation = plan.on_violation !== "continue";
   recorder.subscribe((event) => {
     load.see(event);
-    // Nothing restarts a node that has crashed, so all further waits would only run out.
+    // Nothing restarts a node that has crashed, so all further waits would only run out. The run ends at once instead.
     if (endsAtViolation && event.type === "node" && event.what === "exited" && isCrash(event))
       queueMicrotask(() => recording.decide(`${event.node} has ended`));
   });
 
-  // The load goes on for a moment after a violation, and a further fault would blur its cause.
+  // The load goes on for a moment after a violation. No further fault begins then, because it would blur the cause.
   const goesOn = (): boolean => !endsAtViolation || !isViolated();
   const pace: Pace = {
     timeLimitMs: plan.time_limit_ms,
@@ -103,8 +110,8 @@ const freshWithinMs = 1_000;
 const pollEveryMs = 10;
 
 /**
- * Waits while a majority names a leader that does not name itself, and gives up quietly. A system may serve under a
- * new leader before the statuses show it. The next fault would then hit the old one.
+ * Waits while a majority names a leader that does not name itself, for at most `freshWithinMs`. A system may serve
+ * under a new leader before the statuses show it. Without this wait, the next fault would hit the old leader.
  */
 export async function untilLeadersAreFresh(
   { groups, leaderOf, statusOf }: Leaders,

@@ -1,6 +1,6 @@
-// A sweep is one read of each key, made during the load after a paced fault. Any server may answer a read, and the
-// servers share the work. But a node that has just restarted must answer all of them, because it may have lost any key.
-// This class only keeps track of who has answered what. It has no I/O and no clock.
+// A sweep is one read of each key, which the load makes after each fault of a paced run (paced-load.ts). Any server may
+// answer a read, and the servers share the work. But a node that has just restarted must answer all of them, because it
+// may have lost any key. This class only keeps track of who has answered what. It has no I/O and no clock.
 import type { ClientRequest, NodeName } from "../../../cluster/index.js";
 
 /** A server that has refused a read gets the next one after this time. */

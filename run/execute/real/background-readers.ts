@@ -2,8 +2,8 @@
 //
 // A patient reader at each server waits through every fault on the same connection. Ordinary clients time out and
 // reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a pause.
-// Runs with paced faults also have steady readers, which have the ordinary time-out. They keep sending fresh reads to a
-// node while its other clients hang or back off.
+// Runs with paced faults, which begin as soon as the system serves again, also have steady readers. These have the
+// ordinary time-out, and keep sending fresh reads to a node while its other clients hang or back off.
 import { isRefusedCas } from "../../../checker/index.js";
 import type { ClientRequest, Driver, NodeName, Plan } from "../../../cluster/index.js";
 import type { JsonValue, Recorder } from "../../../history/index.js";
@@ -13,22 +13,24 @@ import { servingIn } from "../../prepare/prepare.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../../prepare/test.js";
 
-/** A patient reader usually reads this seldom, so that it adds no noticeable load. */
+/** The usual time between two reads of a patient reader. It is long, so that the reader adds no noticeable load. */
 const slowEveryMs = 500;
-/** Reads are frequent after a node returns, because stale values last only seconds. */
+/**
+ * For `quickForMs` after its node returns, a patient reader reads this often, because stale values last only seconds.
+ */
 const quickEveryMs = 20;
 const quickForMs = 3_000;
 
-/** The steady readers add this share to the rate of the load, but a node gets no more than quick reads. */
+/** The steady readers add this share to the rate of the load, but each node gets at most one read in `quickEveryMs`. */
 const steadyShare = 0.25;
 
-/** The number of steady readers at each server. A client that routes cannot stay at one node, so it has none. */
+/** The number of steady readers at each server. There are none if each client chooses its nodes by itself. */
 const steadyPerNode = (plan: Plan, clientsRoute: boolean): number =>
   timingOf(plan.nemesis) === "paced" && !clientsRoute ? 2 : 0;
 
 /**
- * The number of readers of a test. Scripted, wrapped and simulated runs have none, because more threads would alter
- * them.
+ * The number of background readers of a test. It is 0 for a simulation, for a system that wraps the driver, and for a
+ * workload that follows a script (it has `requirements`), because further threads would alter such runs.
  */
 export function backgroundReaderCount(test: PreparedTest): number {
   const { system, on, workload } = test;
@@ -44,7 +46,7 @@ export function backgroundReaderCount(test: PreparedTest): number {
  */
 function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: number): Generator {
   const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
-  let turn = 0;
+  let readCount = 0;
   return {
     next({ nowMs, freeThreads }) {
       const requests = reads();
@@ -52,9 +54,9 @@ function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: numbe
       const thread = freeThreads.find((free) => dueMsOf(free) <= nowMs);
       if (thread === undefined) return { type: "wait", untilMs: Math.min(...freeThreads.map(dueMsOf)) };
 
-      const read = requests[turn % requests.length];
+      const read = requests[readCount % requests.length];
       if (read === undefined) return { type: "wait", untilMs: nowMs + slowEveryMs };
-      turn += 1;
+      readCount += 1;
       return { type: "operation", operation: { ...read, thread, intendedMs: nowMs, phase: "load" } };
     },
     update({ nowMs, operation: { thread, intendedMs } }) {
@@ -72,7 +74,10 @@ interface SteadyPace {
   readonly hangingMs: number;
 }
 
-/** The endless reads of the steady readers. Those of a node that hangs time out in turn, so one is always recent. */
+/**
+ * The endless reads of the steady readers. If a node hangs, its readers send their reads `hangingMs` apart, so that one
+ * of the open reads is always recent.
+ */
 function steadyReads(
   nextRead: () => ClientRequest | undefined,
   nodeCount: number,
@@ -83,7 +88,7 @@ function steadyReads(
   const dueMs = (thread: number): number => {
     const { open = 0, sentMs = 0, thread: lastThread } = states[thread % nodeCount] ?? {};
     if (open > 0) return sentMs + hangingMs;
-    // The readers take turns, so that each has a connection when a fault begins.
+    // The readers of a node alternate, so that each of them has an open connection when a fault begins.
     return thread === lastThread ? Infinity : sentMs + everyMs;
   };
   return {
@@ -122,6 +127,7 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
   const longestFaultMs = Math.max(0, ...plan.nemesis.faults.map((fault) => fault.for_ms));
   const steadyCount = steadyPerNode(plan, clientsRoute);
 
+  /** A loop with `perNode` threads for each node. `first` is the number of reader threads that come before them. */
   const loopOf = (first: number, perNode: number, operationTimeoutMs: number): RunLoop => {
     const among = { firstThread: concurrency + first, threads: concurrency + (1 + steadyCount) * nodes.length };
     const size = { concurrency: perNode * nodes.length, among };

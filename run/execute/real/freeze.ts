@@ -12,7 +12,9 @@ import { ClusterError, isFaultTarget, type Cluster, type NodeName, type StatusSa
 import type { FrozenNode, FrozenReport } from "../../frozen-report.js";
 import { writeJson } from "../../stored-runs/results-folder.js";
 
-/** Prefix of stderr lines about frozen nodes. A campaign forwards these lines at once. */
+/**
+ * The prefix of the notes about frozen nodes. A campaign, which hides other notes of its runs, prints these at once.
+ */
 export const frozenNote = "frozen: ";
 
 export interface FreezeOptions {
@@ -28,9 +30,13 @@ export interface FreezeOptions {
   note(text: string): void;
 }
 
+/** The longest wait for a node to be seen paused. */
 const confirmWithinMs = 5_000;
+/** The time between two looks at a node during that wait. */
 const confirmPollMs = 2;
+/** How often a delay of the nemesis checks whether the freeze is over. */
 const thawPollMs = 50;
+/** How often the user is reminded that the nodes are still frozen. */
 const remindEveryMs = 60_000;
 
 /** The methods of a cluster's parts that change nothing. */
@@ -38,6 +44,7 @@ const readOnlyMethods = /^(observe|attempt|probe|listen)/;
 
 export class Freeze {
   #frozen = false;
+  /** When the current freeze began, by `performance.now()`. */
   #frozenAtMs = 0;
   /** The time that has passed in finished freezes, which `nowMs` leaves out. */
   #heldMs = 0;
@@ -98,7 +105,7 @@ export class Freeze {
     this.#frozenAtMs = detectedMs;
     this.#frozen = !signal.aborted;
 
-    // Halt all nodes first, so that none keeps running during another's slow pause.
+    // A pause through a container engine is slow. So all nodes are first halted directly, where that is possible.
     const halted = await Promise.all(cluster.nodes.map((node) => this.#halt(node, detectedMs)));
     const paused = await Promise.all(
       cluster.nodes.map((node, index) => this.#pause(node, detectedMs, halted[index] ?? null)),
@@ -146,7 +153,10 @@ export class Freeze {
     writeJson(join(this.options.directory, "frozen", "frozen.json"), report);
   }
 
-  /** Halts a node's processes and returns the delay; null if this failed or is not needed. */
+  /**
+   * Stops a node's processes at once, if the cluster can do that. Returns how long after the detection of the violation
+   * that happened, or null if it did not.
+   */
   async #halt(name: NodeName, detectedMs: number): Promise<number | null> {
     const halted = await this.options.cluster.processes.suspendNow?.(name).catch(() => false);
     return halted === true ? sinceMs(detectedMs) : null;
@@ -198,6 +208,7 @@ export class Freeze {
     return { ...frozen, attach, data: problem === null ? join("frozen", node, "data") : null, problem };
   }
 
+  /** Keeps the nodes frozen for this long, or until Ctrl-C. Returns why the wait has ended. */
   async #wait(ms: number): Promise<FrozenReport["released"]> {
     const { note, signal } = this.options;
     if (ms === 0) return "nobody waits";
@@ -209,7 +220,7 @@ export class Freeze {
     return signal.aborted ? "asked to" : "the time was over";
   }
 
-  /** Resumes all paused nodes, including those that a fault paused: all faults are over. */
+  /** Resumes all paused nodes. That includes nodes that a fault has paused, because the freeze has ended all faults. */
   async #resume(nodes: readonly FrozenNode[]): Promise<void> {
     const { cluster, note } = this.options;
     const resume = ({ node }: FrozenNode) =>

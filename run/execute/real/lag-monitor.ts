@@ -1,9 +1,9 @@
-// Measures the lag of the event loop. A stalled runner makes operations look longer, which weakens
-// the verdict.
+// Measures the lag of the event loop. If Minos itself stalls, operations look longer than they were. More of them then
+// seem to overlap, so the checker must accept more orders, and may miss a bug.
 //
-// A timer measures the worst delay. Timers are too coarse for percentiles, so another thread sends
-// 20 messages ("rings") per second. A ring waits for its handler as long as a client's answer
-// waits for its timestamp, including the wait for a processor.
+// A timer measures the worst delay. Timers are too coarse for percentiles, so another thread sends 20 messages a
+// second, which are called rings here. A ring waits for its handler just as long as a server's answer waits until Minos
+// stamps it with the time, including any wait for a processor.
 import { createHistogram, performance } from "node:perf_hooks";
 import { Worker } from "node:worker_threads";
 import { scriptText } from "../../../common/index.js";
@@ -34,7 +34,7 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
   const probe = new Worker(probeScript, { eval: true, workerData: ringEveryMs, stdout: true, stderr: true });
   probe.unref();
   probe.on("message", (rangAt: bigint) => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt))));
-  // Fall back to the timer's delays, which can only overstate the lag.
+  // If the thread fails, `p99Ms` falls back to the timer's delays, which can only overstate the lag.
   probe.on("error", () => rings.reset());
 
   return {
@@ -58,7 +58,7 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
   };
 }
 
-/** A histogram accepts only integers of at least 1. */
+/** Converts a delay for a histogram, which accepts only integers of at least 1. */
 const asNanoseconds = (ms: number): number => Math.max(1, Math.round(ms * 1e6));
 
 /** Shorter lags of the event loop are not recorded. */

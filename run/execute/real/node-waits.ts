@@ -15,7 +15,7 @@ interface Times {
 export type NodeTimes = ReadonlyMap<string, Times>;
 
 const everyMs = 1_000;
-/** Each thread costs one small read. */
+/** Only this many threads of a node are looked at, because each costs the read of a file. */
 const maxThreads = 256;
 
 /** Reads the kernel's counters (Documentation/scheduler/sched-stats.rst). Empty where there are none. */
@@ -30,15 +30,16 @@ export function readTimes(pids: readonly number[]): NodeTimes {
       times.set(thread, { ranMs: ranNs / 1e6, waitedMs: waitedNs / 1e6 });
   }
 
-  // Newer kernels do not count the time that a quota holds a thread back as its wait.
+  // Newer kernels do not count the time that a CPU quota holds a thread back as waiting, so it gets an entry of its
+  // own.
   const quota = pids[0] === undefined ? null : readThrottling(pids[0]);
   if (quota !== null) times.set(`quota of ${pids[0]}`, { ranMs: 0, waitedMs: quota.ms });
   return times;
 }
 
 /**
- * How long a node starved between two readings; null if it did not. Nodes that spin also wait for
- * each other, but each of them still runs. That is their own fault, so it does not count.
+ * How long a node starved between two readings, or null if it did not. It must have waited far longer than it ran.
+ * Nodes that keep all processors busy make each other wait too, but they still run, so that does not count.
  */
 export function starvedBetween(before: NodeTimes, after: NodeTimes): Times | null {
   let ranMs = 0;
@@ -60,7 +61,7 @@ export function recordWaits(
   record: (record: OtherRecord) => void,
 ): () => void {
   const latest = new Map<NodeName, NodeTimes>();
-  let turn = 0;
+  let pollCount = 0;
   let isOver = false;
 
   const poll = async (node: NodeName): Promise<void> => {
@@ -74,8 +75,8 @@ export function recordWaits(
   };
 
   const timer = setInterval(() => {
-    const node = nodes[turn % nodes.length];
-    turn += 1;
+    const node = nodes[pollCount % nodes.length];
+    pollCount += 1;
     if (node !== undefined) void poll(node);
   }, everyMs / nodes.length);
   return () => {

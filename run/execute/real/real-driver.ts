@@ -16,7 +16,10 @@ export interface RealDriver extends Driver {
   close(): void;
 }
 
-/** Clients that answer at once would never let a timer fire. So the event loop turns after this many answers. */
+/**
+ * Clients that answer at once would never let a timer fire. So after this many answers, the next ones are put off until
+ * the event loop has handled its timers and sockets.
+ */
 const maxAnswersInRow = 256;
 
 /** Creates a driver with one client per thread. Clients connect on demand. */
@@ -25,12 +28,15 @@ export function createRealDriver(
   now: () => TimeNs,
 ): RealDriver {
   const clients = new Map<number, Promise<Client>>();
-  /** The threads whose clients are behind a relay. A thread gets a new client whenever that changes. */
+  /**
+   * The threads whose clients connect through a relay, which is a proxy that can break their connections. A thread gets
+   * a new client whenever it enters or leaves this set.
+   */
   const behindRelay = new Set<number>();
   const timers = new Set<NodeJS.Timeout>();
   /** The last operation of each thread. */
   const invocations = new Map<number, OpenInvocation>();
-  /** Ends of operations that wait for the next turn of the event loop. */
+  /** The calls of `done` that are put off until the next iteration of the event loop. */
   let deferredEnds: (() => void)[] = [];
   let answersInRow = 0;
 
@@ -84,7 +90,7 @@ export function createRealDriver(
   return {
     now,
     at(time, callback) {
-      // A timer drops the fraction of its delay, and would fire too early.
+      // `setTimeout` drops the fraction of its delay and would fire too early, so the delay is rounded up.
       const delayMs = Math.max(0, Math.ceil((time - now()) / 1e6));
       const timer = setTimeout(() => {
         timers.delete(timer);
@@ -96,7 +102,7 @@ export function createRealDriver(
         timers.delete(timer);
       };
     },
-    // Microtasks run before any answer can arrive.
+    // A microtask runs before any answer can arrive from a socket.
     soon: (callback) => queueMicrotask(callback),
     invoke,
     retire,

@@ -18,7 +18,9 @@ export interface RunAddresses {
   readonly client: Readonly<Record<string, Address>>;
 }
 
-/** How often each node is asked for its status, unless the system says otherwise. An election makes it urgent. */
+/**
+ * How often each node is asked for its status, unless the system says otherwise. `urgent` applies during an election.
+ */
 const statusEveryMs = { normal: 250, urgent: 100 };
 /** Nodes are asked at least this often, because `ClusterView` ignores a status after a second. */
 const longestStatusEveryMs = 500;

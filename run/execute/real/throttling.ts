@@ -34,7 +34,10 @@ export function statFiles(cgroupText: string): readonly string[] {
   ];
 }
 
-/** In a container, the path may be the host's. The mounted root is then the container's group, so it is tried too. */
+/**
+ * The `cpu.stat` files of the cgroup `path`. Inside a container, the path may be the one that the host uses, while the
+ * container's own cgroup is mounted at `root`. So the file in `root` is tried too.
+ */
 function statFilesBelow(root: string, path: string | undefined): readonly string[] {
   if (path === undefined) return [];
   return path === "/" ? [`${root}/cpu.stat`] : [`${root}${path}/cpu.stat`, `${root}/cpu.stat`];

@@ -1,6 +1,6 @@
 // When a failed file call counts as a test of the system's error handling.
 //
-// A fault at a crash point can make a write, a rename or a sync fail. A system with a bug ignores the error and
+// A `crash-point` fault can make a write, a rename or a sync fail. A system with a bug ignores the error and
 // acknowledges the write anyway. To show that, the error must have kept bytes from a file, the node must live on for
 // a while (the fault's `live_ms`) before it is killed, and the other replicas must not hide the loss.
 import type { FaultSpan } from "../../../checker/index.js";

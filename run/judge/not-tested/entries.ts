@@ -1,8 +1,9 @@
 // Everything that a run can list as not tested. Each entry is one kind of bug that a valid verdict says nothing about.
 //
 // There are three tables: the entries that a fault can test, those that no fault can test, and those that depend on
-// what the nodes report. A row of the first table also names the rules that a fault must pass to be its witness, beyond
-// those that all faults must pass (witness.ts). The ids are stored in verdicts, so do not rename them.
+// what the nodes report. A witness of an entry is a fault of the run that would have exposed such a bug. A row of the
+// first table names the rules that a fault must pass to be its witness, beyond those that all faults must pass
+// (witness.ts). The ids are stored in verdicts, so do not rename them.
 import type { NotTested } from "../../../checker/index.js";
 import type { TestedByFault } from "../../../nemesis/index.js";
 import type { WrittenOnceCoverage } from "../../run-record.js";
@@ -32,7 +33,7 @@ import type { RunFacts } from "./run-facts.js";
 export interface Entry {
   /** A few words for the terminal. An entry without a topic appears only in the verdict and the report. */
   readonly topic?: string;
-  /** A more basic entry. The terminal shows this entry only once that one has a witness. */
+  /** The id of a more basic entry. The terminal shows this entry only if the more basic one has a witness. */
   readonly after?: TestedByFault;
   /** Says what was not tested, and what it would take. */
   readonly message: string;
@@ -53,7 +54,7 @@ export interface FaultEntry extends Entry {
   readonly isShownForPrograms?: true;
 }
 
-/** The fault can have lost any write, however old. */
+/** The rule for a fault that can lose any write, however old. */
 const lossOfAnyWrite: LossRule = {};
 
 /** Each kind of fault names in its `tests` the entries of which it can be a witness. */

@@ -1,5 +1,6 @@
-// The short witness rules. Each asks whether a node has met a fault in the way that one entry of entries.ts needs.
-// The longer rules are in power-cuts.ts and call-errors.ts.
+// The short rules that decide whether a fault is a witness: whether it would have exposed some kind of bug
+// (witness.ts). Each rule asks whether a node has met the fault in the way that one entry of entries.ts needs. The
+// longer rules are in power-cuts.ts and call-errors.ts.
 import { testedNothing, type Candidate, type Rejection } from "./rule.js";
 import { serviceOf, type WitnessInput } from "./run-facts.js";
 
@@ -13,7 +14,8 @@ export function whyReplicasHideLoss({ node, facts }: Candidate, losers: readonly
 
   const members = groups.find((group) => includesNode(group.members))?.members ?? [];
   const ofSameService = members.filter((member) => serviceOf(system, member) === serviceOf(system, node));
-  // The nodes in `routesTo` run one program, even if they are started differently or get no faults.
+  // `routesTo` lists the nodes among which the clients choose. They are replicas of each other, even if they belong to
+  // different services or get no faults.
   const { routesTo = [] } = system;
   const ofSameProgram = groups.length === 1 && includesNode(routesTo) ? routesTo : [];
   const replicas = [...new Set([...ofSameService, ...ofSameProgram])];

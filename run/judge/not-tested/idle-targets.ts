@@ -1,5 +1,6 @@
-// The rule that every witness must pass: the fault has hit something that did work. A cut of a link without traffic,
-// a power cut of an empty disk, and a kill of a container that nobody talks to all succeed, and test nothing.
+// The rule that every fault must pass to count as a test (witness.ts): it has hit something that did work. A cut of a
+// link without traffic, a power cut of an empty disk, and a kill of a container that nobody talks to all succeed, and
+// test nothing.
 import { runnerEvents } from "../../../history/index.js";
 import { diskActivityOf } from "./power-cuts.js";
 import { testedNothing, type Candidate, type Rejection } from "./rule.js";
@@ -25,7 +26,8 @@ export function whyIdle(candidate: Candidate): Rejection | null {
 }
 
 function whyLinksIdle({ node, facts }: Candidate, links: readonly string[]): Rejection | null {
-  // Some of Maelstrom's workloads need no messages. A partition then shows just that, so the run is not unknown.
+  // Some of Maelstrom's workloads need no messages between nodes. A partition then rightly changes nothing. So the
+  // fault is rejected without `testedNothing`, which would make the run unknown.
   const messagesSent = runnerEvents(facts.input.history.others, "message-counts").at(-1)?.detail.sent;
   if (messagesSent === 0) return { why: "the nodes sent each other nothing" };
 
@@ -47,7 +49,8 @@ function whyNodeIdle({ fault, node, facts }: Candidate): Rejection | null {
   const { hitNs, healNs } = facts.timesOf(fault);
   if (nodesOf(fault).length === 1 && facts.operations.hasUnsuccessful(hitNs, healNs)) return null;
 
-  // Nothing counts the requests that a node gets from clients that route, or from a server that is no node.
+  // The node may have worked unseen: nothing counts the requests that it gets from clients that choose their nodes, or
+  // from a server that is no node of the cluster, such as a load balancer.
   const nodes = groups.flatMap(({ members }) => members);
   const { servers = nodes, clientsRoute = false } = system;
   const mayGetUncountedRequests = servers.some(

@@ -2,7 +2,8 @@
 //
 // A valid verdict is easily read as "the system is correct". So each verdict says which kinds of bugs the run could not
 // have found. Every entry of entries.ts starts on that list. An entry that faults can test leaves it only if each
-// service of the system has a witness for it, as witness.ts defines one.
+// service of the system has a witness for it: a fault that would have exposed such a bug (witness.ts). A service is a
+// set of nodes that run the same program, and most systems have only one.
 import { allowsStaleReads, unknownReason, unmetAssertions, withCommonestError } from "../../../checker/index.js";
 import type { FaultSpan, NotTested, UnknownReason, Witness } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
@@ -47,6 +48,7 @@ type BlindSpots = Readonly<Record<string, string>>;
 
 const idsOfFaultEntries = Object.keys(entriesOfFaults) as readonly TestedByFault[];
 
+/** Makes both lists for a run. */
 export function testedIn(input: ListInput): TestedLists {
   const facts = new RunFacts(input);
   const blindSpots = blindSpotsOf(input);
@@ -73,6 +75,7 @@ export function testedIn(input: ListInput): TestedLists {
   return { tested, notTested, unknown: whyNothingTested(facts) };
 }
 
+/** What no checker of registers can see under a consistency model that allows stale reads. */
 const blindSpotsOfWeakModels: BlindSpots = {
   "stale-reads": "The consistency model ignores real time, so a stale read may be no violation.",
   "lost-writes": "A write that was lost and then overwritten looks like a stale read, which the model may allow.",
@@ -98,6 +101,7 @@ interface Search {
   readonly remaining: NotTested | null;
 }
 
+/** Looks for one witness of this entry in each service, and says what remains untested. */
 function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSpots): Search {
   const { system, faults } = facts.input;
   const entry = entriesOfFaults[id];
@@ -182,20 +186,23 @@ const describeOperation = ({ function: name, callNs }: Operation): string =>
 function notTestedByClients({ system, faults, mayMissNodes, isOpaque }: ListInput): readonly NotTested[] {
   if (mayMissNodes !== true || isOpaque === true) return [];
 
-  // Only a client command opens its connections itself, so only then is the doubt worth a place in the terminal.
+  // The doubt is shown in the terminal only if the client is a user's command, which opens its connections by itself.
   const isShown = system.clientCommand !== undefined && faults.length > 0;
   const topic = isShown ? "whether the clients reach these nodes" : undefined;
   return [{ ...entriesOfStatuses.otherCopy, topic }];
 }
 
-/** Takes the topic, which the terminal would show, from each entry that no fault of the run was meant to test. */
+/** Hides from the terminal each entry that no fault of the run was meant to test, by removing its topic. */
 function withOnlyAskedTopics(entries: readonly NotTested[], faults: readonly FaultSpan[]): NotTested[] {
   const alwaysShown = idsOfFaultEntries.filter((id) => entriesOfFaults[id].isShownForPrograms === true);
   const shownIds = new Set<string>([...alwaysShown, ...faults.flatMap(entryIdsOf)]);
   return entries.map((entry) => (shownIds.has(entry.id) ? entry : { ...entry, topic: undefined }));
 }
 
-/** An entry that stays on the list makes no run unknown. A run is unknown if none of its faults has tested anything. */
+/**
+ * Returns the reason why the run is unknown, if none of its faults has tested anything. Otherwise the list is empty,
+ * however many entries remain untested.
+ */
 function whyNothingTested(facts: RunFacts): readonly UnknownReason[] {
   const { history, faults } = facts.input;
   const waitedMs = runnerEvents(history.others, "no-write").at(-1)?.detail.waited_ms;

@@ -1,5 +1,5 @@
 // Searches a history for the acknowledged writes before a fault, and for the reads after it. A history may have
-// millions of operations, so the searches go by its columns, and make an object only for an operation that they need.
+// millions of operations, so the searches read single fields by index, and make an object only where they need one.
 import { canonical, isRefusedCas, isTransaction, keysRead, keysWritten } from "../../../checker/index.js";
 import { some, type History, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
 import { keysChanged, type Functions } from "../../../workloads/index.js";
@@ -65,7 +65,7 @@ export class Operations {
     const { history } = this;
     const lastWriteOf = this.#lastWritesByKey(writtenSinceNs, healNs);
     const endOfShortSearch = history.calledBy(healNs) + shortSearchLength;
-    // Keys and values are canonical JSON in these two.
+    // In the next two collections, keys and values are held as canonical JSON.
     const ruledOutKeys = new Set<string>();
     const overwritesByKey = new Map<string, Set<string>>();
     let nextUnscanned = history.calledBy(faultBeganNs);
@@ -127,7 +127,7 @@ export class Operations {
     for (let index = history.calledBy(fromNs); index < endIndex; index++) {
       const operation = history.at(index);
       if (operation === undefined || operation.function === "cas") continue;
-      // A client may answer a buffered function without asking a node.
+      // A client may answer a buffered function without asking a node, so such an answer shows nothing.
       if (workload.signatures?.get(operation.function)?.buffered === true) continue;
 
       const isAnswered = operation.outcome === "ok" && history.completedNs(index) < untilNs;
@@ -201,8 +201,8 @@ export class Operations {
   }
 
   /**
-   * The keys whose state the operation's answer shows. A cas that succeeds shows the value that it found. In a workload
-   * without reads, each write shows the state, as a newly generated id does.
+   * The keys whose state the operation's answer shows. A cas that has swapped shows the value that it found. In a
+   * workload without reads, each write shows the state, as a newly generated id does.
    */
   #keysShown(operation: Operation): readonly JsonValue[] {
     if (isTransaction(operation)) return keysRead(operation);

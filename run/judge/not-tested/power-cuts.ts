@@ -10,7 +10,8 @@
 //                     │◄──── at most 5 s ───►cut                  heal
 //                                                                   │◄─ nothing replaces k=1 ─►│
 //
-// A confirmed cut is a witness of "missing-fsyncs" for the service of a node if all of the following hold.
+// A confirmed cut counts as a test of "missing-fsyncs" (it is a witness, see witness.ts) for the service of a node if
+// all of the following hold.
 //
 // 1. The workload would notice a lost write. It does not if it lists "lost-writes" or "missing-fsyncs" as not tested,
 //    or if it has puts and its consistency model allows stale reads. (`blindSpotsOf` in list.ts)
@@ -42,7 +43,7 @@ import { whyReplicasHideLoss } from "./fault-rules.js";
 import type { Candidate, LossRule, Rejection } from "./rule.js";
 import { isDuring } from "./run-facts.js";
 
-/** Linux may write older data to the disk by itself, because ext4 commits its journal this often. */
+/** An older write does not count as unsynced. Linux may have saved it, since ext4 commits its journal this often. */
 const maxUnsyncedNs = 5e9;
 
 /** Conditions 2 to 4. */
@@ -79,7 +80,9 @@ function unsyncedSinceNs(candidate: Candidate): TimeNs {
   return Math.max(readyNs, oldestUnsyncedNs, faultBeganNs);
 }
 
-/** A missing fsync of a folder needs all that one of a file needs, and a file that was created or renamed. */
+/**
+ * A cut tests for a missing fsync of a folder if it tests for one of a file, and the node created or renamed a file.
+ */
 export function whyUnsyncedNamesNotTested(candidate: Candidate): Rejection | null {
   const hadNewNames = diskActivityOf(candidate)?.hadNewNames === true;
   if (!hadNewNames) return { why: `${candidate.node} made no new name in the time before the cut` };

@@ -1,4 +1,5 @@
-// The form of a witness rule. witness.ts explains what a witness is, and entries.ts names the rules of each entry.
+// The types of the rules that decide whether a fault is a witness, which means that it would have exposed a certain
+// kind of bug (witness.ts). Each such kind is an entry in entries.ts, which also names its rules.
 import type { FaultSpan } from "../../../checker/index.js";
 import type { TimeNs } from "../../../history/index.js";
 import type { RunFacts } from "./run-facts.js";

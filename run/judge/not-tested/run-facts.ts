@@ -1,5 +1,5 @@
-// Answers the questions that the witness rules ask about a finished run, such as "when did this fault hit?" or "did
-// this node exit during it?". Nothing here decides what a run has tested: witness.ts and the rules in entries.ts do.
+// Answers questions about a finished run, such as "when did this fault hit?" or "did this node exit during it?". They
+// are asked by the rules that decide what the faults of a run have tested (witness.ts and entries.ts).
 import { getOrCreate, type FaultSpan } from "../../../checker/index.js";
 import type { GroupLayout, StatusSample, System } from "../../../cluster/index.js";
 import { runnerEvents, type FaultEvidence, type History, type TimeNs } from "../../../history/index.js";
@@ -7,7 +7,7 @@ import { faultOfKind, type BuiltInFault } from "../../../nemesis/index.js";
 import type { Functions } from "../../../workloads/index.js";
 import { Operations } from "./operations.js";
 
-/** The parts of a test and of its record in which a witness is sought. */
+/** The parts of a test and of its record that show what its faults have tested. */
 export interface WitnessInput {
   readonly history: History;
   readonly system: Pick<System, "services" | "servers" | "routesTo" | "clientsRoute" | "groupOfKey">;

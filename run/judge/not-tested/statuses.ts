@@ -1,5 +1,5 @@
-// What a run has not tested, as far as the nodes' statuses and logs tell. These entries need no fault and no witness:
-// either an election or a snapshot was seen during the load, or it was not.
+// What a run has not tested, as far as the nodes' statuses and logs tell. These entries (entries.ts) do not depend on
+// any particular fault: either an election or a snapshot was seen during the load, or it was not.
 import type { NotTested } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
 import { runnerEvents, type History } from "../../../history/index.js";
@@ -79,7 +79,7 @@ function notTestedByComparison(history: History, { nodesWithLogHash }: StatusSum
   return comparison !== undefined || nodesWithLogHash.size > 1 ? [] : [entries.uncompared];
 }
 
-/** A status never shows whether a snapshot was sent to another node. */
+/** What the statuses leave untested of snapshots. They never show whether a snapshot was sent to another node. */
 function snapshotGapsInStatuses({ hasNewSnapshot, hasSnapshotIndex }: StatusSummary): readonly NotTested[] {
   if (hasNewSnapshot) return [entries.maybeNoTransfer];
   return [hasSnapshotIndex ? entries.noSnapshot : entries.maybeNoSnapshot, entries.maybeNoTransfer];

@@ -28,12 +28,12 @@ export const optionGroups = [
 
 export interface OptionRow {
   readonly type: OptionType<number | string>;
-  /** Absent: the option is optional, or follows from other options. */
+  /** An option without a default is optional, or its value follows from other options. */
   readonly default?: number | string;
   readonly group: (typeof optionGroups)[number];
   /** `--help` prints it up to the first semicolon, and `--help-all` all of it. */
   readonly help: string;
-  /** Default: the field's name without its unit, with dashes. */
+  /** The flag of the command line. Default: the field's name without its unit, with dashes. */
   readonly flag?: string;
   /**
    * How the value gets into the plan. Absent: it is copied as the user gave it, unless it is the default.
@@ -43,8 +43,8 @@ export interface OptionRow {
    */
   readonly inPlan?: "always" | "sometimes" | "elsewhere";
   /**
-   * Whether its value makes Minos run code. A stored plan that has it then needs `--allow-code`.
-   * For the options that choose the system, its source answers this (plan/sources/).
+   * Whether the option's value makes Minos run code: always, or only if it is a path. A stored plan with such a value
+   * needs `--allow-code`. For the options that choose the system, plan/sources/ decides this instead.
    */
   readonly namesCode?: "always" | "if-path";
 }
@@ -54,7 +54,10 @@ const namePattern = /^[a-z][a-z0-9-]{0,63}$/;
 const pathPattern = /^[^\0]{1,4096}$/;
 const nameList = text("names", /^[\w.-]{1,63}(?:,[\w.-]{1,63}){0,63}$/, "names with commas between them");
 
-/** The key is the field of a plan, and carries the unit. A stored command lists its flags in this order. */
+/**
+ * The key of each row is the option's field in a plan, which includes its unit. The commands that Minos prints list
+ * their flags in the order of the rows.
+ */
 // prettier-ignore
 export const optionTable = {
   name: {
@@ -114,7 +117,8 @@ export const optionTable = {
   },
   settings: {
     type: text("name=value", /^(?:(?:[\w-]+=[\w.+:/@-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/, "NAME=VALUE, or several with commas between them; a value has only letters, digits and _.+:/@-, so pass any other in the environment",
-      // A refused value may be a secret, and may hold commas.
+      // The message about a refused value must not show it, because it may be a secret. It may also hold commas, so all
+      // that follows the first "=" is hidden.
       (quoted) => quoted.replace(/=.+(?=")/, "=…")),
     group: "System", flag: "set",
     help: "a setting of the system, or a compose variable; for a program, a setting of its network; repeat the option or use commas for several",
@@ -146,7 +150,7 @@ export const optionTable = {
     help: 'a preset, or kinds of faults; for example "none" or "kill,partition" (docs/faults.md); for a single node that elects itself leader, the default is "kill"',
   },
   nodes: {
-    // Readers of a stored plan loop over its nodes.
+    // A stored plan has an upper limit too, because the code that reads it loops over its nodes.
     type: wholeUpTo(1, 30, 1000), default: 6, group: "System", inPlan: "always",
     help: "the number of nodes",
   },

@@ -8,11 +8,14 @@ export interface OptionType<Given, Stored = Given> {
   readonly placeholder: string;
   /** The limits, for people. */
   readonly allowed: string;
-  /** What the flag means without a value. Default: it needs one. */
+  /** What the flag means without a value. If this is absent, the flag needs a value. */
   readonly bare?: Given;
   /** Checks a value that a user gives. */
   readonly schema: v.GenericSchema<Given>;
-  /** Checks the field of a stored plan. It has no upper limits, because a hunt draws values that no flag accepts. */
+  /**
+   * Checks the field of a stored plan. It usually has wider limits than `schema`, because Minos itself draws plans with
+   * values that no flag accepts.
+   */
   readonly stored: v.GenericSchema<Stored>;
   /** Turns a flag's text, or what a file holds, into a value. It leaves mistakes to the schema. */
   readonly read: (input: unknown) => unknown;
@@ -66,7 +69,7 @@ export const wholeUpTo = (min: number, max: number, maxStored: number): NumberTy
   stored: v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(maxStored)),
 });
 
-/** Also accepts a number for each node, such as `3n`. A plan holds the product. */
+/** Also accepts a number for each node, such as `3n`. A stored plan holds the resulting total. */
 export function orPerNode(type: NumberType): NumberType<number | string, number> {
   const perNode = v.pipe(v.string(), v.regex(/^[1-9]\d{0,3}n$/, isNot("a whole number")));
   return { ...type, schema: v.union([type.schema, perNode], isNot("a whole number")), format: String };
@@ -81,7 +84,7 @@ export const orMax = (type: NumberType): NumberType<number | "max"> => ({
   format: String,
 });
 
-/** The name of a field carries its unit, so a bare number in a file means milliseconds. */
+/** A duration such as "60s". A bare number in a file means milliseconds, because the field's name ends in `_ms`. */
 export const duration = (minMs: number, maxMs: number): NumberType => ({
   ...between(minMs, maxMs, v.number(isNot('a duration such as "60s", "500ms" or "2m"')), " ms"),
   placeholder: "duration",
