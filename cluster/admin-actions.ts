@@ -53,12 +53,14 @@ export interface AdminActionSite {
   readonly untilLeads: (candidates: readonly NodeName[]) => Promise<{ readonly leader: NodeName }>;
 }
 
-/** Whether an admin action needs a leader, by the value of its `on`. */
+/** Maps each value of `AdminAction.on` to whether only the leader can perform such an action. */
 export const needsLeader = { leader: true, any: false } as const;
 
 type ReachableCluster = Pick<Cluster, "nodes" | "clientAddress" | "adminAddress" | "status" | "clients">;
 
+/** The time between two requests for a status while Minos waits for a new leader. */
 const pollMs = 50;
+/** The time limit of one such request. */
 const statusLimitMs = 1_000;
 
 /** The system's admin actions, by name, without those that no node of this cluster could perform. */
@@ -85,12 +87,13 @@ export function adminActionsOf(
         if (action === undefined) throw new Error(`${system.name} has no admin action "${name}"`);
         limited.throwIfAborted();
 
-        // If the node no longer leads, the true leader would confirm a transfer that never happened.
+        // A transfer is confirmed when another node leads. That is true from the start if this node has already lost
+        // its leadership, so Minos refuses to begin then.
         const isTransfer = action.needsPeers === true && needsLeader[action.on];
         if (isTransfer && !(await leadsGroupOf(cluster, node, node, limited))) throw new Error(`${node} does not lead`);
 
         const evidence = await unlessAborted(limited, action.perform(siteOf(cluster, node, limited)));
-        // A description in JavaScript may have forgotten its confirmation.
+        // No compiler checks a description in JavaScript, so its `perform` may return nothing. That confirms nothing.
         if (evidence == null || evidence === false) throw new Error(`the admin action "${name}" returned no evidence`);
         return evidence;
       }),

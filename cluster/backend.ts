@@ -4,7 +4,7 @@ import { ClusterError, type Cluster, type ClusterOptions } from "./cluster.js";
 import { nodeNames, type NodeName } from "./names.js";
 
 export interface Backend {
-  /** A label for plans and reports. */
+  /** The name by which plans and reports refer to the backend, such as `local`. */
   readonly name: string;
   /** The backend's clusters run in virtual time, so a seed decides the whole history. Default: false. */
   readonly isVirtual?: boolean;
@@ -16,7 +16,7 @@ export interface Backend {
   create(options: ClusterOptions): Promise<Cluster>;
   /** Throws ClusterError if this machine cannot carry a run of this size. */
   assertMachineSuffices?(size: { readonly nodes: number; readonly concurrency: number }): void;
-  /** The ids of killed runs that left nodes behind. */
+  /** Returns the ids of earlier runs whose Minos process was killed, and whose nodes therefore still exist. */
   abandonedRuns?(): Promise<readonly string[]>;
 }
 

@@ -23,17 +23,17 @@ const partFor = {
   "shape-limit-data": "links",
   "shape-reset": "links",
   "shape-slow-close": "links",
-  /** Byte counts that distinguish lost bytes from late ones. */
+  /** The cluster can count the bytes that a link has lost apart from those that are only late. */
   "count-lost-bytes": "links",
   "wipe-disk": "disks",
   "damage-file": "disks",
   "latent-error": "disks",
   clock: "clocks",
-  /** A monotonic clock with another rate. */
+  /** The cluster can make a node's monotonic clock run slow or fast. */
   "clock-rate": "clocks",
   "disk-full": "resources",
   "disk-slow": "resources",
-  /** Failing and slow disks, as only the simulation has them. */
+  /** The cluster can make a running node's disk fail its syncs, fill up or slow down. Only the simulation can. */
   "simulated-disk": "disks",
   "power-cut": "power",
   "crash-points": "interceptors",
@@ -42,13 +42,13 @@ const partFor = {
   "cpu-quota": "resources",
   "memory-limit": "resources",
   "packet-loss": "packets",
-  /** The run injects this fault into its own clients. */
+  // The run injects the next three faults into its own clients, so they need no part of the cluster.
   "client-death": null,
   "break-connections": null,
   "repeat-requests": null,
-  /** The other nodes replace a leader that is cut off. */
+  /** The system elects a new leader when the old one is cut off from the other nodes. */
   "replace-leader": null,
-  /** A group recovers by itself after no member had a majority. */
+  /** A group recovers without an operator after a time in which no member could reach a majority. */
   "lose-majority": null,
   "change-members": "members",
   "spare-nodes": "members",
@@ -60,6 +60,7 @@ const partFor = {
 
 export type CapabilityName = keyof typeof partFor;
 export const capabilityNames = Object.keys(partFor) as readonly CapabilityName[];
+/** Says whether one capability is supported (`able`), and if it is not, why. */
 export type Capability = { readonly able: true } | { readonly able: false; readonly reason: string };
 export type Capabilities = Readonly<Record<CapabilityName, Capability>>;
 
@@ -98,6 +99,7 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
   };
 }
 
+/** Returns why the capability is unsupported for this cluster and system, or null if it is supported. */
 function whyNot(cluster: Cluster, system: System, name: CapabilityName): string | null {
   const part = partFor[name];
   const needsPeers = part === "links" || part === "packets";

@@ -2,7 +2,8 @@
 // at most one connection, and runs one operation at a time.
 //
 // Unlike in Jepsen, the client itself tells Minos when the request leaves and when the answer arrives (`ClientHooks`).
-// That keeps the time for connecting and parsing out of the operation, so the checker can reject more histories.
+// That keeps the time for connecting and parsing out of the operation. Shorter operations overlap less, so they allow
+// fewer orders, and the checker can detect more violations.
 import type { JsonValue, Outcome } from "../history/index.js";
 import type { RelayedOperation } from "./relay/operation.js";
 
@@ -15,9 +16,9 @@ export interface ClientRequest {
 }
 
 /**
- * The outcome of an operation over all its attempts.
- * It is `fail` only if no byte reached the socket, or if the system documents the refusal as
- * definite and no earlier attempt is indeterminate.
+ * The result of an operation, for which the client may have sent its request several times.
+ * The outcome may be `fail` in only two cases: no byte reached the socket, or the system answered with an error that it
+ * documents as definite and no earlier attempt is indeterminate.
  */
 export interface ClientReply {
   readonly outcome: Outcome;
@@ -34,13 +35,16 @@ export interface ClientReply {
 /** A reply with optional fields. `attempts` defaults to 1, the others to null. */
 export type ClientAnswer = Pick<ClientReply, "outcome"> & Partial<ClientReply>;
 
-/** The client calls these synchronously, so that the recorder can take timestamps. */
+/** The client calls these functions synchronously, and Minos takes the times of the history in them. */
 export interface ClientHooks {
   /** Call this just before the first byte goes to the socket, at most once per invocation. */
   called(): void;
   /** Call this in the data handler of the final reply, before parsing it, at most once. */
   returned(): void;
-  /** Reports a sent copy of a request or an extra answer, even after the invocation has ended. */
+  /**
+   * While a fault repeats requests, call this for each extra copy that is sent and for each extra answer that arrives,
+   * even after the invocation has ended.
+   */
   repeated?(event: "sent" | "answered"): void;
 }
 
@@ -54,7 +58,7 @@ export interface RequestRepeat {
   readonly copies: number;
   /** The interval between copies. */
   readonly everyMs: number;
-  /** Stop sending copies when the operation ends. */
+  /** If true, the client stops sending copies when the operation ends. Otherwise it goes on to send all of them. */
   readonly untilAnswered: boolean;
 }
 

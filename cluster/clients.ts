@@ -1,6 +1,7 @@
 // The contract for a set of clients that share state and end with their cluster. Most systems do not need it, because
-// `System.connect` creates each client by itself. Client commands (cluster/clients/command/) do: their clients share a
-// pool of processes. Such a system has `clientsAt`, which gets a `ClientSite` and returns `Clients`.
+// `System.connect` creates each client by itself. A client command does need it: that is a client in any language,
+// which runs in processes of its own (cluster/clients/command/), and all such clients share one pool of processes.
+// A system with such clients has the method `clientsAt`, which gets a `ClientSite` and returns `Clients`.
 import type { Readable, Writable } from "node:stream";
 import type { JsonValue } from "../history/index.js";
 import type { CapabilityName } from "./capabilities.js";
@@ -27,7 +28,10 @@ export interface ClientProcess {
 /** Starts a shell command with further variables in its environment. Rejects if it cannot. */
 export type StartClient = (command: string, environment: Readonly<Record<string, string>>) => Promise<ClientProcess>;
 
-/** Lets the relay forward to a node, and returns the address that a client must dial in place of `target`. */
+/**
+ * Makes a TCP relay, which can break a client's connections, forward to `target`, the address of `node`. Returns the
+ * address that the client must dial in place of `target`.
+ */
 export type RelayTo = (relay: Relay, node: NodeName, target: Address) => Promise<Address>;
 
 /** What `System.clientsAt` learns about the cluster and the run. */
@@ -35,7 +39,10 @@ export interface ClientSite {
   readonly system: System;
   /** Absent if the cluster was created outside of a run, as in a test's fixture. */
   readonly plan?: Plan | undefined;
-  /** A function without a signature may change anything, and may answer anything. */
+  /**
+   * What the workload declares about each of its functions: whether it only reads, and which answers are well-formed.
+   * Minos assumes that a function without such a signature may change any data and give any answer.
+   */
   readonly signatures?: Signatures | undefined;
   readonly runId: string;
   /** The run's directory, for the clients' logs. */
@@ -45,14 +52,17 @@ export interface ClientSite {
   /** The nodes that faults target. */
   readonly nodes: readonly NodeName[];
   /**
-   * Where clients reach each node and each server. Port 0 means unknown. Call this only after the nodes have started.
+   * Returns the addresses at which clients reach the nodes and any further `System.servers`. The port 0 means that the
+   * port is unknown. Call this only after the nodes have started.
    */
   readonly addresses: () => ReadonlyMap<NodeName, Address>;
   /** The path of the log of a node or a server. Default: there are no logs. */
   readonly logOf?: (node: NodeName) => string;
-  /** Default: client programs run on this machine. */
+  /** Starts one process of a client command. Default: the process runs on this machine. */
   readonly start?: StartClient | undefined;
-  /** Default: a free port on loopback, which suits a client that dials the port that it is told. */
+  /**
+   * Default: the relay listens on a free loopback port. That works only for a client that dials the port it is told.
+   */
   readonly relayTo?: RelayTo;
   /** The clients put this text before each key. Default: none. */
   readonly prefix?: string;
@@ -71,11 +81,14 @@ export interface Clients {
   connect(node: NodeName): Promise<Client>;
   /** Creates a client behind a TCP relay of its own, which follows the `relayed` instructions of each invocation. */
   connectRelayed?(node: NodeName): Promise<Client>;
-  /** Replaces `System.status`, if the system has no status but that of its clients. */
+  /** Asks a client for a node's status. Present only if the system has no `status` of its own. */
   readonly status?: ((node: NodeName, signal: AbortSignal) => Promise<NodeStatus>) | undefined;
-  /** Replaces `System.digest`, unless it resolves to undefined. The caller checks the form of the answer. */
+  /**
+   * Asks a client for a summary of the node's copy of the data, which the caller validates. If this resolves with
+   * undefined, the caller uses `System.digest` instead.
+   */
   digest?(node: NodeName): Promise<unknown>;
-  /** Asks a client of the node for an admin action that it has offered, and returns the evidence. */
+  /** Asks a client of the node to perform an admin action that it offers. Returns the evidence that it was done. */
   perform?(action: string, node: NodeName): Promise<JsonValue>;
   /** Ends all clients. Safe to call twice. */
   close(): Promise<void>;

@@ -31,7 +31,8 @@ export interface Cluster extends Partial<Parts> {
    */
   readonly clients?: Clients | undefined;
   /**
-   * Decides which ends of nodes are crashes. Present if the cluster applies it to its events; otherwise the run does.
+   * Decides which exits and panics of nodes are crashes. If this is present, the cluster has already passed its events
+   * through it. Otherwise the run judges the events with an `ExpectedExits` of its own.
    */
   readonly exits?: ExpectedExits | undefined;
   /**
@@ -39,8 +40,8 @@ export interface Cluster extends Partial<Parts> {
    */
   readonly runtime?: Runtime;
   /**
-   * Why the cluster cannot do something, or null. It limits a part that cannot do everything, or
-   * explains a missing one.
+   * Returns why the cluster lacks a capability, or null if it knows no reason. A cluster uses this if one of its parts
+   * cannot do everything, or to explain why a part is missing.
    */
   whyUnsupported?(name: CapabilityName): string | null;
   /** Lets a cluster other than the simulation run faults that overlap, or that begin at an event instead of a time. */
@@ -60,7 +61,7 @@ export interface Cluster extends Partial<Parts> {
   status(node: NodeName, signal: AbortSignal): Promise<NodeStatus>;
   /** Ends the faults of all parts, and resumes or starts all nodes. */
   healEverything(): Promise<void>;
-  /** Reports what the nodes have logged in the last moment. The run calls it before its history ends. */
+  /** Reads the nodes' logs up to their current end, and emits the events in them. Called before the history ends. */
   readLogs?(): Promise<void>;
   /** Stops and removes everything. Safe to call twice, and after a failed boot. */
   teardown(): Promise<TeardownReport>;
@@ -93,15 +94,16 @@ export function partOf<Name extends keyof Parts>(cluster: Partial<Parts>, name: 
 /** A panic in a node's log, which Minos has recognised by the patterns of common runtimes. */
 export interface Panic {
   readonly line: string;
-  /** Only a dying process prints such a line. */
+  /** Only a dying process prints such a line. If false, a process may also log the line and live on. */
   readonly isCertain: boolean;
   /** The line shows an uncaught exception, which in some languages is the normal way to give up. */
   readonly isException: boolean;
 }
 
 /**
- * The state of an assertion in a node's code (cluster/real/assertion-file.ts). `unmet` is one that should hold at some
- * time and has not yet. `excused` is a failure at a moment when a panic would not count as a crash either.
+ * The state of an assertion in a node's code (cluster/real/assertion-file.ts). The state `unmet` means that the
+ * assertion should hold at some time in the run, and has not yet. The state `excused` means that it has failed, but at
+ * a moment when a panic would not count as a crash either, for example after Minos has injected a disk error.
  */
 type AssertionState = "declared" | "unmet" | "reached" | "failed" | "excused";
 
@@ -122,12 +124,12 @@ export type ClusterEvent =
       readonly outside?: "out-of-memory" | "signal" | undefined;
       /** Present if the exit says nothing about the system, so that it makes the run unknown instead of invalid. */
       readonly unknown?: UnknownEnd;
-      /** The node counts on a supervisor, so the cluster starts it again. */
+      /** The node expects a supervisor to restart it after such an exit, so the cluster starts it again. */
       readonly restarts?: true;
       /** The exit decides the verdict, and nothing after it is judged. */
       readonly endsRun?: true;
     }
-  /** A node broke the protocol that it speaks with the cluster. The cluster's checker judges that. */
+  /** A Maelstrom program has broken the protocol in which it talks to the cluster. `Cluster.checker` judges that. */
   | {
       readonly type: "protocol-error";
       readonly node: NodeName;
@@ -137,7 +139,7 @@ export type ClusterEvent =
       readonly thread: number | null;
       readonly endsRun?: true;
     }
-  /** A line that the user asked to see at once. It is not recorded. */
+  /** A line that the run prints for the user at once. The history does not record it. */
   | { readonly type: "output"; readonly line: string }
   /** A line in the node's log means a crash, although the process may live on. */
   | {
@@ -149,16 +151,20 @@ export type ClusterEvent =
     }
   /** An assertion in the node's code has changed its state. Only a failure has a `line`. */
   | Readonly<{ type: "assertion"; node: NodeName; id: string; state: AssertionState; line?: string }>
-  /** A supervisor in the node has replaced a server that ended by itself. Only the supervisor knows the exit code. */
+  /**
+   * A supervisor inside the node has restarted a server process that had ended by itself. The event has no exit code,
+   * because only the supervisor has seen it.
+   */
   | { readonly type: "server-replaced"; readonly node: NodeName; readonly server: string }
   | { readonly type: "proxy-died"; readonly detail: string }
   /**
-   * With `endsRun`, the machine has failed, or a client if `cause` says so. Later events say nothing about the system.
+   * Something has gone wrong that is not the system's doing. With `endsRun`, the run cannot go on, and later events say
+   * nothing about the system. Then a client has failed if `cause` is "client", and otherwise the machine.
    */
   | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" }
   /**
-   * A harmless event for the run's record, such as a recreated proxy. After one with a `cause`, no node is blamed for a
-   * delay.
+   * A harmless event that the history records, such as a recreated proxy. A `cause` names trouble of the machine that
+   * may slow nodes down, so from then on the run does not blame a node for being late.
    */
   | { readonly type: "notice"; readonly detail: string; readonly cause?: UnknownEnd["cause"] };
 
@@ -218,9 +224,11 @@ export interface ClusterOptions {
   readonly plan?: Plan;
   /** The functions that the workload calls, for the system's `setUp`. */
   readonly functions?: readonly string[];
-  /** What the workloads declare about their functions, for the clients. */
+  /** What the workload declares about each function, such as the form of its answers (clients/signature.ts). */
   readonly signatures?: Signatures;
-  /** A cluster that sees the messages keeps them for a trace. This never changes a history. Default: true. */
+  /**
+   * Whether a cluster that carries the messages keeps them for a trace. That never changes a history. Default: true.
+   */
   readonly isTraced?: boolean;
 }
 

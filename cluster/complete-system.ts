@@ -19,7 +19,7 @@ const defaultNodeCount = 3;
 
 /**
  * Returns a plain object with all fields of the description, and with defaults for those that it lacks.
- * A system that is already complete keeps its meaning. The types of fields are not checked here, but by `prepare`.
+ * A system that is already complete keeps its meaning. The types of fields are checked later, in run/prepare/.
  */
 export function completeSystem(description: SystemDescription): System {
   const fields = plainCopyOf(description);
@@ -37,7 +37,8 @@ export function completeSystem(description: SystemDescription): System {
     wipedNodeMayRejoin: fields.wipedNodeMayRejoin ?? false,
     groupOfKey: fields.groupOfKey ?? (() => 0),
     refuses: fields.refuses ?? (() => null),
-    // With `groupOfKey` there may be several groups, and only a full status can say which one a node belongs to.
+    // A system with `groupOfKey` may have several groups, so it must return a full `NodeStatus`, which names the group.
+    // For any other system, `asOneGroup` wraps this method so that it accepts a `ShortStatus` too.
     status: fields.status as System["status"],
   };
 
@@ -58,7 +59,7 @@ function asOneGroup(system: System): System {
   const fullStatus: System["status"] = async (admin, signal, asked) =>
     completeStatus(await status(admin, signal, asked), asked, hasFixedMembers);
 
-  // A field that is no function stays as it is, so that `prepare` can name the mistake.
+  // A field that is not a function is left unwrapped, so that the validation in run/prepare/ can report the mistake.
   return {
     ...system,
     defaults: { nodes: defaultNodeCount, ...system.defaults },
@@ -83,11 +84,12 @@ function completeStatus(
   if (!isPlainObject || "groups" in answer || "node" in answer) return answer as NodeStatus;
 
   assertOnlyFields(answer, shortStatusFields, "a status");
-  // A default would claim that no member was ever removed, and that each new one has joined at once.
+  // The default, all nodes, would be wrong here: it would list removed nodes, and new ones before they have joined.
   if (!hasFixedMembers && answer.members === undefined)
     throw new Error("a system with `membership` must report `members`");
 
-  // `ready: undefined` is more likely a mistake in reading the node's answer than a wish for the default.
+  // The default for `ready` applies only if the field is absent. An explicit `ready: undefined` probably comes from a
+  // mistake in reading the node's answer, so the spread keeps it, and `askStatus` reports it.
   const { ready, incarnation, suspected, extra, members = nodes, ...group } = { ready: true, ...answer };
   return {
     node,
@@ -104,7 +106,8 @@ const launchFields: readonly (keyof Launch)[] = ["program", "args", "environment
 /** Fills in the defaults of what `launch` has returned. Throws DescriptionError if a field seems to be misspelt. */
 export function completeLaunch(launch: LaunchDescription): Launch {
   const { environment = {}, files = [] } = launch;
-  // A node that silently lacks its `env` would run with other settings than its user believes.
+  // A missing field may be a misspelt one, such as `env` for `environment`. The node would then silently run with other
+  // settings than its user believes, so unknown fields are refused in that case.
   if (launch.environment === undefined || launch.files === undefined)
     assertOnlyFields(launch, launchFields, "a launch");
   return { ...launch, environment, files };

@@ -3,7 +3,8 @@
 // Such an end is a crash, and so a violation, only if nothing else explains it. `judgeEnd` tries these in turn:
 // 1. Minos gave the node a reason, such as an injected disk error. The end is expected.
 // 2. The machine caused it, for example by a full disk or an OOM kill. The run is unknown.
-// 3. The node ends by design, or is a job that has finished. The end is expected, or unknown if that is only a guess.
+// 3. The node ends by design, or is a job: a service that does one task, such as a migration, and then exits. The end
+//    is expected, or unknown if that is only a guess.
 // 4. The interceptor, which holds system calls at crash points (cluster/real/interceptor/), caused it. The run is
 //    unknown.
 //
@@ -15,14 +16,14 @@ import type { ClusterEvent } from "./cluster.js";
 /** An exit, or a line in a node's log that means a panic. */
 export type NodeEnd = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
 
-/** Why an end says nothing about the system. */
+/** Why an exit or a panic says nothing about the system, and so makes the run unknown. */
 export type UnknownEnd = {
   readonly cause: Cause;
   /** A clause that completes "… because". */
   readonly why: string;
 };
 
-/** What is known beside the end itself. */
+/** What Minos knows about the circumstances of an exit or a panic. */
 export interface Evidence {
   /** Since the node's last start, Minos has given it a reason to end, such as an injected error. */
   readonly hasReason?: boolean;
@@ -30,13 +31,14 @@ export interface Evidence {
   readonly wereErrorsInjected?: boolean;
   /** What the node has logged in its last seconds. Default: its last line. */
   readonly recentLog?: string;
-  /** What has failed earlier in the test or on the machine. */
+  /** A failure of the test or the machine earlier in the run, of which this end may be a consequence. */
   readonly failure?: UnknownEnd | undefined;
-  /** A disk of the node that has lacked space or inodes. */
+  /** A clause that says which disk of the node has run out of space or inodes, if one has. */
   readonly fullDisk?: string | undefined;
   /**
-   * Whether the interceptor saw a signal interrupt a system call that it held. Absent if no such call can fail.
-   * `at-exit` means the node's last call, or a call of another thread that the exit has ended.
+   * Whether a signal has interrupted a system call of the node while the interceptor held that call. The call then
+   * fails with EINTR, which it might never do without Minos. Absent if the node's calls cannot fail in this way.
+   * `at-exit` means that the call was the node's last one, or that the exit itself ended the call of another thread.
    */
   readonly interruptedCall?: "recently" | "at-exit" | "not-seen" | undefined;
   /** The user has declared that the node ends by design. */
@@ -51,27 +53,35 @@ export interface Evidence {
   readonly hasListened?: boolean | undefined;
 }
 
-/** The meaning of an end. With `restarts`, the node counts on a supervisor, so Minos starts it again. */
+/**
+ * The meaning of an end. `as` says why it is expected: Minos gave the node a `reason`, the node exits by `design`, or
+ * it is a `job` that has finished. With `restarts`, the node expects a supervisor, so Minos starts it again.
+ */
 export type Judgement =
   | { readonly is: "expected"; readonly as: "reason" | "design" | "job"; readonly restarts?: true }
   | { readonly is: "unknown"; readonly unknown: UnknownEnd; readonly restarts?: true }
   | { readonly is: "violation" };
 
-/** No mistake in a program raises these signals. The last two enforce limits of the machine. */
+/** Signals that come from outside, and not from a bug in the program. The last two enforce limits of the machine. */
 const outsideSignals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGXCPU", "SIGXFSZ"] as const;
+/** Signals that a bug in the program raises. */
 const fatalSignals = ["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", "SIGTRAP", "SIGSYS"] as const;
 
-/** A node's log is the only evidence of a disk that Minos cannot see, and of a signal that the node has handled. */
+// The next four patterns match lines of a node's log. The log is the only evidence of trouble that Minos cannot observe
+// itself, such as a full disk that it does not watch, or a stop signal that the node has caught.
 const noSpace = /\b(?:ENOSPC|EDQUOT)\b|no space left on device|dis[ck] quota exceeded/i;
 const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/im;
 const handledSignal =
   /\b(?:received|caught|got)\b.{0,30}(?:\bSIG(?:TERM|INT)\b|signal\W+(?:terminated|interrupt|15)\b)/i;
-/** Some kernels leave no trace of a call that is interrupted just as the interceptor answers it. */
+/** The interceptor may miss an interrupted call, if the signal arrives just as it lets the call go on. */
 const interrupted = /\bEINTR\b|interrupted system call/i;
 /** The line that the start script logs when a further program of the node (`Launch.companions`) has ended. */
 const companionEnd = /^minos: companion \d+ ended with code (\d+)$/;
 
-/** The codes with which runtimes end after an uncaught exception. After another code, it was only logged. */
+/**
+ * The codes with which runtimes exit after a panic or an uncaught exception. If a node exits with another code, a stack
+ * trace in its log is taken for an error that it has caught and logged.
+ */
 const codesOfPanics: ReadonlySet<number | null> = new Set([1, 2, 101]);
 
 const violation = { is: "violation" } as const;
@@ -84,11 +94,13 @@ export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
 }
 
 /**
- * Only the last output counts. An error that the node has outlived, such as a warning at its start, explains nothing.
+ * Returns the text that is searched for the cause of an end: the line of the panic, and the node's last output. Earlier
+ * output is left out, because an error that the node has survived, such as a warning at its start, explains nothing.
  */
 const lastOutputOf = (end: NodeEnd, { recentLog }: Evidence): string =>
   (end.type === "panic" ? [end.line, recentLog] : [end.panic?.line, recentLog ?? end.logTail.at(-1)]).join("\n");
 
+/** Judges an end that the machine or someone outside of Minos has caused. Returns null for any other end. */
 function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
   const { failure, fullDisk, wereErrorsInjected = false } = evidence;
   const output = lastOutputOf(end, evidence);
@@ -108,6 +120,7 @@ function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
   return isStopped ? unknown("killed-from-outside", "it got a stop signal that Minos did not send") : null;
 }
 
+/** Judges an end that is, or may be, part of the node's design. Returns null for any other end. */
 function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   if (end.type === "panic")
     return evidence.mayExit === true && end.isException === true ? { is: "expected", as: "design" } : null;
@@ -117,23 +130,30 @@ function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   const panic = codesOfPanics.has(code) || end.panic?.isCertain === true ? end.panic : undefined;
   if (signal !== null) return null;
 
-  // In Python, Java or Node.js, an uncaught exception is the normal way to give up.
+  // A node that may exit by design may also do so by an uncaught exception, because that is the normal way to give up
+  // in Python, Java or Node.js. Any other kind of panic is still a crash.
   if (mayExit === true && (panic?.isException ?? true)) return { is: "expected", as: "design", restarts: true };
   if (panic !== undefined) return null;
 
   if (code === 0 && hasListened === false && !isDeclaredServer)
     return { is: "expected", as: "job", ...(restartPolicy === "always" && { restarts: true }) };
 
-  if (isDuringFault === true && (restartPolicy === "always" || (restartPolicy === "on-failure" && code !== 0)))
+  const wouldDockerRestart = restartPolicy === "always" || (restartPolicy === "on-failure" && code !== 0);
+  if (isDuringFault === true && wouldDockerRestart)
     return { ...unknown("may-exit-by-design", "it has a restart policy, and ended during a fault"), restarts: true };
-  if (code !== 0 || (hasListened ?? isDeclaredServer)) return null;
+
+  const isServer = hasListened ?? isDeclaredServer;
+  if (code !== 0 || isServer) return null;
   return unknown("may-be-a-job", "it was never seen to listen on a port, so it may be a job");
 }
 
+/** Judges an end that may follow from a system call that the interceptor made fail. Returns null for any other end. */
 function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
   const { interruptedCall } = evidence;
   if (interruptedCall === undefined) return null;
-  // A panic is written before the exit, so what the exit interrupts cannot have caused it.
+
+  // A call that was interrupted at the exit may explain the exit. It cannot explain a panic, which the node had logged
+  // before that.
   const isLastCall = interruptedCall === "at-exit" && end.type === "exited" && end.panic === undefined;
   return interruptedCall === "recently" || isLastCall || interrupted.test(lastOutputOf(end, evidence))
     ? unknown("call-interrupted", "a signal had interrupted a call of it that waited for the interceptor")
@@ -141,7 +161,9 @@ function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
 }
 
 /**
- * How the program itself ended. A shell or an init reports signal n as code 128 + n, and a companion kills its node.
+ * Returns how the node's program really ended. The reported status can hide that in two ways. A shell or an init
+ * process reports the signal n as the code 128 + n. And when a companion ends, the start script kills the whole node,
+ * so the code that matters is the companion's, which the script has logged.
  */
 function statusOf(end: Extract<NodeEnd, { type: "exited" }>): Pick<typeof end, "code" | "signal"> {
   const companion = end.logTail.map((line) => companionEnd.exec(line)?.[1]).find((code) => code !== undefined);

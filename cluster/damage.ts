@@ -7,8 +7,9 @@ import type { NodeStatus } from "./status.js";
 import type { DiskFile } from "./system.js";
 
 export interface DamagedFile extends Omit<DiskFile, "bytes"> {
-  /** The whole file before and after the change. Null: there is no such file. */
+  /** The whole file before the damage, or null if the file did not exist. */
   readonly before: Buffer | null;
+  /** The whole file after the damage, or null if the damage removes the file. */
   readonly after: Buffer | null;
 }
 
@@ -19,8 +20,9 @@ export const isRewritten = (path: string, files: Launch["files"]): boolean =>
 export type DiskState = "wiped" | "full" | "corrupt";
 
 /**
- * A damaged node may panic and exit. On a wiped or full disk, it must exit with an error code.
- * On corrupt files it may end in any way, because many programs abort at a wrong checksum.
+ * Returns the rule for the ends that are no crash on a disk in this state. A panic in the log is always allowed. On a
+ * wiped or full disk, an exit is allowed only with a code other than 0. On corrupt files any exit is allowed, also by
+ * a signal, because many programs abort when a checksum is wrong.
  */
 export const exitOnDamage = (state: DiskState): ExitRule => ({
   cause: "damaged-disk",
@@ -28,7 +30,10 @@ export const exitOnDamage = (state: DiskState): ExitRule => ({
   report: panicAsNotice("on its damaged disk"),
 });
 
-/** Removes the ballot and the log from a status. A node may hold corrupt data as long as it serves none of it. */
+/**
+ * Removes from a status the fields that Minos compares between replicas: the ballot (Raft's term), and the length and
+ * hash of the log. These may be wrong on a damaged node, which is acceptable as long as it serves no corrupt data.
+ */
 export const withoutLog = (status: NodeStatus): NodeStatus => ({
   ...status,
   groups: status.groups.map(({ ballot: _ballot, decidedIndex: _index, logHash: _hash, ...group }) => group),

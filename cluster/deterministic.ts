@@ -6,12 +6,15 @@
 //
 // Values of type `unknown` (messages, requests, batches, disks) belong to the system; the simulation only carries them.
 // A batch is the content of one atomic write. Neither side changes a value after handing it over.
+//
+// A ballot is what Paxos calls the number of a leader's reign, and Raft its term. To promise a ballot is to refuse all
+// lower ones from then on. A decided entry is a committed one. A hunt is a search through many short seeded runs.
 import type { ClientReply, ClientRequest } from "./client.js";
 import type { NodeName } from "./names.js";
 import type { Decision, NodeStatus } from "./status.js";
 import type { TracedState, TraceDescriber } from "./trace.js";
 
-/** A call that waits for the disk. The name "." is the folder, whose sync makes names durable. */
+/** A system call that waits for the disk. A sync of the name "." syncs the folder, which makes file names durable. */
 export interface SlowCall {
   readonly call: "fdatasync" | "unlink";
   readonly name: string;
@@ -23,7 +26,10 @@ export interface Files {
   read(name: string): Buffer;
   /** Creates the file if needed. Returns how many bytes were written, which may be fewer than all. */
   write(name: string, bytes: Uint8Array, position: number): number;
-  /** Writes a few bytes at the start of a file that is never synced. A simulated power cut always loses them. */
+  /**
+   * Writes a few bytes at the start of a file that holds only a hint, which the node can do without. Such a file is
+   * never synced, and a simulated power cut always loses these bytes.
+   */
   writeHint(name: string, bytes: Uint8Array): void;
   rename(from: string, to: string): void;
   /** Makes the call, and blocks the process until it is done. */
@@ -41,13 +47,13 @@ export interface StorageListener {
 }
 
 /**
- * The system's real storage code, on simulated files. Some seeds run it instead of `recoverTorn`, and damage to files
- * needs it.
+ * The system's real storage code, which runs on simulated files. A simulation draws from its seed whether to use this,
+ * or the simpler model of `applyBatch` and `recoverTorn`. Faults that damage files work only with this.
  */
 export interface DeterministicStorage {
   /**
-   * Recovers from the files at a start. `disk` is the result, in the form that `applyBatch` takes. Throws if the node
-   * refuses to start.
+   * Recovers the node's state from its files when it starts. Returns that state as `disk`, in the form that
+   * `applyBatch` takes, and `commit`, which stores the batch of a numbered write. Throws if the node refuses to start.
    */
   open(
     files: Files,
@@ -91,7 +97,7 @@ export interface DeterministicNodeOptions {
   readonly clusterId: string;
   /** Identifies the data directory. The simulation draws it at the first start. */
   readonly identity: string;
-  /** Grows at each start. */
+  /** A number that grows at each start of the node. */
   readonly incarnation: number;
   /** The system's own settings, as `NAME=VALUE,NAME=VALUE`. */
   readonly settings?: string;
@@ -105,7 +111,8 @@ export type NodeInput =
   /** The write with this number, and every one before it, is durable. */
   | { readonly type: "persisted"; readonly write: number }
   /**
-   * A connection went up or down. `out` is this node's to the peer, and `in` is the peer's, which names its `identity`.
+   * A connection between this node and a peer went up or down. The direction `out` means the connection that this node
+   * has opened. `in` means the one that the peer has opened, and then `identity` identifies the peer's data directory.
    */
   | {
       readonly type: "link";
@@ -115,7 +122,7 @@ export type NodeInput =
       readonly identity?: string;
     };
 
-/** The effects of one turn. The node itself holds back those that must wait for a write. */
+/** The effects of one turn, which happen at once. A node must itself hold back a message until its write is durable. */
 export interface NodeOutput {
   readonly sends: readonly { readonly to: number; readonly messages: readonly unknown[] }[];
   /** Written atomically. A node must wait for `persisted` before it asks for the next write. */
@@ -136,7 +143,10 @@ export interface NodeInspection {
   readonly leads: boolean;
   /** The number of decided entries in its log. */
   readonly decided: number;
-  /** Where the node's last snapshot ends. Minos reads `decisions` when this changes, before they are trimmed. */
+  /**
+   * The log index at which the node's last snapshot ends. When it changes, Minos reads `decisions` at once, because the
+   * node may soon discard the entries that the snapshot covers.
+   */
   readonly snapshotIndex?: number;
   /** Hashes of the decided log and of the resulting state. */
   readonly logHash: string;
@@ -205,13 +215,13 @@ export interface DeterministicClient {
 export interface SettingsDraw {
   /** One of the values, chosen by the seed. */
   readonly pick: <T>(values: readonly T[]) => T;
-  /** How many times the default load the seed has: 1 for most, and up to 100. */
+  /** The load of this seed's run, as a multiple of the default load. It is 1 for most seeds, and at most 100. */
   readonly loadFactor: number;
 }
 
 /** The assumptions of a system whose leaders hold leases, and which therefore trusts clocks. */
 export interface LeaseTerms {
-  /** How far each node's time of day may be wrong. A hunt stays within that. */
+  /** How far each node's time of day may be wrong. A hunt draws no greater offset for a clock. */
   readonly clockBoundMs: number;
   /** How long a new leader may have to wait for the old one's lease. */
   readonly waitMs: number;
@@ -231,19 +241,22 @@ export interface DeterministicSystem {
    */
   recoverTorn(disk: unknown, batch: unknown, share: number): void;
   /**
-   * Allows a simulation to damage and wipe disks.
-   * A group must survive the loss of a minority of its disks, and refuse a node with a wiped disk.
+   * Allows a simulation to damage and wipe disks. The system then promises that a group survives the loss of a minority
+   * of its disks, and that it refuses a node that returns with a wiped disk.
    */
   readonly survivesLostDisks?: boolean;
   readonly storage?: DeterministicStorage;
-  /** Default: the newest connection counts. */
+  /** Default: a node receives messages only on the newest connection from each peer. */
   readonly links?: DeterministicLinks;
   /** Starts a node from the content of `disk`. The node must copy what it keeps. */
   createNode(options: DeterministicNodeOptions, disk: unknown): DeterministicNode;
   createClient(): DeterministicClient;
-  /** Draws settings by name. The plan stores them, and each node gets them as `options.settings`. */
+  /** Draws the system's settings for one seed. The plan stores them, and each node gets them as `options.settings`. */
   drawSettings?(draw: SettingsDraw): Readonly<Record<string, string | number>>;
-  /** Returns null if the system trusts no clock with these settings. A hunt then moves clocks by any amount. */
+  /**
+   * Returns what the leaders' leases assume under these settings. Returns null if the system then trusts no clock, in
+   * which case a hunt may move clocks by any amount.
+   */
   leaseOf?(settings: string): LeaseTerms | null;
   /** An id, unique per client, for a request that a fault may repeat; null for other requests. */
   repeatableRequest?(request: unknown): string | null;
@@ -251,12 +264,13 @@ export interface DeterministicSystem {
   repeatedAnswer?(response: unknown): string | null;
   /** With `claimOf`, lets the simulation check that no node promises or accepts before that is durable. */
   inspectDisk?(disk: unknown): DiskInspection;
+  /** Returns what a message claims about its sender's disk, or null if it claims nothing. */
   claimOf?(message: unknown): MessageClaim | null;
   /** The name of a message's kind, for faults that wait for one. */
   nameOf?(message: unknown): string;
   /** The kinds of consensus messages: first those sent per election, then those per request. */
   readonly messageNames?: readonly string[];
-  /** The kinds of messages that a membership change causes. Hunts set triggers on them. */
+  /** The kinds of messages that a change of members causes. A hunt may start a fault when such a message is sent. */
   readonly changeMessageNames?: readonly string[];
   /** The name of the setting that gives the system spare nodes. Without it, hunts draw none. */
   readonly sparesSetting?: string;

@@ -12,7 +12,7 @@ export interface Invocation extends ClientInvocation {
   readonly thread: number;
   /** The node to ask. Before a thread moves to another node, `retire` must be called for it. */
   readonly node: NodeName;
-  /** Default: `load`. */
+  /** The phase of the run in which the history records the operation. Default: `load`. */
   readonly phase?: Phase;
 }
 
@@ -25,6 +25,6 @@ export interface Driver {
   soon?(callback: () => void): void;
   /** Starts an operation with the thread's client; `done` is always called, exactly once. */
   invoke(invocation: Invocation, events: InvocationEvents): void;
-  /** Closes the thread's connection. An open operation ends with `info`; the next reconnects. */
+  /** Closes the thread's connection. An open operation ends with `info`, and the thread's next operation reconnects. */
   retire(thread: number): void;
 }

@@ -1,11 +1,16 @@
-// Sorts the ends of nodes into crashes and expected exits. A fault that gives a node a reason to end, such as an
-// injected disk error or its removal from the group, registers an `ExitRule` here. Each event of the cluster passes
-// through `judge`, which gathers the rules and other evidence, and lets `judgeEnd` (crashes.ts) decide.
+// Sorts the ends of nodes, that is, their exits and the panics in their logs, into crashes and expected ends. A fault
+// that gives a node a reason to end, such as an injected disk error or its removal from the group, registers an
+// `ExitRule` here. Each event of the cluster passes through `judge`, which gathers the rules and other evidence, and
+// lets `judgeEnd` (crashes.ts) decide.
 import type { ClusterEvent } from "./cluster.js";
 import { judgeEnd, type Evidence, type NodeEnd, type UnknownEnd } from "./crashes.js";
 import type { NodeName } from "./names.js";
 
-/** Why a node may end. If several rules allow an end, the first cause in this list reports it. */
+/**
+ * The reasons for which a node may end: the interceptor has injected an error, the node leaves or joins its group, its
+ * disk is damaged, or it is a job, a service that does one task and exits. If several rules allow an end, the one whose
+ * cause comes first in this list reports it.
+ */
 const causes = ["interceptor", "membership", "damaged-disk", "finished-job"] as const;
 
 export interface ExitRule {
@@ -19,7 +24,10 @@ export interface ExitRule {
   readonly report?: (end: NodeEnd) => readonly ClusterEvent[];
 }
 
-/** A `report` that keeps the line of a panic as a notice. `circumstance` follows the node's name. */
+/**
+ * Creates an `ExitRule.report` that turns a panic into the notice "NODE CIRCUMSTANCE: LINE", such as
+ * "n2 on its damaged disk: panic: bad checksum". It reports nothing for an exit.
+ */
 export const panicAsNotice =
   (circumstance: string) =>
   (end: NodeEnd): readonly ClusterEvent[] =>
@@ -28,10 +36,12 @@ export const panicAsNotice =
 /** The register of expected exits of one cluster. */
 export class ExpectedExits {
   readonly #rules = new Map<NodeName, Partial<Record<ExitRule["cause"], ExitRule>>>();
-  readonly #sources: ((node: NodeName) => Evidence)[] = [];
+  /** The functions that `addEvidence` has registered. */
+  readonly #evidenceSources: ((node: NodeName) => Evidence)[] = [];
   readonly #startCounts = new Map<NodeName, number>();
   /**
-   * The evidence that holds for all nodes. Any later end may follow from the first failure of the test or the machine.
+   * The evidence that holds for all nodes. `failure` is the first failure of the test or the machine. It is kept for
+   * the rest of the run, because any later end of a node may be its consequence.
    */
   readonly #evidenceOfRun: { failure?: UnknownEnd; wereErrorsInjected?: boolean } = {};
 
@@ -46,14 +56,15 @@ export class ExpectedExits {
     return () => this.#startCounts.get(node) !== starts;
   }
 
+  /** Whether the node is a job that has done its task and exited, and so is not expected to run. */
   readonly isFinishedJob = (node: NodeName): boolean => this.#rules.get(node)?.["finished-job"] !== undefined;
 
   /**
-   * `source` is asked at each end that Minos did not ask for. A field of a later source replaces that of an earlier
-   * one.
+   * Registers a source of evidence, which is asked about each end that Minos did not request. If two sources give the
+   * same field, the one that was registered later wins.
    */
   addEvidence(source: (node: NodeName) => Evidence): void {
-    this.#sources.push(source);
+    this.#evidenceSources.push(source);
   }
 
   #rulesInForce(node: NodeName): readonly ExitRule[] {
@@ -66,20 +77,22 @@ export class ExpectedExits {
    */
   judge(event: ClusterEvent): readonly ClusterEvent[] {
     if (event.type === "started") this.#startCounts.set(event.node, (this.#startCounts.get(event.node) ?? 0) + 1);
-    if (
-      event.type === "proxy-died" ||
-      (event.type === "error" && event.endsRun === true && event.cause === undefined)
-    ) {
+
+    const hasMachineFailed = event.type === "error" && event.endsRun === true && event.cause === undefined;
+    if (event.type === "proxy-died" || hasMachineFailed) {
       const [firstLine] = event.detail.split("\n");
       this.#evidenceOfRun.failure ??= { cause: "test-failed", why: `the test itself had failed: ${firstLine}` };
     }
 
+    // A node that has a reason to end has the same reason to restart its server, so that is not reported.
     if (event.type === "server-replaced" && this.#rulesInForce(event.node).length > 0) return [];
+
     if (event.type === "assertion" && event.state === "failed") {
-      // Many assertions forbid the very errors that Minos injects, so a failure is judged as a panic is.
+      // Many assertions forbid the very errors that Minos injects. So a failed assertion counts only if a panic at this
+      // moment would count as a crash, in which case `judge` returns that panic unchanged.
       const panic = { type: "panic", node: event.node, line: `failed assertion ${event.line}` } as const;
-      const reasons = this.judge(panic);
-      return reasons.includes(panic) ? [event] : [{ ...event, state: "excused" }, ...reasons];
+      const reported = this.judge(panic);
+      return reported.includes(panic) ? [event] : [{ ...event, state: "excused" }, ...reported];
     }
 
     const isUnrequestedEnd = event.type === "panic" || (event.type === "exited" && !event.expected);
@@ -90,10 +103,11 @@ export class ExpectedExits {
     const { node } = event;
     const rule = this.#rulesInForce(node).find((candidate) => candidate.allows?.(event) !== false);
     const evidence: Evidence = { ...this.#evidenceOfRun, hasReason: rule !== undefined };
-    for (const source of this.#sources) Object.assign(evidence, source(node));
+    for (const source of this.#evidenceSources) Object.assign(evidence, source(node));
 
     const judged = judgeEnd(event, evidence);
     if (judged.is === "violation") return [event];
+
     const restarts = judged.restarts && { restarts: judged.restarts };
     if (judged.is === "unknown") {
       const { cause, why } = judged.unknown;
@@ -107,8 +121,10 @@ export class ExpectedExits {
       return report?.(event) ?? [];
     }
 
-    // Healing a fault may start a finished job again, and the job may rightly fail when it runs a second time.
+    // Healing a fault may start a finished job again, and the job may rightly fail when it runs a second time. So all
+    // its later ends are expected.
     if (judged.as === "job" && !restarts) this.expectExit(node, { cause: "finished-job" });
+
     const reports: Record<typeof judged.as, readonly ClusterEvent[]> = {
       reason: rule?.report?.(event) ?? [],
       design: [{ type: "notice", detail: `${node} ended with code ${event.code}, as its declared design allows` }],

@@ -47,7 +47,10 @@ export interface NodeContext {
   readonly replication: number;
   /** Distinguishes clusters that share a machine. */
   readonly clusterId: string;
-  /** The run's values for `System.thresholds`. For a name that is missing, keep the system's own default. */
+  /**
+   * The values that this run has drawn for the settings in `System.thresholds`, such as `{ snapshotEvery: 20 }`. If a
+   * setting is missing here, leave it at the system's own default.
+   */
   readonly thresholds: Readonly<Record<string, number>>;
   /** How this node has joined its group. Present only in a run whose faults add and remove members. */
   readonly joined?: Joined | undefined;

@@ -30,15 +30,21 @@ export interface Membership {
   change(change: MemberChange, site: ChangeSite): Promise<void>;
   /** Returns the voting members as `site.node` knows them, or rejects. Default: `members` in the node's status. */
   list?(site: MemberSite): Promise<readonly NodeName[]>;
-  /** This many of the last nodes begin outside of any group, and may join one later. Only with `serves`. Default: 0. */
+  /**
+   * The number of spare nodes. These are the last nodes of the cluster; they begin outside of any group, and may join
+   * one later. This needs `removedNode: "serves"`. Default: 0.
+   */
   readonly spares?: number;
-  /** The functions that `change` invokes. A client command must have them. */
+  /** The functions that `change` calls through `site.invoke`. A client from `--client` must support them too. */
   readonly functions?: readonly string[];
-  /** The lines of `crashPatterns` that are no crash while a node leaves or joins. Minos starts a joining node again. */
+  /**
+   * A log line that matches this is not a crash while the node leaves or joins its group, even if it matches the
+   * system's `crashPatterns`. If a joining node ends with such a line, Minos starts it again.
+   */
   readonly mayEndWith?: RegExp;
 }
 
-/** The node that is asked, and the means to reach all nodes. A simulation has no addresses and no contexts. */
+/** The node that is asked, and the means to reach all nodes. In a simulation, there are no addresses or contexts. */
 export interface MemberSite {
   readonly node: NodeName;
   readonly nodes: readonly NodeName[];

@@ -32,10 +32,16 @@ interface File {
   dirty: (readonly [from: number, to: number])[];
 }
 
-/** Has no clock, and so no `later`. The simulation builds that on `begin`, and decides when and how each call ends. */
+/**
+ * A folder in memory. This class has no clock, so it lacks `Files.later`. The simulation builds that method on `begin`,
+ * and decides when each call ends and whether it succeeds.
+ */
 export class MemoryFiles implements Omit<Files, "later"> {
+  /** The files by name, as the node sees them. */
   #names = new Map<string, File>();
+  /** The files by name, as they are on the disk. */
   #durableNames = new Map<string, File>();
+  // Syncs of the folder are numbered, because they may end out of order, and an older one must not undo a newer one.
   #folderSyncsBegun = 0;
   #newestCompletedFolderSync = 0;
 
@@ -55,6 +61,7 @@ export class MemoryFiles implements Omit<Files, "later"> {
   }
 
   writeHint(name: string, bytes: Uint8Array): void {
+    // The range is not marked as dirty, so neither a sync nor a power cut ever copies it to the disk.
     this.#openOrCreate(name).cache.put(bytes, 0);
   }
 

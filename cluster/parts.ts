@@ -26,10 +26,11 @@ export interface Processes {
   observe(node: NodeName): Promise<ProcessObservation>;
   /**
    * The ids of the node's processes on this machine. The run asks every second, to see whether they get too little
-   * processor time. `known` returns those found earlier. `search` also finds new ones, and costs more.
+   * processor time. The mode `known` returns only the processes found earlier. `search` also looks for new ones, which
+   * costs more.
    */
   readonly pids?: (node: NodeName, mode?: "known" | "search") => Promise<readonly number[]>;
-  /** `observe` is cheap enough to be called with every request for a status. */
+  /** Whether `observe` is so cheap that the run may call it each time that it asks for a node's status. */
   readonly isCheapToObserve?: boolean;
 }
 
@@ -37,7 +38,7 @@ export interface Processes {
 export interface Programs {
   /** Lists the node's programs, without shells and other wrappers. A program is paused if one of its processes is. */
   observe(node: NodeName): Promise<readonly { readonly name: string; readonly isPaused: boolean }[]>;
-  /** Stops or resumes all processes of the program. Whatever else has stopped in the node resumes with it. */
+  /** Stops or resumes all processes of the program. Resuming also resumes any other stopped process of the node. */
   setPaused(node: NodeName, name: string, isPaused: boolean): Promise<void>;
 }
 
@@ -67,11 +68,12 @@ export interface Packets {
 }
 
 export interface Clocks {
+  /** How far these clocks may be made wrong without voiding the system's promises. */
   readonly tolerance?: ClockTolerance | undefined;
   /** Changes the node's clock, never the machine's. Null restores it. */
   set(node: NodeName, trouble: ClockTrouble | null): Promise<void>;
   /**
-   * Returns the first reading of its clocks that the node has made since the last call. Rejects unless the node runs.
+   * Returns what the node saw when it first read its clocks after the previous call. Rejects unless the node runs.
    */
   observe(node: NodeName): Promise<ClockReading>;
 }
@@ -81,15 +83,20 @@ export interface ClockReading {
   readonly machineMs: number;
   readonly wallAheadMs: number;
   readonly monotonicAheadMs: number;
-  /** False if the node has read no clock meanwhile, so that the values are what it would have got. */
+  /**
+   * Whether the node itself has made this reading. If false, it has read no clock since the previous observation, and
+   * the values are those that it would have got.
+   */
   readonly isOwn: boolean;
 }
 
 /** How wrong the clocks of nodes may be while the system still keeps its promises. */
 export interface ClockTolerance {
-  /** How far a node's time of day may be wrong. Infinity: it does not depend on the time of day. */
+  /** How far a node's time of day may be wrong. Infinity means that the system does not depend on the time of day. */
   readonly offsetMs?: number | undefined;
-  /** By which share a node's monotonic clock may run slow or fast, up to 0.9. With 0.1, its rate is from 0.9 to 1.1. */
+  /**
+   * By which fraction a node's monotonic clock may run slow or fast, at most 0.9. So 0.1 allows rates of 0.9 to 1.1.
+   */
   readonly drift?: number | undefined;
 }
 
@@ -104,7 +111,7 @@ export interface Disks {
    * again.
    */
   wipe(node: NodeName, isReplaced?: boolean): Promise<void>;
-  /** The system's `dataFiles`. */
+  /** Returns `System.dataFiles`: the patterns of the files that hold a node's data, if the system names them. */
   dataFiles(): readonly string[] | undefined;
   /** Reads the wanted files of the data directory, except those that Minos writes before each start. */
   read(node: NodeName, isWanted: (path: string) => boolean): Promise<readonly DiskFile[]>;
@@ -130,7 +137,7 @@ export interface Power {
 export interface Resources {
   /** Limits the node to this many cores, which may be a fraction. Null restores the limit. */
   limitCpu(node: NodeName, cores: number | null): Promise<void>;
-  /** Lowers the memory limit until an expected OOM kill. Null restores it. */
+  /** Lowers the node's memory limit until the kernel kills it, which is then no crash. Null restores the limit. */
   limitMemory(node: NodeName, limit: "until-killed" | null): Promise<void>;
   /** Limits the rate of the node's disk writes. Null removes the limit. */
   slowDisk(node: NodeName, bytesPerS: number | null): Promise<void>;
@@ -145,12 +152,13 @@ export interface Resources {
 /** The members of the system's groups. */
 export interface Members {
   readonly removedNode: RemovedNode;
-  /** Asks the node `through` once for a change. Rejects unless it is acknowledged. */
+  /** Asks the node `through`, a single time, to make the change. Rejects unless the node confirms it. */
   change(change: MemberChange, through: NodeName, timeoutMs: number): Promise<void>;
   /** The members as the node knows them. Undefined if the system lists them only in its status. */
   list(node: NodeName): Promise<readonly NodeName[] | undefined>;
   /**
-   * Records the standing of a node, which decides how it starts and whether it may exit. Used if removed nodes stop.
+   * Records how far the node has got in leaving or joining its group, which decides how it is started and whether it
+   * may exit. This matters only for a system whose removed nodes stop.
    */
   mark(node: NodeName, standing: Standing): void;
 }
@@ -160,7 +168,7 @@ export type Standing = "member" | "leaving" | "removed" | "joining";
 
 /** The part of a cluster that carries all messages itself, as Maelstrom does, instead of giving its nodes a network. */
 export interface Messages {
-  /** A client of a node, in place of the system's. */
+  /** Creates a client for a node. The run uses this instead of `System.connect`. */
   clientOf(node: NodeName, thread: number): Client;
   /** Called when the load begins, with the clock of the history. */
   loadBegins(nowNs: () => number): void;
@@ -213,20 +221,24 @@ export interface LinkObservation {
   readonly deliveredBytes: number;
   /** Offered bytes that were discarded or lost with their connection. Absent if unknown. */
   readonly lostBytes?: number;
-  /** In place of `lostBytes`: offered bytes that open connections have not delivered yet. */
+  /** Offered bytes that open connections have not delivered yet. Reported by a proxy that cannot give `lostBytes`. */
   readonly waitingBytes?: number;
-  /** `exact`, the default, if each byte is known to belong to this link. Otherwise the counts are only bounds. */
+  /**
+   * `exact`, the default, means that each counted byte is known to belong to this link. `conservation-bound` means that
+   * some bytes could not be attributed to a link, so that the counts are only bounds.
+   */
   readonly certainty?: "exact" | "conservation-bound";
-  /** Connections from `link.from` to `link.to` open now, and accepted since boot. */
+  /** The connections from `link.from` to `link.to` that are open now. */
   readonly openConnections: number;
+  /** The connections from `link.from` to `link.to` that the proxy has accepted since the boot. */
   readonly acceptedConnections: number;
   /** Connections that are open, or closed on one side only. Absent if that cannot happen. */
   readonly heldConnections?: number;
   /** Refused attempts by `link.from` since boot. Null if the proxy cannot count them; `Links.attempt` then tells. */
   readonly refusedConnections: number | null;
   /**
-   * When the counts were read, by the reader's clock. Only differences are meaningful.
-   * This interval is narrower than one that the caller can measure.
+   * When the reading of the counts began and ended. The times come from the clock of whoever read them, so only their
+   * differences are meaningful. The interval is narrower, and so more exact, than the duration of `Links.observe`.
    */
   readonly read?: { readonly startedMs: number; readonly endedMs: number };
 }
@@ -250,17 +262,17 @@ export interface DiskSpace {
 }
 
 export interface PowerCut {
-  /** The disk takes no write for this long before the cut. */
+  /** For this long before the cut, the disk hangs and stores no write. */
   readonly hangMs: number;
   /** Makes the cut a control experiment: the disk does not hang and is flushed first, so that it loses nothing. */
   readonly flush: boolean;
   /** What becomes of data that is not synced. Default: `drop`. */
   readonly unsynced?: (typeof unsyncedFates)[number];
-  /** Chooses where files are torn. */
+  /** The seed of the random choices of where files are torn. */
   readonly seed?: number;
   /**
-   * The cut first waits this long. It then also undoes the files created or renamed meanwhile, unless their folder was
-   * synced.
+   * Minos watches the node's folders for this long before the cut. If the node creates or renames a file meanwhile and
+   * does not sync its folder, the cut undoes that too.
    */
   readonly watchNamesMs?: number;
 }
@@ -283,7 +295,10 @@ export interface CutResult {
   readonly files: readonly CutFile[];
 }
 
-/** Minos writes a marker file just before a power cut, and does not sync it. `lost` proves that the cut has worked. */
+/**
+ * What became of a marker file that Minos writes, without a sync, just before a power cut. `lost` proves that the cut
+ * has really dropped unsynced data.
+ */
 export type Marker = "lost" | "kept";
 
 /** How a link is degraded. The fields correspond to Toxiproxy's toxics. */
@@ -302,7 +317,11 @@ export interface LinkShape {
 }
 
 /**
- * How a node's clock is wrong: its time of day by a fixed, a growing or an alternating offset, or its monotonic rate.
+ * How a node's clock is wrong.
+ * - `rate`: its monotonic clock runs at this multiple of the true speed.
+ * - `jump`: its time of day is off by a fixed offset.
+ * - `drift`: the offset of its time of day grows steadily.
+ * - `strobe`: its time of day alternates between the true time and the offset.
  */
 export type ClockTrouble =
   | { readonly how: "rate"; readonly rate: number }

@@ -1,5 +1,6 @@
 // A plan is everything that decides a run, with all defaults filled in and all faults drawn. It is stored as JSON.
-// The type is declared here, below run/, because simulations, executors of faults and reports read it too.
+// The type is declared here and not in run/, because the layers that run/ builds on read plans too, such as the
+// simulation and the nemesis.
 // Most of its fields come from the table of options in run/prepare/options/table.ts.
 import type { Requirements } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -17,11 +18,13 @@ export interface Plan extends PlanOptions {
     /** The schedule that the seed drew, so that a plan file replays without the generator. */
     readonly faults: readonly Fault[];
   };
+  /** The test-strength requirements: the minimums and limits, such as a number of operations, of a valid run. */
   readonly requirements: Requirements;
   /**
-   * The default test-strength requirements that do not apply to this run, each with the reason that the verdict gives.
+   * The default requirements that this run is not held to, by name. Each value is the reason, which the verdict quotes.
    */
   readonly requirements_not_asked?: { readonly [requirement: string]: string };
+  /** The limits of time and memory for checking the history. */
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }
 

@@ -13,7 +13,7 @@ export interface Runtime {
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
   /** From now on, keeps asking every node for its status. May ask more often while `isUrgent` returns true. */
   sample(onSamples: (samples: readonly StatusSample[]) => void, isUrgent?: () => boolean): void;
-  /** Lets a little time pass before the load. */
+  /** Lets a little time pass. The run calls this while it waits for the cluster before the load begins. */
   idle(): Promise<void>;
   /** Starts the history's clock, and returns the driver for the load. */
   begin(): Driver;
@@ -25,7 +25,7 @@ export interface Runtime {
   decisions(node: NodeName, group: number, from: number): readonly Decision[] | Promise<readonly Decision[]>;
   /** Ends the sampling. */
   end?(): Promise<void>;
-  /** Present only in virtual time. */
+  /** Direct access to the nodes. Present only in a simulation. */
   readonly inside?: Inside;
 }
 
@@ -37,14 +37,14 @@ export interface Inside {
   incarnationOf(node: NodeName): number;
   /** The nodes that refuse to serve after damage to their disks, as they must. */
   refused(): readonly { readonly node: NodeName; readonly reason: string }[];
-  /** Reports a group that has no leader before any fault. Absent if the nodes need none. */
+  /** Reports that a group has elected no leader although no fault has begun. Absent if the system needs no leader. */
   leaderless?(group: GroupLayout): void;
   logOf(node: NodeName): readonly string[];
   /** The content of `trace.jsonl`. */
   trace(): string;
   /** How many events the simulation has processed, and how many messages and disk writes the nodes have made. */
   counts(): { readonly events: number; readonly messages: number; readonly writes: number };
-  /** The listener is called as soon as a node takes a snapshot. A crash may then trim its log. */
+  /** The listener is called as soon as a node takes a snapshot, so that it can read the log before it is trimmed. */
   onSnapshot?(listener: (node: NodeName, group: number) => void): void;
   /** The listener is called when the simulation finds one of the protocol's invariants broken. */
   onViolation?(listener: (violation: { readonly invariant: string; readonly message: string }) => void): void;

@@ -21,11 +21,12 @@ import { cacheFolder } from "./real/private-folder.js";
 import { UsageError } from "../common/index.js";
 
 /**
- * Any name may hold a secret, so this lists the names that do not: those that choose a behaviour, a size or a place.
+ * The names of settings that are not secret: those that choose a behaviour, a size or a location. Harmless names are
+ * listed instead of secret ones, because a setting of any other name may hold a secret.
  */
 const harmlessName =
   /(?:path|opt|option|flag|(?:^|[_-])(?:variant|mode|level|read|write|consistency|isolation|durability|f?sync|ack|engine|arg|bug|mistake|version|tag|image|env|size|byte|limit|timeout|ms|folder|dir|file|home|host|port))s?$/i;
-/** Under these names, even a word or a number may be a secret. */
+/** Names under which even an ordinary word or number may be a secret, such as `pin`. */
 const unclearName = /^name$|(?:^|[_-])(?:key|pin|salt|licen[cs]e)$|pw$/i;
 
 /** Up to three short words, such as `WiredTiger` or `read-committed`, unless they mention a secret or a password. */
@@ -34,7 +35,7 @@ const fewWords = /^(?!.*(?:[Ss]ecret|SECRET|[Pp]assw|PASSW))(?=.{0,20}$)(?:(?:[A
 const shortNameOrQuantity = /^(?:[a-z]{1,4}\d|[\d.]{1,12}[a-z%]{0,3})$/i;
 /** `host:port`, or a URL with a port and without credentials. */
 const addressWithPort = /^(?:\w+:\/\/)?[\w.-]*:\d{1,5}(?:\/[a-z]*)?$/;
-/** Secrets look random, so a value of one of these forms is probably none. */
+/** The forms of values that are probably not secrets, because secrets look random. */
 const ordinaryValues = [fewWords, shortNameOrQuantity, addressWithPort];
 
 /** Begins with `/`, `./` or `../`, and has a further folder. */
@@ -49,12 +50,14 @@ const isHarmless = (name: string, value: string): boolean =>
   !isSecretName(name) && (isPath(value) || harmlessName.test(name) || (isOrdinary(value) && !unclearName.test(name)));
 
 const secretsFolder = (): string => join(cacheFolder(), "secrets");
+/** The environment variable that can supply the secret for a placeholder, such as MINOS_MASKED_1A2B3C4D. */
 const variableOf = (name: string): string => `MINOS_${name.replace("-", "_").toUpperCase()}`;
+/** The placeholder of each secret that this process has seen, by the secret's value. */
 const placeholders = new Map<string, string>();
 
 /**
- * A value keeps its placeholder, so that equal plans stay equal. The name is random, because a hash would let people
- * test guesses.
+ * Returns the placeholder for a secret. The same secret always gets the same one on this machine, so that equal plans
+ * stay equal. A placeholder is random and not a hash, because a hash would let a reader test guesses of the secret.
  */
 function placeholderOf(value: string): string {
   const name = placeholders.get(value) ?? storedName(value);
@@ -72,7 +75,8 @@ function storedName(value: string): string {
     mkdirSync(secretsFolder(), { recursive: true, mode: 0o700 });
     writeFileSync(join(secretsFolder(), name), value, { mode: 0o600 });
   } catch {
-    // The cache cannot be written. Through the environment, the runs of a campaign still get the value.
+    // The cache cannot be written. The value goes into the environment instead, so that at least the child processes of
+    // this one, such as the runs of a campaign, can restore it.
     process.env[variableOf(name)] = value;
   }
   return name;
@@ -82,41 +86,48 @@ function storedName(value: string): string {
 const shellVariable = /^\$\{?(\w+)\}?$/;
 
 /**
- * Hides a text that may be a secret, or the value of the variable that it names. `isNeeded` says that the text is part
- * of the plan. Only then is it stored for a rerun, which finds any other value where this run has found it.
+ * Hides a text that may be a secret. If the text is a shell variable such as `$TOKEN`, hides the variable's value.
+ *
+ * @param precedingText What stands just before the secret, such as `token=`.
+ * @param isInPlan The text is part of the plan, so a later run of the stored plan needs it. Only then is the secret
+ * kept in the cache. A later run finds any other secret where this run has found it, such as in its environment.
  */
-function hideFound(text: string, precedingText: string, isNeeded: boolean): void {
+function hideFound(text: string, precedingText: string, isInPlan: boolean): void {
   const variable = shellVariable.exec(text)?.[1];
   const value = variable === undefined ? text : (process.env[variable] ?? "");
   if (value === "" || value.startsWith("$") || isPlainValue(value)) return;
-  hide(value, precedingText, isNeeded && variable === undefined ? placeholderOf(value) : undefined);
+  hide(value, precedingText, isInPlan && variable === undefined ? placeholderOf(value) : undefined);
 }
 
-/** Hides each match of the forms. A form captures the text before the secret, and then the secret. */
-function hideForms(text: string, forms: readonly RegExp[], isNeeded: boolean): void {
+/** Hides each match of the patterns. Each pattern must capture the text before the secret, and then the secret. */
+function hideForms(text: string, forms: readonly RegExp[], isInPlan: boolean): void {
   for (const form of forms)
-    for (const [, precedingText = "", value = ""] of text.matchAll(form)) hideFound(value, precedingText, isNeeded);
+    for (const [, precedingText = "", value = ""] of text.matchAll(form)) hideFound(value, precedingText, isInPlan);
 }
 
 /**
- * Hides the value of a setting or a variable that may be any text, unless its name or its value is plainly harmless.
+ * Hides the value of a setting or a variable, unless its name or its value is plainly harmless. With `isInPlan`, the
+ * value is also kept in the cache, so that the stored plan can be run again.
  */
-export function hideSetting(name: string, value: string, isNeeded = true): void {
-  if (!isHarmless(name, value)) hideFound(value, `${name}=`, isNeeded);
-  hideCredentials(value, isNeeded);
+export function hideSetting(name: string, value: string, isInPlan = true): void {
+  if (!isHarmless(name, value)) hideFound(value, `${name}=`, isInPlan);
+  hideCredentials(value, isInPlan);
 }
 
 /** Hides only the parts of a value that have the form of a credential, such as the password in a URL. */
-export const hideCredentials = (value: string, isNeeded = false): void => hideForms(value, credentialForms, isNeeded);
+export const hideCredentials = (value: string, isInPlan = false): void => hideForms(value, credentialForms, isInPlan);
 
 /** `NAME=value` in a shell command. Captures the name, and the value in single quotes, double quotes or none. */
 const assignment = /(?<![^\s;&(])([A-Za-z_]\w*)=(?:'([^']*)'|"([^"]*)"|([^\s;&|'"]+))/g;
 /** `-u user:secret` and `user:secret@host`. */
 const logins = [/((?<=\s)(?:-u|--user)[ =]['"]?[\w.-]+:)([^\s'"]+)/g, /(\w:)([^\s/:'"]+)(?=@)/g];
-/** `-p VALUE` and `--key VALUE`. Both often mean something else, as in `mkdir -p data` or `-port`. */
+/**
+ * `-p VALUE` and `--key VALUE`. Both often mean something else, as in `mkdir -p data` or `-port`, so such a value is
+ * hidden only if it does not look harmless.
+ */
 const unclearOptions = /((?<=\s)(?:-p ?|--key[ =])['"]?)([^\s'"]+)/g;
 
-/** Hides the secrets in a shell command, and those in the environment that it inherits and may quote. */
+/** Hides the secrets in a shell command. Also hides those in the environment, which the command may print. */
 export function hideCommand(command: string): void {
   for (const [, name = "", ...values] of command.matchAll(assignment)) hideSetting(name, values.join(""));
   hideForms(command, [...credentialForms, ...logins], true);
@@ -126,8 +137,8 @@ export function hideCommand(command: string): void {
 }
 
 /**
- * Gives a placeholder to each known secret that occurs in the option, as happens when the shell has expanded a
- * variable.
+ * Keeps in the cache each hidden value that occurs in the text of an option, so that the stored plan can be run again.
+ * A secret of the environment gets into an option when the user's shell expands a variable, as in `--set a=$TOKEN`.
  */
 export function keepSecretsOf(option: string): void {
   for (const value of hiddenValues()) if (option.includes(value)) hide(value, "", placeholderOf(value));

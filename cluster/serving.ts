@@ -5,18 +5,23 @@ import type { NodeName } from "./names.js";
 import type { System } from "./system.js";
 
 export interface Serving {
-  /** Of n servers, thread t connects to server t mod n. A client that routes only begins there. */
+  /**
+   * The nodes or other servers to which clients connect. With n servers, thread t connects to server t mod n. A client
+   * that routes gets that server only as its first contact.
+   */
   readonly servers: readonly NodeName[];
-  /** The servers that the history names, and that must each answer. None if the clients route. */
+  /** The servers that must each answer operations. Empty if the clients route, because the history then names none. */
   readonly answering: readonly NodeName[];
+  /** Whether each client chooses a node by itself. */
   readonly clientsRoute: boolean;
   /**
-   * Followers refuse their clients. False if a routing client or a proxy is in between, because that finds the leader.
+   * Whether the clients of followers get only errors. This is false, whatever the system declares, if the clients route
+   * or talk to servers in front of the nodes, because those find the leader.
    */
   readonly onlyLeaderServes: boolean;
 }
 
-/** `nodes` are those that faults target. */
+/** Works out who serves the clients of this system. `nodes` are the nodes of the cluster, at which faults aim. */
 export function servingOf(
   system: Pick<System, "servers" | "clientsRoute" | "onlyLeaderServes">,
   nodes: readonly NodeName[],

@@ -1,5 +1,6 @@
 // What a node reports about itself. Minos asks each node several times a second. It uses the answers to wait for the
-// boot, to aim faults at leaders, and to check rules that no client can see, such as "one leader per ballot".
+// boot, to aim faults at leaders, and to check rules that no client can see, such as "one leader per ballot". A ballot
+// is what Raft calls a term, and a decided entry is a committed one.
 import type { JsonValue } from "../history/index.js";
 import type { NodeName } from "./names.js";
 
@@ -13,7 +14,7 @@ export interface GroupStatus {
   /** Grows with each change of `members`. A node that is not a member may report the group too. */
   readonly epoch?: number | undefined;
   readonly members: readonly NodeName[];
-  /** The node at which faults of leaders aim. Null while this node knows none; absent if the system has no leaders. */
+  /** The group's leader, at which faults aim. Null while this node knows none; absent if the system has no leaders. */
   readonly leader?: NodeName | null | undefined;
   /**
    * Whether this node proposes under `ballot` now.
@@ -32,7 +33,10 @@ export interface GroupStatus {
   readonly decidedIndex?: number | undefined;
   /** A hash of the log up to `decidedIndex`. Replicas with equal indexes must have equal hashes. */
   readonly logHash?: string | undefined;
-  /** The index at which the node's last snapshot ends, or 0 before the first. The verdict says if it never grew. */
+  /**
+   * The index at which the node's last snapshot ends, or 0 before the first. If it never grows, the verdict says that
+   * the run has not tested snapshots.
+   */
   readonly snapshotIndex?: number | undefined;
 }
 

@@ -57,7 +57,9 @@ export interface TimingDescription {
    * node's place, for this long. Set this if a node takes a closed connection for a dead peer.
    */
   readonly redialMs?: number;
-  /** How long a leader's lease lasts, if there are leases. The preset `deep` draws faults that outlast it. */
+  /**
+   * How long a leader's lease lasts, if there are leases. The nemesis `deep` then draws faults that outlast a lease.
+   */
   readonly leaseMs?: number;
   /** The time between two calls of `status` for one node, at most 500. Default: 250, and 100 during an election. */
   readonly statusEveryMs?: number;
@@ -75,6 +77,7 @@ export interface PlanDefaults {
   readonly workload?: string;
   /** The consistency model that the system promises, such as `regular`, or the isolation level of its transactions. */
   readonly consistency?: string;
+  /** Whether a run checks that the replicas hold the same data at its end. */
   readonly convergence?: "on" | "off";
   readonly nemesis?: string;
   readonly time_limit_ms?: number;
@@ -156,9 +159,10 @@ export interface Lifecycle {
   /** Paths below the data directory that are kept with the results, even of a valid run. Default: none. */
   readonly filesToCollect?: readonly string[];
   /**
-   * Local nodes run without capabilities, and only their user may enter their data directory. If Minos is root, they
-   * run as user 65534 (docs/security.md). Where that is impossible, `if-possible` stays root and says so, and
-   * `never-root` refuses to boot. Default: nodes have all rights of Minos.
+   * Takes rights away from local nodes. They then run without Linux capabilities, and only their user may enter their
+   * data directory. If Minos is root, they run as the user 65534 (docs/security.md). Where that is impossible,
+   * `if-possible` runs them as root and says so, and `never-root` refuses to boot. Default: nodes have all rights of
+   * Minos.
    */
   readonly confined?: "if-possible" | "never-root";
   /**
@@ -218,15 +222,22 @@ export interface ClientBehaviour {
   readonly clientsRoute?: boolean;
   /** All nodes that such a client may reach. While they are all down, it must get no answer. Default: `servers`. */
   readonly routesTo?: readonly NodeName[];
-  /** The functions that the client may answer from a cache while its node is down. Polls and events always may. */
+  /**
+   * The functions that the client may answer from a cache while its node is down. Minos otherwise doubts an answer
+   * from a node that is down, unless the workload itself allows that for the function, as it does for `poll`.
+   */
   readonly buffered?: readonly string[];
   /** The client can resend a request byte for byte, which the faults that repeat requests need. Default: false. */
   readonly repeatsRequests?: boolean;
-  /** The verdict names such a flaw as a possible cause of a violation, which remains a violation. */
+  /**
+   * Known flaws of the client's library. The verdict names one as a possible cause, but still reports the violation.
+   */
   readonly libraryFlaws?: readonly LibraryFlaw[];
 }
 
-/** Replaces or wraps the clients of `connect`. Minos uses this for client commands and for its own instruments. */
+/**
+ * Replaces or wraps the clients of `connect`. Minos uses this for `--client`, and to falsify answers in a canary run.
+ */
 export interface ClientReplacement {
   /** The shell command of the clients, if they are processes. A stored plan keeps it. */
   readonly clientCommand?: string;
@@ -247,8 +258,8 @@ export interface CrashDetection {
    */
   readonly crashPatterns?: readonly RegExp[];
   /**
-   * All nodes (true), or the named ones, exit by design when something fails, and count on a supervisor. Minos starts
-   * them again after an exit with a code. A fatal signal or a panic is still a crash. Default: false.
+   * All nodes (true), or the named ones, exit by design when something fails, and expect a supervisor to restart them.
+   * Minos does so after an exit with a code. A fatal signal or a panic is still a crash. Default: false.
    */
   readonly mayExit?: boolean | readonly string[];
 }
@@ -256,8 +267,8 @@ export interface CrashDetection {
 /** Enables faults of disks (docs/durability.md). */
 export interface Durability {
   /**
-   * With its settings, the system promises that a power cut loses no acknowledged write. Only then does `deep` cut
-   * power.
+   * The system promises, with the chosen settings, that a power cut loses no acknowledged write. The nemesis `deep`
+   * cuts the power only if this is true.
    */
   readonly claimsDurability?: boolean;
   /** A node may return with an empty disk, and then catches up with its group. Default: false. */
@@ -283,7 +294,8 @@ export interface FurtherFaults {
   /** Adds and removes members while the group serves. Without this, such faults are refused. */
   readonly membership?: Membership;
   /**
-   * Presets and hunts make clocks wrong by at most this much. Default: only a plan that names a clock fault has one.
+   * How wrong clocks may be while the system keeps its promises. Presets and hunts draw clock faults within these
+   * limits. Default: they draw none, and clocks go wrong only in a plan that names such a fault.
    */
   readonly clockTolerance?: ClockTolerance | undefined;
   /**
@@ -291,7 +303,9 @@ export interface FurtherFaults {
    * then always keeps some members up. Default: false.
    */
   readonly needsSurvivor?: boolean;
-  /** Why real nodes cannot take the faults that need a capability, by its name, such as `clock` or `disk-full`. */
+  /**
+   * Rules out faults on real nodes. Each key is a capability, such as `clock` or `disk-full`, and its value says why.
+   */
   readonly unsupportedFaults?: UnsupportedReasons;
 }
 
@@ -303,11 +317,12 @@ export interface RareCode {
   /** What an administrator may ask of a running node, by name. The fault `operation` performs these actions. */
   readonly adminActions?: Readonly<Record<string, AdminAction>>;
   /**
-   * Settings such as `{ snapshotEvery: [20, 200] }`. `launch` finds the drawn values in `context.thresholds`.
-   * No value may weaken what the system promises.
+   * Settings that make rare events frequent, each with the values from which a seed draws one, such as
+   * `{ snapshotEvery: [20, 200] }`. `launch` finds the drawn values in `context.thresholds`. No value may weaken what
+   * the system promises.
    */
   readonly thresholds?: ThresholdChoices;
-  /** Replaces the choices for some `thresholds` in a workload with watchers. */
+  /** Replaces the choices for some `thresholds` if the workload has clients that watch keys for changes. */
   readonly watchThresholds?: ThresholdChoices | undefined;
   /** What a node logs once for each snapshot that it takes, and once for each that it receives from another node. */
   readonly snapshotLines?: { readonly taken: RegExp; readonly received?: RegExp };
@@ -320,7 +335,10 @@ export interface Guarantees {
   readonly documentedWeaknesses?: readonly DocumentedWeakness[];
   /** Judges a promise that the system makes under every workload. */
   readonly checker?: Checker;
-  /** Reads a node's own copy of the data, or null if it holds none. A run on real nodes compares these at its end. */
+  /**
+   * Returns a summary of a node's own copy of the data, or null if it holds none. A run on real nodes compares the
+   * summaries of all replicas at its end.
+   */
   digest?(site: DigestSite): Promise<Digest | null>;
   /** Reads a page of a group's decided log: entries above the index `from`, except trimmed ones. Indexes begin at 1. */
   decisions?(admin: Address, group: number, from: number, signal: AbortSignal): Promise<readonly Decision[]>;

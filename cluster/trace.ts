@@ -2,14 +2,14 @@
 // It shows each message, write and change of state, as one JSON object per line in `trace.jsonl`. Times are
 // nanoseconds since the load began, and negative before that.
 //
-// A ballot is written as `3.n2` (number, node), `3.1.n2` (with a priority) or `none`.
+// A ballot (Raft's term) is written as `3.n2` (number and node), as `3.1.n2` (number, priority and node), or as `none`.
 import type { JsonValue } from "../history/index.js";
 
 /** A command of a log, or a request that may become one. */
 export interface TracedCommand {
   /** Identifies one attempt of a client's request; null if no client sent the command. */
   readonly id: string | null;
-  /** Equal for all attempts of one request; null where there is none. */
+  /** An id that is equal for all attempts of one request. Null if the command has no such id. */
   readonly request: string | null;
   readonly key: JsonValue;
   /** The keys of a transaction, whose `key` is null. */
@@ -110,7 +110,10 @@ export type TraceEvent =
       readonly from: string;
       readonly message: TracedMessage;
     })
-  /** In this order: a request leaves the client and arrives; the answer leaves and arrives. */
+  /**
+   * The four stages of an operation: the request leaves the client (`ask`) and reaches the node (`asked`), and then the
+   * answer leaves the node (`answer`) and reaches the client (`answered`).
+   */
   | (TimeAndNode & {
       readonly what: "ask" | "asked" | "answer" | "answered";
       /** The client's thread. */
@@ -127,8 +130,9 @@ export type TraceEvent =
       readonly text: string;
       /** For a link: its receiver. */
       readonly to?: string;
-      /** For a crash: the pending write and what became of it. */
+      /** For a crash: the number of the write that was not durable yet. */
       readonly write?: number;
+      /** For a crash: whether the disk has all of that write, a part of it, or nothing. */
       readonly batch?: "kept" | "torn" | "lost";
     })
   /** A program wrote this line to its standard error. */
@@ -139,7 +143,9 @@ export type TraceEvent =
 export interface TraceHeader {
   readonly format: "minos-trace";
   readonly version: 1;
-  /** The number of events that were dropped to save space: early ones, or late ones if `opaque`. */
+  /**
+   * The number of events that were dropped to save space. An `opaque` trace drops its last events, others their first.
+   */
   readonly dropped: number;
   /** The trace is of real programs, so it has their messages in real time, but neither states nor writes. */
   readonly opaque?: true;

@@ -3,7 +3,7 @@
 // can see whether one turn never ends, and how much memory is in use.
 import { getHeapStatistics } from "node:v8";
 
-// The indexes of the cells in the shared memory.
+// The shared memory holds three 32-bit integers, called cells here. These constants are their indexes.
 const turnCountCell = 0;
 const isRunningCell = 1;
 const memoryMbCell = 2;
@@ -11,11 +11,14 @@ const memoryMbCell = 2;
 /** Memory is measured only once in this many turns, because that costs more than a short turn. */
 const turnsPerPoll = 32;
 
-/** A turn is all that a program does for one timer or one input, with the promises that follow. */
+/**
+ * Publishes the progress of simulated programs to another thread. A turn is all that a program does for one timer or
+ * one input, including the promise callbacks that follow from it.
+ */
 export class Turns {
   readonly #cells: Int32Array;
 
-  /** Two threads that share a buffer see the same figures. */
+  /** To read the progress on another thread, create a `Turns` there with the same `buffer`. */
   constructor(readonly buffer = new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT)) {
     this.#cells = new Int32Array(buffer);
   }
@@ -27,6 +30,7 @@ export class Turns {
     const earlierTurns = this.#cells[turnCountCell] ?? 0;
     this.#cells[turnCountCell] = earlierTurns + 1;
     this.#cells[isRunningCell] = 1;
+
     if (earlierTurns % turnsPerPoll !== 0) return;
     const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
     Atomics.store(this.#cells, memoryMbCell, (heap + buffers) / 2 ** 20);

@@ -17,7 +17,7 @@ export interface StatusQuestion {
   readonly signal: AbortSignal;
 }
 
-/** What `status()` threw or returned by mistake. */
+/** The system's `status()` has thrown, timed out, or returned something that is not a valid status. */
 export class StatusError extends Error {
   override readonly name = "StatusError";
   constructor(
@@ -108,7 +108,7 @@ export function errorText(error: unknown): string {
   return error instanceof AggregateError ? causeText : `${message}: ${causeText}`;
 }
 
-/** Describes what is wrong with a status; null if it is valid. */
+/** Describes what is wrong with a status, in words that follow "status() returned". Returns null if it is valid. */
 function problemOf(answer: unknown, node: NodeName, nodes: readonly NodeName[]): string | null {
   if (typeof answer !== "object" || answer === null) return `${abbreviated(answer)} in place of a status`;
   const { node: reported, ready, groups } = answer as Readonly<Record<string, unknown>>;

@@ -9,9 +9,12 @@ import type { System } from "../system.js";
 
 /** The data of one replica. The data must come from the node's own copy, and never from its leader. */
 export interface Digest {
-  /** Each key with its value, or hashes or counts under any names. Leave out what expires. */
+  /** Each key with its value, or hashes or counts under any names. Leave out data that expires by itself. */
   readonly data: Readonly<Record<string, JsonValue>>;
-  /** How far the replica has come. Without it, all replicas must be equal within the recovery bound. */
+  /**
+   * How far the replica has applied the changes, such as a log index. Replicas at the same position must have the same
+   * data. Without positions, all replicas must have the same data within the plan's recovery bound.
+   */
   readonly position?: number | string | null | undefined;
   /** Only replicas of the same shard are compared. Default: all members of the group hold the same data. */
   readonly shard?: number | string | null | undefined;
@@ -21,7 +24,7 @@ export interface Digest {
 export type DigestSite = Pick<AdminActionSite, "node" | "client" | "admin" | "signal"> & { readonly group: number };
 
 const label = v.nullish(v.union([v.number(), v.string()]));
-// Unknown fields are refused, because a replica that lags would be accused if its `position` were misspelt.
+// Unknown fields are refused. If a misspelt `position` were ignored, a replica that only lags would count as wrong.
 const schema = v.nullable(v.strictObject({ data: v.record(v.string(), v.unknown()), position: label, shard: label }));
 
 /** Asks the cluster's clients, or else the system. Null if neither has digests, or if the node holds no replica. */

@@ -8,7 +8,9 @@ import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientReply }
 export const neverCalled =
   "a client answered `ok` and never called `hooks.called()`: call it just before the request is sent, or no verdict can be given";
 
-/** Extra time beyond a client's time-out, for busy machines. */
+/**
+ * Minos waits this much longer than an operation's time-out, because a client's timer may be late on a busy machine.
+ */
 const graceMs = 1_000;
 
 /** Runs one operation and never rejects. `connect` returns a new or existing client. */
@@ -22,13 +24,15 @@ export function invokeClient(
 
 /** One operation under way. `done` is called exactly once, and never before `start` has returned. */
 export class OpenInvocation {
+  /** Whether the client has called `hooks.called`, so that the request may have been sent. */
   #isCalled = false;
   #isOver = false;
   #timer: NodeJS.Timeout | undefined;
   /** The hooks that the client gets. They keep a late client from recording times for an operation that is over. */
   readonly #guardedHooks: ClientHooks = {
     called: () => {
-      // A request sent now would belong to no operation.
+      // The history has already closed the operation, so a request that is sent now would be missing from it. The error
+      // keeps the client from sending it.
       if (this.#isOver) throw new Error("this operation is over: nothing may be sent for it any more");
       this.#isCalled = true;
       this.hooks.called();
@@ -36,7 +40,7 @@ export class OpenInvocation {
     returned: () => {
       if (!this.#isOver) this.hooks.returned();
     },
-    // An answer to a repeated request may arrive after the operation has ended.
+    // This hook is always passed on, because an answer to a repeated request may arrive after the operation has ended.
     repeated: (event) => this.hooks.repeated?.(event),
   };
 

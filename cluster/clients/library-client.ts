@@ -19,7 +19,7 @@ export interface KnownError {
    * `ok`: the error is a result, such as a mismatch. `perform` must catch it and return the output.
    */
   readonly outcome: Outcome;
-  /** How the outcome was established, in a sentence or two. */
+  /** The observation or source that justifies this outcome, in a sentence or two. */
   readonly evidence: string;
 }
 
@@ -40,7 +40,9 @@ export interface Connection {
 export interface LibraryClientOptions {
   /** Connects. If this rejects or takes too long, nothing was sent, so the operation fails. */
   readonly open: (signal: AbortSignal) => Promise<Connection>;
-  /** The first match decides. A write with any other error is indeterminate. */
+  /**
+   * The errors whose outcome is known. The first that matches applies. A write with any other error is indeterminate.
+   */
   readonly errors?: readonly KnownError[];
   /** Functions that change nothing, so that every error means `fail`. Default: `get`. */
   readonly reads?: readonly string[];
@@ -88,16 +90,22 @@ export function libraryClient(options: LibraryClientOptions): Client {
 }
 
 const closed = "the client was closed";
-/** A signal keeps every signal that `AbortSignal.any` has derived from it, without a listener. So reuse is limited. */
+/**
+ * An abort signal is reused for at most this many operations. A signal keeps a reference to every signal that
+ * `AbortSignal.any` has derived from it, and no listener reveals those. Unlimited reuse would therefore leak memory.
+ */
 const maxUsesOfSignal = 1_000;
 
 class LibraryClient implements Client {
   #isClosed = false;
   #connection: Connection | null = null;
-  /** To create a signal costs more than a whole operation. So one is reused until it aborts or gets a listener. */
+  /**
+   * The controller of the last successful operation. Creating an abort signal costs more than a whole operation, so the
+   * next operation reuses this one, unless a listener has been left on it.
+   */
   #reusableController: AbortController | null = null;
   #operations = 0;
-  /** Ends the open operation. */
+  /** Aborts the operation that is under way. Null between operations. */
   #abort: ((reason: Error) => void) | null = null;
 
   constructor(private readonly options: LibraryClientOptions) {}
@@ -105,6 +113,8 @@ class LibraryClient implements Client {
   async invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
     const controller = this.#takeController();
     const { signal } = controller;
+
+    // `untilAborted` waits for a promise until `abort` is called. It adds no listener to the signal, which is slow.
     let rejectWait: (reason: Error) => void = () => undefined;
     const untilAborted = <T>(promise: Promise<T>): Promise<T> =>
       new Promise((resolve, reject) => {
@@ -125,7 +135,8 @@ class LibraryClient implements Client {
     try {
       if (this.#connection?.isOpen?.() === false) this.#disconnect();
       let connection = this.#connection;
-      // A library may keep the signal of `open`, to end its connection with it.
+      // A library may keep the signal that `open` gets, and close its connection when that aborts. Such a signal must
+      // not be reused, because the time-out of a later operation would abort it.
       const mayLibraryKeepSignal = connection === null;
       try {
         connection ??= await untilAborted(this.#open(signal));
@@ -167,21 +178,26 @@ class LibraryClient implements Client {
   async #open(signal: AbortSignal): Promise<Connection> {
     signal.throwIfAborted();
     const connection = await this.options.open(signal);
-    // A connection that opens too late is kept for the next operation. Otherwise a busy machine would only ever
-    // connect.
+
+    // A connection that opens after its operation has timed out is kept for the next operation. Otherwise a machine on
+    // which connecting takes longer than the time-out would never get to send a request.
     if (this.#isClosed || this.#connection !== null) connection.close();
     else this.#connection = connection;
     return this.#connection ?? connection;
   }
 
+  /**
+   * Turns the error of an operation that was sent into its outcome. `isLate` says that the operation was aborted first.
+   */
   #answerTo(invocation: ClientInvocation, thrown: unknown, isLate: boolean): ClientAnswer {
     const { reads = ["get"] } = this.options;
     const text = isLate && !this.#isClosed ? timedOut : errorText(thrown);
-    // An error after the time limit says nothing about the request.
+    // An error after the abort may come from the abort itself, so it is never taken for a definite refusal.
     const known = isLate ? undefined : this.#findKnownError(text);
     const isRefused = known?.outcome === "fail";
 
-    // A late answer on this connection could pass for the answer to the next operation.
+    // Unless the node has refused the request, its answer may still come, and would then be taken for the answer to the
+    // next operation. So the connection is closed.
     if (!isRefused) this.#disconnect();
     const hasNoEffect = isRefused || thrown instanceof NotSent || reads.includes(invocation.function);
     return { outcome: hasNoEffect ? "fail" : "info", error: known?.name ?? text };

@@ -10,24 +10,30 @@ export type FormCheck = (value: JsonValue) => string | null;
 export interface WrittenKey {
   readonly key: JsonValue;
   /**
-   * Whether Minos knows all values that were written. That ends late in a run, or with a function that may write any
-   * value. `problemOfValue` then accepts everything.
+   * Whether Minos still knows all values that were written. It stops recording them after many writes, and when a
+   * function is called that may write any value. From then on, `problemOfValue` accepts everything.
    */
   readonly isKnown: boolean;
-  /** Finds a value that the client has not decoded: no value of its JSON type was written to the key. */
+  /**
+   * Reports a value that the client seems to have garbled, because no value of its JSON type was written to the key.
+   */
   readonly problemOfValue: FormCheck;
   /** Requires a list, and applies `problemOfValue` to each element. */
   readonly problemOfList: FormCheck;
 }
 
 export interface Signature extends JudgedSignature {
-  /** The function changes nothing, so an unknown outcome counts as `fail`. A predicate decides that for each input. */
+  /**
+   * The function changes nothing, so an indeterminate call of it is recorded as `fail`. If that depends on the input,
+   * give a predicate.
+   */
   readonly reads?: true | ((input: JsonValue) => boolean);
   /** The values that the function may write to its key. Without `stores` and `reads`, it may write any value. */
   readonly stores?: (input: JsonValue) => readonly JsonValue[];
   /**
    * Checks the form of an answer of `--client`, because a checker would blame the system for a value that the client
-   * has garbled. It must accept a wrong answer of the right form. Default: it accepts any answer.
+   * has garbled. Returns what is wrong, or null. It must accept a wrong answer of the right form, which is for the
+   * checker to judge. Default: any answer is accepted.
    */
   readonly answer?: (output: JsonValue, written: WrittenKey) => string | null;
 }

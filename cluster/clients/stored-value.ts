@@ -1,8 +1,8 @@
 import type { JsonValue } from "../../history/index.js";
 
 /**
- * Decodes the JSON text that a system has served. Any other text becomes `{ damaged: text }`, which no client
- * has written. An error would turn the read into a refusal, and hide the wrong data from the checker.
+ * Decodes the JSON text that a system has served. Any other text becomes `{ damaged: text }`, a value that no client
+ * has written, so the checker reports it. Throwing instead would record the read as failed, and hide the wrong data.
  */
 export function storedValue(text: string): JsonValue {
   try {

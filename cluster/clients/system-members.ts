@@ -22,7 +22,9 @@ export interface MemberCalls {
   readonly invoke: (node: NodeName, invocation: ClientInvocation) => Promise<ClientReply>;
   /** Runs `work` with a time limit, by the cluster's clock. */
   readonly limited: <T>(limitMs: number, work: (signal: AbortSignal) => Promise<T>) => Promise<T>;
-  /** Absent in a simulation, where a node that ends has always thrown an error. */
+  /**
+   * Where expected exits are registered. Absent in a simulation, where a node ends by itself only by throwing an error.
+   */
   readonly exits?: ExpectedExits | undefined;
 }
 
@@ -34,7 +36,7 @@ const realCalls = (system: System, cluster: ControlledCluster): MemberCalls => (
   async invoke(node, invocation) {
     const connecting = connectTo(cluster, system, node);
     const reply = await invokeClient(() => connecting, invocation, { called() {}, returned() {} });
-    // If the client could not connect, the reply already says so.
+    // An error of `connecting` is ignored here, because the reply already reports it.
     connecting.then((client) => client.close()).catch(() => undefined);
     return reply;
   },
@@ -46,13 +48,15 @@ export class SystemMembers implements Members {
   readonly #standings = new Map<NodeName, Standing>();
   readonly #joined = new Map<NodeName, Joined>();
   /**
-   * The last start of a joining node. A container may start more slowly than a change may take, and a retry must wait.
+   * Settles when the last requested start of a joining node has ended. Starting a container may take longer than the
+   * time limit of a change. The next attempt of that change then waits for this, instead of starting the node twice.
    */
   #starts = Promise.resolve();
 
   constructor(
     private readonly system: System,
     private readonly cluster: ControlledCluster,
+    /** What `launch` got for the last start of each node. */
     private readonly contexts: ReadonlyMap<NodeName, NodeContext>,
     private readonly calls = realCalls(system, cluster),
   ) {}
@@ -112,6 +116,7 @@ export class SystemMembers implements Members {
     this.#joined.set(node, { times: this.joinedOf(node).times + 1, members });
   }
 
+  /** How the node has last joined its group. A founding member has joined 0 times. */
   joinedOf(node: NodeName): Joined {
     return this.#joined.get(node) ?? { times: 0, members: this.cluster.nodes };
   }
@@ -120,8 +125,11 @@ export class SystemMembers implements Members {
   #isOrderly(end: NodeEnd): boolean {
     const { mayEndWith } = this.#membership;
     if (end.type === "panic") return mayEndWith?.test(end.line) === true;
-    // A line of `mayEndWith` may come with an abort, so then only the log decides.
-    return end.signal === "SIGABRT" ? mayEndWith !== undefined : !crashSignals.has(end.signal);
+
+    // A node may abort after it has logged a line of `mayEndWith`. So if the system has such lines, an abort is
+    // allowed. If the node has logged another panic instead, that line is judged by itself, and counts as a crash.
+    if (end.signal === "SIGABRT") return mayEndWith !== undefined;
+    return !crashSignals.has(end.signal);
   }
 
   #standingOf(node: NodeName): Standing {

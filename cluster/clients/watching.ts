@@ -7,11 +7,14 @@ import type { JsonValue } from "../../history/index.js";
 import type { Connection } from "./library-client.js";
 import { storedValue } from "./stored-value.js";
 
+/** The functions of the workload that change nothing. */
 export const watchReads = ["watch", "events"];
+/** All functions of the workload. */
 export const watchFunctions = ["put-entry", "delete-entry", ...watchReads];
 
 /** What an event may say about its entry before the change. A field is null or absent if the event does not say. */
 export type EntryBefore = {
+  /** The entry's last revision and value before the change. */
   readonly previous?: readonly [revision: number, value: JsonValue] | null;
   /** The entry did not exist before. */
   readonly created?: boolean | null;
@@ -20,6 +23,7 @@ export type EntryBefore = {
 export type WatchEvent =
   | readonly [revision: number, name: string, value: JsonValue]
   | readonly [revision: number, name: string, value: JsonValue, before: EntryBefore];
+/** The input of `put-entry`, or of `delete-entry` if there is no `value`. */
 export type EntryInput = { readonly name: string; readonly value?: JsonValue };
 /** `watcher` is the watcher's id, and `from` the revision at which it begins. */
 export type WatchInput = { readonly watcher: number; readonly from: number };
@@ -28,7 +32,7 @@ export type Events = {
   readonly events: readonly WatchEvent[];
   /** After these events, the node said that it has sent all events up to this revision. */
   readonly progress?: number | null;
-  /** A compaction has ended the watcher. This is the oldest revision at which one can start. */
+  /** Present if a compaction has ended the watcher: the oldest revision at which a new watcher can start. */
   readonly oldest?: number | null;
 };
 
@@ -47,11 +51,14 @@ export interface EventSink {
 export interface Directories {
   /** Puts an entry, or deletes it if `value` is absent. Resolves with the revision, or null if nothing has changed. */
   change(key: JsonValue, entry: EntryInput, timeoutMs: number): Promise<number | null>;
-  /** Resolves when the node has accepted the watcher. */
+  /**
+   * Sends to `sink` all changes in the directory `key`, from the revision `from` on. Resolves when the node accepts.
+   */
   watch(key: JsonValue, from: number, sink: EventSink): Promise<void>;
 }
 
 const maxEventsPerAnswer = 1_000;
+/** A watcher ends with an error once this many of its events wait to be fetched, which bounds the memory. */
 const maxUnfetched = 200_000;
 
 /** Collects the events of one watcher until they are fetched. */
@@ -60,6 +67,7 @@ class Inbox implements EventSink {
   readonly closed = this.#closing.signal;
   /** The events in order. An element that is a number is a progress notification with that revision. */
   readonly #events: (WatchEvent | number)[] = [];
+  /** Why the stream has ended. Null while it is open. */
   #end: Error | { readonly oldest: number } | null = null;
 
   constructor(readonly watcher: number) {}
@@ -85,7 +93,8 @@ class Inbox implements EventSink {
 
   /**
    * Removes and returns the events up to the next progress notification. The end of the stream is reported only after
-   * all events, because the last ones before a crash matter most.
+   * all events have been fetched, so that the checker sees the last events before a crash, which are the likeliest to
+   * be wrong.
    */
   fetch(): Events {
     const progressIndex = this.#events.slice(0, maxEventsPerAnswer).findIndex((event) => typeof event === "number");
@@ -135,7 +144,9 @@ export function withWatches(connection: Connection, directories: Directories): C
 }
 
 /**
- * Decodes an event; `json` is null for a delete. A path outside of `prefix` stays whole, so that the checker sees it.
+ * Builds the event for a change of the key `path`, which is the directory's `prefix` followed by the entry's name.
+ * `json` is the new value, or null for a delete. A path without that prefix is kept whole as the name, so that the
+ * checker sees an event that does not belong to the directory.
  */
 export function eventOf(
   revision: number,

@@ -33,7 +33,7 @@ export interface Upgradable {
 
 /** The part of a cluster that gives its nodes other versions. */
 export interface Versions {
-  /** Requires that each node took each step. Only a run with an upgrade has one. */
+  /** Makes the run unknown unless each node has taken each step. Undefined in a run without an upgrade. */
   readonly checker: Checker | undefined;
   /** Why the node may not get this version now; null if it may. */
   whyNotNext(node: NodeName, version: string): string | null;
@@ -57,7 +57,7 @@ export async function upgradeStepsOf(system: System, wanted: string | undefined)
       const from = steps.at(-1)?.version ?? system.version;
       const step = await system.upgradeTo(target, from);
 
-      // A description in JavaScript has no types.
+      // No compiler checks a description in JavaScript, so the step is validated here.
       const { version, launch } = Object(step) as Partial<UpgradeStep>;
       if (typeof version !== "string" || !versionsPattern.test(version) || typeof launch !== "function")
         throw new Error("upgradeTo must return { version, launch }, where the version is one word");

@@ -1,4 +1,5 @@
-// Tells a verdict which versions the nodes ran. Unless each node took each step, the run is unknown.
+// Reports which versions the nodes ran in a rolling upgrade, which has one step for each later version (contract.ts).
+// The run is unknown unless each node has taken each step.
 import type { Result } from "../../checker/index.js";
 import type { NodeName } from "../names.js";
 import type { UpgradeStep } from "./contract.js";
@@ -24,17 +25,20 @@ export function resultOfUpgrade(progress: Progress): Result {
 
   const finalVersion = steps.at(-1)?.version;
   const upgraded = [...seen.values()].filter((versions) => versions.length > 1 && versions.at(-1) === finalVersion);
+  const warnings = steps.map(({ warning }) => warning).filter((warning) => warning != null);
   const report = {
-    warnings: [...new Set(steps.flatMap(({ warning }) => warning ?? []))],
+    warnings: [...new Set(warnings)],
     figures: [{ name: "upgraded nodes", value: upgraded.length, detail }],
     table: { title: "Versions that the nodes ran", columns: ["node", "versions"], rows },
   };
 
   const reason = whyUnknown(progress);
+  // The code `vacuous` means that the run has not tested what it was meant to test.
   if (reason !== null) return { ...report, valid: "unknown", unknown: [{ code: "vacuous", ...reason }] };
   return { ...report, valid: true, message: `Each node took each step of the upgrade (${detail}).` };
 }
 
+/** Says in what way the upgrade is incomplete. Null if each node has taken each step. */
 function whyUnknown({ steps, completed, given, seen }: Progress) {
   const lastVersionOf = (node: NodeName) => seen.get(node)?.at(-1);
   for (const [node, { version }] of given)

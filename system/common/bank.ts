@@ -24,6 +24,8 @@ export async function performBank(
   perform: (step: MicroOperation) => Promise<MicroOperation>,
 ): Promise<JsonValue> {
   const { from, to, amount, accounts, opening } = input as Input;
+  // Each account is a row with the key `[key, account]`. A step is `[action, key, value]`, so index 2 is the value
+  // read.
   const balanceOf = async (account: number) => (await perform(["r", [key, account], null]))[2] ?? opening;
 
   if (name === "balances") {

@@ -58,7 +58,7 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   describe(release: Release, settings: Chosen<S>): Promise<SystemDescription>;
 }
 
-/** Why a system that contains etcd cannot take the fault `disk-full`, whose disks are small. */
+/** The reason why a system that contains etcd cannot take the fault `disk-full`: that fault uses too small a disk. */
 export const etcdLogTooLarge = "etcd reserves 64 MB for its log, and such a disk has 32 MB";
 
 /** The fields that all descriptions of the catalogue begin with. */
@@ -71,7 +71,8 @@ export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version 
   }) satisfies Partial<SystemDescription>;
 
 /**
- * The kinds of faults that can cause a failover. A documented weakness of failovers explains a loss only after these.
+ * The kinds of faults that can cause a failover. A system that admits to losing writes in a failover lists these as the
+ * `afterFaults` of that weakness, so that a loss without such a fault is not attributed to it.
  */
 export const failoverFaults: readonly string[] = [
   "partition",
@@ -99,10 +100,10 @@ export const lossClasses: readonly string[] = [
   "revision falls",
 ];
 
-/** The classes as which a lost message of a log can appear. Its offset is then given to another message. */
+/** The classes of violations as which a lost message of a log can appear, since another message gets its offset. */
 export const lostMessageClasses: readonly string[] = ["lost write", "duplicate offset", "reordered send"];
 
-/** The classes as which a lost transaction can appear. The cycles have the names that Adya and Elle use. */
+/** The classes of violations as which a lost transaction can appear. The cycles have the names of Adya and Elle. */
 export const lostTransactionClasses: readonly string[] = [
   "lost write",
   "incompatible orders",

@@ -12,7 +12,7 @@ export const leanJavaOptions = [
   "-Xmx256m",
   "-Dorg.slf4j.simpleLogger.showThreadName=false",
   "-Dorg.slf4j.simpleLogger.showShortLogName=true",
-  // Otherwise each killed server leaves a file in /tmp.
+  // Without this, each killed JVM leaves its file of performance counters in /tmp.
   "-XX:-UsePerfData",
   "-Djava.net.preferIPv4Stack=true",
 ];

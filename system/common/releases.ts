@@ -39,7 +39,8 @@ export async function installedReleases(entry: CatalogueEntry): Promise<readonly
 }
 
 /**
- * The fields for a server that Debian lacks. The system's folder has an `install.sh`, which docker/prepare.sh runs too.
+ * The fields of `CatalogueEntry.server` for a server that Debian has no package of. The folder `system/<name>` must
+ * then have an `install.sh`, which docker/prepare.sh runs too.
  */
 export const installedByScript = (name: string): Pick<CatalogueEntry["server"], "isOutsideDebian" | "install"> => ({
   isOutsideDebian: true,
@@ -54,8 +55,9 @@ export async function printedVersion(program: string, args: readonly string[] = 
 }
 
 /**
- * Returns the program of a release: `command` in its official image, with this machine's files as the fallback.
- * `path` is the program that runs on this machine. Default: the main file of the release.
+ * Returns the program that runs a release: `command` in the system's official image, or this machine's files if there
+ * is no image or it cannot be used. `path` is the program to run on this machine, by default the release's main file.
+ * `needs` lists further files that this program requires.
  */
 export function programOf(
   entry: Pick<CatalogueEntry, "server">,

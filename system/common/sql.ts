@@ -20,9 +20,12 @@ import { bankFunctions, performBank } from "./bank.js";
 
 /** Each row is a list of its columns. */
 export type Rows = readonly (readonly unknown[])[];
+/** Sends one statement with the values of its parameters, and resolves with its rows. */
 export type Query = (statement: string, values?: readonly string[]) => Promise<Rows>;
 
-/** Connects the new socket, and logs in with a client library. */
+/**
+ * Connects a new socket to the address, logs in over it with the database's client library, and returns its `Query`.
+ */
 export type Driver = (socket: Socket, address: Address) => Promise<Query>;
 
 export interface Dialect {
@@ -69,7 +72,10 @@ export function sqlClient(dialect: Dialect, address: Address): Client {
   });
 }
 
-/** Runs the request as one transaction. Only an error of a COMMIT that follows a write leaves the outcome open. */
+/**
+ * Runs the request as one transaction. Its outcome is unknown only if it has written and its COMMIT fails. Any other
+ * error is thrown as `NotSent`, because a transaction that was never committed has no effect.
+ */
 async function transact(dialect: Dialect, { socket, query }: Session, request: ClientRequest) {
   const completedSteps: MicroOperation[] = [];
   const perform = async (step: MicroOperation): Promise<MicroOperation> => {
@@ -81,6 +87,7 @@ async function transact(dialect: Dialect, { socket, query }: Session, request: C
   let mayHaveWritten = false;
   try {
     await query(dialect.begin);
+    // The output of a transaction is its completed steps, so this list fills up below.
     let output: JsonValue = completedSteps;
     if (bankFunctions.includes(request.function)) output = await performBank(request, perform);
     else for (const step of request.input as readonly MicroOperation[]) await perform(step);
@@ -88,7 +95,7 @@ async function transact(dialect: Dialect, { socket, query }: Session, request: C
     await query("COMMIT");
     return output;
   } catch (error) {
-    // In MariaDB, the next BEGIN would commit what is left of this transaction.
+    // The transaction must be rolled back, because in MariaDB the next BEGIN would commit what it has done so far.
     await query("ROLLBACK").catch(() => socket.destroy());
     throw mayHaveWritten ? error : new NotSent(error);
   }
@@ -103,7 +110,10 @@ async function performStep({ steps }: Dialect, query: Query, step: MicroOperatio
   return step;
 }
 
-/** Decodes the row of a key. Damaged text and duplicate rows are returned as text, because an error would hide them. */
+/**
+ * Decodes the row of a key. Damaged text, or the joined text of several rows for one key, is returned as a string that
+ * no client has written. Throwing instead would record the read as failed, and hide the wrong data from the checker.
+ */
 function valueOf(rows: Rows): JsonValue {
   if (rows.length === 0) return null;
   const text = rows.map(([column]) => String(column)).join(" and ");
@@ -121,12 +131,12 @@ export const sqlRequester = (driver: Driver): Ask =>
   pooledRequester((address, signal) => openSession(driver, address, signal));
 
 /**
- * Builds a system's `digest` from a node's own rows. The last column of the answer to `position` says how far the node
- * is.
+ * Builds a system's `digest`, which reads all rows of one node so that the replicas can be compared.
+ * `positionStatement` asks how far the node has applied the changes; the last column of its first row is the answer.
  */
 export const sqlDigest =
-  (ask: Ask, position: string) =>
+  (ask: Ask, positionStatement: string) =>
   async ({ admin, signal }: DigestSite) => ({
     data: Object.fromEntries((await ask(admin, "SELECT k, v FROM items", signal)) as readonly [string, string][]),
-    position: String((await ask(admin, position, signal))[0]?.at(-1)),
+    position: String((await ask(admin, positionStatement, signal))[0]?.at(-1)),
   });

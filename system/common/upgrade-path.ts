@@ -15,7 +15,10 @@ export interface UpgradePath {
 /** The release line of a version: `3.5` for `3.5.9`. */
 export const lineOf = (version: string): string => version.split(".").slice(0, 2).join(".");
 
-/** Throws UsageError for a step that the project excludes. Returns a warning for one that it may not support. */
+/**
+ * Judges an upgrade of the system `name` from one version to another. Throws UsageError for a downgrade, or if the step
+ * skips a release line. Returns a warning if the makers may not support the step, and otherwise undefined.
+ */
 export function warningOfStep(
   name: string,
   path: UpgradePath | undefined,

@@ -8,9 +8,12 @@ import { header, headerOf } from "./grpc/fields.js";
 type Work = (channel: Channel) => Promise<JsonValue>;
 
 const maintenance = "/etcdserverpb.Maintenance";
+/** The numbers of one field each of StatusResponse, HashResponse and MoveLeaderRequest. */
 const field = { databaseBytes: 3, hash: 2, target: 1 } as const;
+/** The numbers of the fields of CompactionRequest. */
 const compaction = { revision: 1, physical: 2 } as const;
 
+/** Does some work on a pooled channel to the member at an address. */
 const ask = pooledRequester(async (address, signal) => {
   const channel = await Channel.open(address, signal);
   return { socket: channel.socket, query: (work: Work) => work(channel) };
@@ -21,9 +24,9 @@ const onAnyMember = (work: Work) =>
 
 const statusHeaderOf = async (channel: Channel) => headerOf(await channel.call(`${maintenance}/Status`, []));
 
-/** The mildest actions come first, because the preset `deep` introduces them in this order. */
+/** The mildest actions come first, because the nemesis `deep` begins to use them in this order. */
 export const adminActions = {
-  // To compute the hash, the member first commits its database.
+  // The hash itself is not used. The action matters because the member commits its database in order to compute it.
   hash: onAnyMember(async (channel) => ({ hash: (await channel.call(`${maintenance}/Hash`, [])).integer(field.hash) })),
   snapshot: onAnyMember(async (channel) => {
     let bytes = 0;
@@ -53,7 +56,8 @@ export const adminActions = {
         (id: string): Work =>
         (leader) =>
           leader.call(`${maintenance}/MoveLeader`, [[field.target, { id }]]).then(() => null);
-      // Only the target knows its id, so it is asked first. The request itself goes to the leader.
+      // The request must name the target by its id, which Minos does not know. So the target is asked for its id first,
+      // and then the request goes to the leader.
       const takeOver: Work = async (channel) =>
         ask(admin, moveLeaderTo((await statusHeaderOf(channel)).id(header.memberId)), signal);
       await ask(adminOf(target), takeOver, signal);

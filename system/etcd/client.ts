@@ -56,7 +56,8 @@ async function perform(channel: Channel, invocation: ClientInvocation, serializa
       return null;
     case "cas": {
       const { expected, new: wanted } = invocation.input as { readonly expected: JsonValue; readonly new: JsonValue };
-      // If the comparison fails, the same transaction reads the value, so a mismatch says what it has observed.
+      // If the comparison fails, the same transaction reads the key, so that a refused cas can report the value it
+      // found.
       const isExpected: Fields = [
         [compare.target, targetIsValue],
         [compare.key, key],

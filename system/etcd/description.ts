@@ -41,7 +41,8 @@ export async function describeEtcd(
     defaults: {
       rate_per_s: 500,
       concurrency: 24,
-      // Many keys, because a read that overlaps many writes of its key can hardly be shown to be stale.
+      // The load is spread over many keys. A read that overlaps many writes of its key may return any of their values,
+      // so with few keys a stale read would mostly go unnoticed.
       keys: 32,
       time_limit_ms: 55_000,
       operation_timeout_ms: 1_000,
@@ -59,7 +60,8 @@ export async function describeEtcd(
     },
     crashPatterns: [/^(?:panic|fatal error):/, /"level":"(?:panic|fatal)"/],
     electsLeaders: true,
-    // Raft and its reads do not depend on the time of day. etcd's leases have no margin for drift, so none is allowed.
+    // Raft and its reads do not depend on the time of day, so any offset is allowed. etcd's leases have no margin for a
+    // clock that runs slow or fast, so no `drift` is allowed.
     clockTolerance: { offsetMs: Infinity },
     claimsDurability: settings.fsync === "on",
     adminActions,

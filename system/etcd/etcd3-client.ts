@@ -23,24 +23,31 @@ export function etcd3Client(address: Address, { reads }: EtcdSettings): Client {
 
 type Policy = NonNullable<NonNullable<IOptions["faultHandling"]>["global"]>;
 
-/** A policy without retries. By default, etcd3 repeats a write whose outcome is unknown. It calls only `execute`. */
+/**
+ * A retry policy that never retries. By default, etcd3 repeats a write whose outcome is unknown, which could apply it
+ * twice. The library calls only `execute`, so the other members of a policy are left out.
+ */
 const tryOnce = { execute: async (send: () => unknown) => send() } as Policy;
 
 /** The deadline of the first request, which ends it even if Minos has already given up on the connection. */
 const connectTimeoutMs = 10_000;
-/** A new gRPC channel is expensive, so the client of a dead member waits before it fails. */
+/**
+ * After a failure to connect, the client waits this long, so that it does not create costly channels in a tight loop.
+ */
 const backOffMs = 200;
 
 async function open(address: Address, serializable: boolean): Promise<Connection> {
   const options = {
     hosts: urlOf(address),
     faultHandling: { host: () => tryOnce, global: tryOnce },
-    // Otherwise gRPC repeats requests too, and all clients of a member share one connection.
+    // Without these options, gRPC would repeat requests too, all clients of a member would share one connection, and
+    // an HTTP proxy from the environment would be used.
     grpcOptions: { "grpc.enable_retries": 0, "grpc.use_local_subchannel_pool": 1, "grpc.enable_http_proxy": 0 },
   };
   const etcd = new Etcd3(options);
   try {
-    // gRPC connects at the first request. If that were a write, its outcome could be unknown.
+    // gRPC connects only at the first request. If that were a write, a failure to connect would leave its outcome
+    // unknown. So the client connects with a read.
     await etcd.kv.range({ key: encode(null), serializable: true }, { deadline: Date.now() + connectTimeoutMs });
   } catch (error) {
     etcd.close();
@@ -55,7 +62,7 @@ async function open(address: Address, serializable: boolean): Promise<Connection
 
 async function perform({ kv }: Etcd3, invocation: ClientInvocation, serializable: boolean): Promise<JsonValue> {
   const key = encode(invocation.key);
-  // `close` does not end a request. The deadline does, shortly after Minos has given up.
+  // The library's `close` does not end a request. So each request gets a deadline, shortly after Minos' own time-out.
   const options = { deadline: Date.now() + invocation.timeoutMs + 100 };
   switch (invocation.function) {
     case "get": {

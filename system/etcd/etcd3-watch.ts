@@ -1,5 +1,5 @@
-// The workload `watch` with the npm package etcd3. Unlike the lean client, this library resumes a watcher by itself
-// after a broken connection, so the run also tests whether it then skips or repeats events.
+// The workload `watch` with the npm package etcd3. Unlike Minos' own client (watch.ts), this library resumes a watcher
+// by itself after a broken connection, so the run also tests whether it then skips or repeats events.
 import { Etcd3, type IOptions, type IWatchResponse } from "etcd3";
 import { eventOf, type Directories, type EventSink } from "../../cluster/index.js";
 import { prefixOf } from "./watch.js";
@@ -55,6 +55,7 @@ function superviseStreams(etcd: Etcd3, sink: EventSink): void {
   });
 
   etcd.watchClient.watch = async () => {
+    // After the watcher is closed, the library's attempt to reconnect is left waiting for ever.
     const stream = await (sink.closed.aborted ? never : open());
     cancel = () => stream.cancel();
     stream.on("data", ({ compact_revision: oldest }: IWatchResponse) => {

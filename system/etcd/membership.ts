@@ -1,5 +1,6 @@
 // Membership changes as https://etcd.io/docs/v3.5/op-guide/runtime-configuration/ describes them.
-// A new member begins as a learner with an empty disk. Source of the field numbers: etcd's rpc.proto.
+// A new member begins with an empty disk as a learner, which gets the log but has no vote until it is promoted.
+// The numbers of the fields come from etcd's rpc.proto.
 import { unlessAborted } from "../../common/index.js";
 import { type Membership, type MemberSite, type NodeName } from "../../cluster/index.js";
 import { range } from "./grpc/fields.js";
@@ -8,7 +9,9 @@ import { Message } from "./grpc/protobuf.js";
 import { urlOf } from "./member.js";
 
 const service = "/etcdserverpb.Cluster";
+/** `members` of MemberListResponse, and the fields of each Member. The requests to remove and promote have `id` too. */
 const field = { members: 2, id: 1, peerUrl: 3, isLearner: 5 } as const;
+/** The fields of MemberAddRequest. */
 const addition = { peerUrl: 1, isLearner: 2 } as const;
 
 async function withChannel<T>(
@@ -46,7 +49,7 @@ export const membership: Membership = {
     }),
   change: ({ how, node }, site) =>
     withChannel(site, async (channel) => {
-      // A member answers MemberList from its own copy. After a linearizable read, that copy has all earlier changes.
+      // A member answers MemberList from its own copy, which may lag. A linearizable read of any key makes it catch up.
       await channel.call("/etcdserverpb.KV/Range", [[range.key, "members"]]);
       const member = (await membersAt(channel, site)).find((candidate) => candidate.node === node);
       if (how === "remove") {
@@ -54,7 +57,8 @@ export const membership: Membership = {
         return;
       }
 
-      // An addition takes several attempts: the first adds a learner, and a later one starts and promotes it.
+      // An addition takes several calls of this method, which Minos repeats until it resolves. The first call adds a
+      // learner and throws, and a later one starts the node and promotes it.
       if (member === undefined) {
         await channel.call(`${service}/MemberAdd`, [
           [addition.peerUrl, peerUrlOf(node, site)],

@@ -6,6 +6,7 @@ import type { Channel } from "./grpc/channel.js";
 import { compare, grant, header, keepAlive, pair, put, range, revoke, step, transaction } from "./grpc/fields.js";
 import type { Fields, Message } from "./grpc/protobuf.js";
 
+/** The functions of these workloads. They are called native because they use etcd's own features, and not just cas. */
 export const nativeFunctions = ["generate", "lease-acquire", "fenced-write", "lease-release", "lease-renew"];
 
 /** The value of `Compare.target` for comparing the revision that created a key. */
@@ -28,6 +29,7 @@ export async function performNative(channel: Channel, request: ClientRequest): P
 async function acquire(channel: Channel, key: string, ttlMs: number): Promise<number | null> {
   const lease = await channel
     .call("/etcdserverpb.Lease/LeaseGrant", [[grant.ttlS, Math.ceil(ttlMs / 1000)]])
+    // If the grant fails, nothing has been written to the lock, so the operation has certainly failed.
     .catch((error: unknown) => Promise.reject(new NotSent(error)));
   const onLease: Fields = [
     [put.key, key],
@@ -36,8 +38,8 @@ async function acquire(channel: Channel, key: string, ttlMs: number): Promise<nu
   const answer = await ifCreatedAt(channel, key, 0, [[step.put, onLease]]);
   if (answer !== null) return revisionOf(answer);
 
-  // Each election renews all leases, so unused ones would pile up under faults. Whether or not the revocation
-  // succeeds, the lock was certainly not acquired.
+  // The unused lease is revoked. Each election restarts the time of all leases, so under faults they would pile up.
+  // An error is ignored, because the lock was not acquired in either case.
   await revokeLease(channel, lease.id(grant.id)).catch(() => undefined);
   return null;
 }
@@ -49,9 +51,11 @@ async function release(channel: Channel, key: string, token: number): Promise<nu
 }
 
 /**
- * Renews the lease of a lock. A keep-alive asks no majority, so a deposed leader may answer it, and the new leader
- * never learns of it. It therefore counts only if linearizable reads before and after it show the same term. Any leader
- * that is elected later restarts the lease's time anyway.
+ * Renews the lease of a lock, and returns whether the token still holds the lock.
+ *
+ * A keep-alive asks no majority, so a deposed leader may answer it, and the new leader never learns of it. The renewal
+ * therefore counts only if linearizable reads before and after it show the same Raft term; otherwise this throws. An
+ * election after the second read does no harm, because a new leader restarts the time of all leases.
  */
 async function renew(channel: Channel, key: string, token: number): Promise<boolean> {
   const before = await leaseOf(channel, key, token);

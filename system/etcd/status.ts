@@ -7,8 +7,9 @@ import { Channel } from "./grpc/channel.js";
 import type { Fields } from "./grpc/protobuf.js";
 
 /**
- * A request for the member's own copy of the first keys, with their revisions. A write that a member has skipped shifts
- * all later revisions, so a few keys are enough to show it. etcd's own `HashKV` would read all revisions each time.
+ * A request for the member's own copy of its first 16 keys, with their revisions. The range from "\0" to "\0" means all
+ * keys. A member that has skipped a write gives all later writes other revisions, so a few keys are enough to show it.
+ * etcd's own `HashKV` is not used, because it would read all revisions each time.
  */
 const firstKeys: Fields = [
   [range.key, "\0"],
@@ -26,7 +27,10 @@ const leaderField = 4;
  */
 const milestoneEvery = 128;
 
-/** The member's state at the latest milestone after the revision that it last `reported`, or else its present state. */
+/**
+ * Reads the member's id, its leader's id, and its first keys. If it has passed a milestone since the revision that it
+ * last `reported`, the keys are those at the latest milestone. Otherwise they are the present ones.
+ */
 export async function stateOf(channel: Pick<Channel, "call">, reported: number) {
   const read = (...furtherFields: Fields) => channel.call("/etcdserverpb.KV/Range", [...firstKeys, ...furtherFields]);
   const [keys, status] = await Promise.all([read(), channel.call("/etcdserverpb.Maintenance/Status", [])]);
@@ -34,7 +38,7 @@ export async function stateOf(channel: Pick<Channel, "call">, reported: number) 
   const revision = responseHeader.integer(header.revision);
   const milestone = revision - (revision % milestoneEvery);
 
-  // The read fails if a compaction has removed that revision.
+  // This read fails if a compaction has removed that revision. The present keys are then reported instead.
   const atMilestone = milestone > reported ? await read([range.revision, milestone]).catch(() => null) : null;
   return {
     id: responseHeader.id(header.memberId),
@@ -59,12 +63,13 @@ const ask = pooledRequester(async (address, signal) => {
 });
 
 /**
- * Creates the `status` of a system. It reports no ballot, because etcd does not read its term and its leader
- * atomically.
+ * Creates the `status` of a system. It does not report the Raft term as `ballot`. etcd does not read its term and its
+ * leader atomically, so the pair could wrongly show two leaders in one term.
  */
 export function statusReader(): System["status"] {
-  // etcd names its leader by id, and each member tells its own id.
+  // etcd names its leader only by id. Each member tells its own id, so this map learns the node of each id.
   const names = new Map<string, NodeName>();
+  // The revision that each node has reported last.
   const reported = new Map<NodeName, number>();
   return async (admin, signal, { node, nodes }) => {
     const { id, leaderId, revision, pairs } = await ask(admin, reported.get(node) ?? 0, signal);

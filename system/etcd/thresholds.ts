@@ -3,31 +3,36 @@
 import type { NodeContext, System } from "../../cluster/index.js";
 
 /**
- * Before 3.6, a leader always keeps 5,000 entries behind its snapshot, and some flags have the prefix `experimental`.
+ * Whether this is etcd 3.4 or 3.5. These have no flag for how many entries a leader keeps behind its snapshot, and some
+ * of their flags have the prefix `experimental`.
  */
 const isBefore36 = (version: string): boolean => /^3\.[45]\./.test(version);
 
 export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> => ({
   "snapshot-count": [50, 200, 1_000],
   ...(isBefore36(version) ? {} : { "snapshot-catchup-entries": [10, 50, 200] }),
-  // Not smaller, because a database that commits after each write would hide a write that the log has lost.
+  // The batches are not made smaller than this. A database that commits after each write would still have a write that
+  // the log has lost, and so would hide that loss.
   "backend-batch-limit": [50, 1_000],
   "backend-batch-interval-ms": [25, 50, 100],
   "compaction-batch-limit": [50, 200],
 });
 
 /**
- * With tiny batches, the last batch of a compaction is often exactly full, which is a rare case in etcd's code. They
- * also make compactions slow, which is worthwhile only if clients read old revisions, as watchers do.
+ * The thresholds for workloads with watchers. With tiny batches, the last batch of a compaction is often exactly full,
+ * which is otherwise a rare case in etcd's code. Tiny batches make compactions slow, so they are used only where
+ * clients read old revisions and could notice a mistake, as watchers do.
  */
 export const watchThresholds = { "snapshot-count": [50, 200], "compaction-batch-limit": [3, 4] } as const;
 
+/** The command-line flags for the run's thresholds. */
 export const thresholdArgs = (version: string, { thresholds }: NodeContext): readonly string[] =>
   Object.entries(thresholds).flatMap(([name, value]) => {
     if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;
     if (name !== "compaction-batch-limit") return `--${name}=${value}`;
-    // With the default pause of 10 ms between tiny batches, a compaction is slower than the writes. Old versions have
-    // no flag for that pause.
+
+    // With the default pause of 10 ms between tiny batches, a compaction could not keep up with the writes. So the
+    // pause is shortened, except in old versions, which have no flag for it.
     return isBefore36(version)
       ? `--experimental-${name}=${value}`
       : [`--${name}=${value}`, "--compaction-sleep-interval=1ms"];

@@ -14,7 +14,8 @@ const pageOf = async (admin: Address, signal: AbortSignal) => (await getJson(adm
 
 export const upgrades: Upgradable = {
   runningVersion: async (admin, signal) => (await pageOf(admin, signal)).etcdserver,
-  // The leader raises the cluster's version some seconds after the last member's. Each member then converts its files.
+  // Some seconds after the last member runs the new version, the leader raises the cluster's version, and then each
+  // member converts its files. The upgrade is complete when both have reached the member's own release line.
   async completeUpgrade(admin, signal) {
     const { etcdserver, etcdcluster, storage = etcdcluster } = await pageOf(admin, signal);
     return [etcdcluster, storage].every((version) => lineOf(version) === lineOf(etcdserver));

@@ -1,5 +1,5 @@
-// The workload `watch` with the lean client (cluster/clients/watching.ts). A directory of that workload is a prefix of
-// etcd's keys, and an entry is one key below it.
+// The workload `watch` (cluster/clients/watching.ts) with Minos' own client of etcd, called "lean". A directory of that
+// workload is a prefix of etcd's keys, and an entry is one key below it.
 import {
   eventOf,
   storedValue,
@@ -34,7 +34,9 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
   const close = (): void => void channel.socket.destroy();
   sink.closed.addEventListener("abort", close);
   if (sink.closed.aborted) close();
-  // The range ends before the prefix with "0" in place of its final "/", because "0" is the next character.
+
+  // etcd watches a prefix as a range of keys. "0" is the character after "/", so the range from `a/` up to `a0` holds
+  // exactly the keys that begin with `a/`.
   const range: Fields = [
     [watchRequest.key, prefix],
     [watchRequest.end, `${prefix.slice(0, -1)}0`],
@@ -74,7 +76,8 @@ function eventIn(message: Message, prefix: string): WatchEvent {
   const text = message.integer(event.isDelete) === 1 ? null : entry.text(pair.value);
   const revision = entry.integer(pair.revision);
   const previous = message.message(event.previous);
-  // After a compaction, the previous value may be gone.
+
+  // The event lacks the previous value if the entry is new, or if a compaction has removed that value.
   const before = {
     created: entry.integer(pair.creation) === revision,
     ...(previous === null

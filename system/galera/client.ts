@@ -16,7 +16,7 @@ export const dialect: Dialect = {
       database: "minos",
       rowsAsArray: true,
       permitRedirect: false,
-      // The caller keeps the time limit.
+      // The library gets no time-out, because `openSession` enforces one.
       connectTimeout: 0,
       stream: (use) => use(undefined, socket.connect(address)),
     });

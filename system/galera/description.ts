@@ -26,7 +26,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     // A node that returns gets the missing transactions (IST) at the port `increment`, or all data (SST) at `snapshot`.
     ports: { client: 3306, admin: 3306, peer: 4567, increment: 4568, snapshot: 4444 },
     timing: {
-      // Galera has no leader. This is the time until the other nodes go on without a silent one, which takes 5 s.
+      // Galera has no leader. Its counterpart of an election is that the nodes go on without a silent one, after 5 s.
       electionTimeoutMs: 6_000,
       bootTimeoutMs,
       stopTimeoutMs: 60_000,
@@ -38,7 +38,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
       consistency: isolation === "repeatable-read" ? "snapshot-isolation" : isolation,
       nemesis: "none",
       keys: 4,
-      // Galera's claim is about transactions on different nodes, so each node gets one client.
+      // Galera's claim is about transactions on different nodes, so each of the three nodes gets just one client.
       concurrency: 3,
       rate_per_s: 150,
       time_limit_ms: 10_000,
@@ -57,6 +57,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
       optimize: {
         on: "any",
         async perform({ admin, signal }) {
+          // The fourth column of each row of the answer is a message.
           const messages = (await ask(admin, "OPTIMIZE TABLE items", signal)).map((row) => String(row[3]));
           if (messages.at(-1) !== "OK") throw new Error(messages.join("; "));
           return messages;

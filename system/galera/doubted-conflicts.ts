@@ -10,7 +10,8 @@ import { deadlock, doubtedConflict } from "./errors.js";
 const showView = "SHOW STATUS WHERE Variable_name IN ('wsrep_cluster_conf_id', 'wsrep_cluster_status')";
 
 /**
- * The number of the node's view, which grows when members change. Null if the view is not primary, so has no majority.
+ * The number of the node's view, which grows when members change. Null if the view is not "primary", which is Galera's
+ * word for a view that has a majority.
  */
 async function primaryView(query: Query): Promise<unknown> {
   const status = new Map((await query(showView)).map(([name, value]) => [name, value]));
@@ -24,7 +25,8 @@ async function primaryView(query: Query): Promise<unknown> {
 export async function doubtingConflicts(query: Query): Promise<Query> {
   const viewAtLogin = await primaryView(query);
   const isInSameView = async (): Promise<boolean> => {
-    // The status may lag behind the error. A BEGIN needs the peers and waits for earlier events, so it catches up.
+    // The status may still show the old view. A BEGIN waits until the node has applied all earlier events of the
+    // cluster, and fails if the node has lost its peers, so after it the status is current.
     await query("BEGIN");
     return viewAtLogin !== null && (await primaryView(query)) === viewAtLogin;
   };

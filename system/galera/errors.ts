@@ -3,7 +3,7 @@ import { knownTimeOut, type KnownError } from "../../cluster/index.js";
 
 /** MariaDB's error 1213, as its connector prints it. */
 export const deadlock = /\bno: 1213,/;
-/** A deadlock that may stand for a lost connection (doubted-conflicts.ts). */
+/** The error for a deadlock that may really mean that the node has lost its peers (doubted-conflicts.ts). */
 export const doubtedConflict = "doubted conflict";
 
 export const errors: readonly KnownError[] = [

@@ -30,9 +30,9 @@ const hiddenAddress = ({ node, addressOf }: NodeContext, portName: string): stri
 const loopback = "127.0.0.1";
 
 /**
- * The address by which Galera knows a node. Nodes pass on the IP address at which they see a peer, so it must mean the
- * same peer to all of them. In containers, a host name leads to another proxy in each node, so a further relay on
- * loopback stands in for it.
+ * The address by which Galera knows a node. Nodes tell each other the IP addresses at which they see their peers, so an
+ * address must mean the same peer to all of them. In containers, a peer's host name leads to a different proxy in each
+ * node. So Galera always gets a loopback address, and in containers a further relay forwards that to the host name.
  */
 const knownAddress = ({ addressOf }: NodeContext, node: NodeName): Address => ({ ...addressOf(node), host: loopback });
 
@@ -41,10 +41,13 @@ const relay = ({ host, port }: Address, target: string): Pick<Launch, "program" 
   args: [`TCP4-LISTEN:${port},bind=${host},fork,reuseaddr,nodelay`, `TCP4:${target},nodelay`],
 });
 
+/**
+ * The relays of a node. `inward` ones lead from its own ports to Galera, and `outward` ones from Galera to the proxies.
+ */
 function relays(context: NodeContext): NonNullable<Launch["companions"]> {
   const { node, nodes, listenOn, addressOf } = context;
-  // A relay must not listen on the wildcard, which includes the hidden address. It dials from 127.0.0.1, because Galera
-  // takes the source of a connection for the caller's address.
+  // An inward relay listens on the node's own host and not on 0.0.0.0, which would include the hidden address. It dials
+  // from 127.0.0.1, because Galera takes the source of a connection for the address of the calling peer.
   const inward = ["peer", "increment"].map((name) =>
     relay({ ...listenOn(name), host: addressOf(node).host }, `${hiddenAddress(context, name)},bind=${loopback}`),
   );
@@ -54,6 +57,7 @@ function relays(context: NodeContext): NonNullable<Launch["companions"]> {
   return [...inward, ...outward];
 }
 
+/** The library that implements Galera's replication, which MariaDB loads. */
 const provider = "/usr/lib/galera/libgalera_smm.so";
 
 /**

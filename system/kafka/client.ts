@@ -27,8 +27,9 @@ async function open(address: Address, { acks, producer }: KafkaSettings, opening
       if (name === "poll") return recordsOf(query, JSON.stringify(key), input as number, await askForEndOffset());
       if (name !== "send") throw new Error(`Kafka's client has no function ${name}`);
 
-      // A follower refuses a send with the same error as a deposed leader that has already appended it. That error is
-      // therefore `info`. To ask first turns the many refusals of followers into `fail`.
+      // A follower refuses a send with the same error as a deposed leader that has already appended the record, so that
+      // error must count as `info`. The client therefore first checks with a read that this broker leads. At a follower
+      // the read fails, nothing is sent, and the operation is a definite `fail`.
       if (!isKnownLeader) await askForEndOffset();
       signal.throwIfAborted();
       const send: Send = {

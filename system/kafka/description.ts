@@ -31,7 +31,8 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
     functions: ["send", "poll"],
     ports: { client: 9092, admin: 9092, controller: 9093, peer: 9094 },
     timing: {
-      // If the leader was also the active controller, its session times out only after a new controller is elected.
+      // This allows for the slow case, in which the leader was also the active controller. A new controller must then
+      // be elected first, and only that one can notice that the leader's session has timed out.
       electionTimeoutMs: 3_500,
       bootTimeoutMs,
       stopTimeoutMs: 30_000,
@@ -40,8 +41,8 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
     },
     defaults: {
       workload: "log",
-      // Partitions show the loss best: a killed leader has passed on nearly all its records, but one that is cut off
-      // keeps acknowledging new ones.
+      // With acks=1, network partitions are the fault most likely to lose records. A killed leader has passed on nearly
+      // all its records, but one that is cut off keeps acknowledging new ones.
       ...(settings.acks === "1" ? { nemesis: "partitions" } : {}),
       rate_per_s: 150,
       concurrency: 18,

@@ -1,5 +1,5 @@
 // The producer of the npm package kafkajs, for `--set producer=kafkajs`. All clients of a broker share one producer, as
-// the requests of an application do. Each holds a lease on it.
+// the requests of an application do. Each client holds a lease on the producer, which is closed with the last lease.
 import { connect, type Socket } from "node:net";
 import kafkajs from "kafkajs";
 import { NotSent, textOf, type Address } from "../../cluster/index.js";
@@ -42,9 +42,10 @@ function openProducer(address: Address, idempotent: boolean): SharedProducer {
   const kafka = new kafkajs.Kafka({
     brokers: [textOf(address)],
     logLevel: kafkajs.logLevel.NOTHING,
-    // An idempotent producer requires retries, so it keeps the default.
+    // Retries are switched off, except for an idempotent producer, which requires them.
     ...(idempotent ? {} : { retry: { retries: 0 } }),
-    // The history names one node for each operation, so all connections go to this broker.
+    // The history names one node for each operation. So every connection goes to this broker, whichever broker the
+    // library wants to reach.
     socketFactory({ onConnect }) {
       if (closed !== null) throw closed;
       const socket = connect({ ...address, noDelay: true }, onConnect);
@@ -52,6 +53,7 @@ function openProducer(address: Address, idempotent: boolean): SharedProducer {
       return socket;
     },
   });
+  // The topic has only the partition 0.
   const producer = kafka.producer({ idempotent, createPartitioner: () => () => 0 });
   let connected: Promise<void> | null = null;
 
@@ -64,7 +66,8 @@ function openProducer(address: Address, idempotent: boolean): SharedProducer {
     return Number(answer.baseOffset);
   }
 
-  // The library's `disconnect` would wait for open requests. An error on the sockets ends those, and their timers.
+  // This does not call the library's `disconnect`, which would wait for open requests. Destroying the sockets with an
+  // error ends those requests and their timers at once.
   function close(): void {
     closed = new Error("the producer was closed");
     for (const socket of sockets) socket.destroy(closed);

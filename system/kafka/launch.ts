@@ -15,8 +15,8 @@ export const configurationFile = "server.properties";
 const silenceSettingsLog = "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.common.config.AbstractConfig=warn";
 
 /**
- * Shorter time-outs. With Kafka's defaults, a dead broker is replaced only after 9 s, and a silent connection after 30
- * s.
+ * Time-outs that are shorter than Kafka's defaults, so that a short run sees many failovers. By default, a dead broker
+ * is replaced only after 9 s, and a silent connection after 30 s.
  */
 const shortTimes = {
   "broker.heartbeat.interval.ms": 400,
@@ -37,6 +37,7 @@ const shortTimes = {
 export function launch(release: Release, settings: KafkaSettings, context: NodeContext): LaunchDescription {
   const { path, runtime } = findJava();
   const jars = release.path === null ? "libs" : dirname(realpathSync(release.path));
+  // Kafka requires the id of a cluster to be 16 bytes in base64.
   const clusterId = createHash("sha256").update(context.clusterId).digest().toString("base64url", 0, 16);
   const java = [path, ...leanJavaOptions, silenceSettingsLog, "-cp", `${jars}/*`];
   const lines = Object.entries(configurationOf(context, settings)).map(([name, value]) => `${name}=${value}\n`);
@@ -50,7 +51,7 @@ export function launch(release: Release, settings: KafkaSettings, context: NodeC
 function configurationOf(context: NodeContext, { flush }: KafkaSettings): Record<string, string | number | boolean> {
   const { node, nodes, listenOn, addressOf } = context;
   const listenerNames = ["client", "peer", "controller"];
-  // Minos' clients never dial an advertised address, but Kafka refuses a wildcard there.
+  // Minos' clients never dial an advertised address, so any will do. Kafka only refuses a wildcard such as 0.0.0.0.
   const client = { host: "127.0.0.1", port: context.listen.client.port };
   const advertised = (name: string) => (name === "client" ? client : addressOf(node, name));
   const voters = nodes.map((voter, index) => `${index + 1}@${textOf(addressOf(voter, "controller"))}`);

@@ -13,6 +13,7 @@ export interface Send {
   readonly messages: [{ readonly key: string; readonly value: string }];
 }
 
+/** A record in the answer to a fetch. */
 interface Fetched {
   readonly offset: string;
   readonly key: Buffer;
@@ -38,13 +39,17 @@ export async function produce(query: Query, { messages, ...rest }: Send): Promis
  * what its predecessor has committed (KIP-207).
  */
 export async function endOffset(query: Query): Promise<number> {
+  // ListOffsets looks an offset up by time, and this special time asks for the end of the log.
   const latest = -1;
   const request = exchangeOf("ListOffsets", { topics: forThePartition({ timestamp: latest }) });
   const { responses } = (await query(request)) as { responses: Listed<{ offset: string }> };
   return Number(responses[0].partitions[0].offset);
 }
 
-/** The next records of one log, as pairs of offset and value. Empty only if the log has none from `from` to `end`. */
+/**
+ * Returns the next records of the workload's log `key`, as pairs of offset and value. The result is empty only if that
+ * log has no record from the offset `from` up to `end`.
+ */
 export async function recordsOf(query: Query, key: string, from: number, end: number): Promise<JsonValue> {
   for (let offset = from; offset < end;) {
     const topics = forThePartition({ fetchOffset: String(offset), maxBytes: fetchBytes });
@@ -63,7 +68,8 @@ export async function recordsOf(query: Query, key: string, from: number, end: nu
 }
 
 /**
- * Reads all records that this broker knows to be committed. Version 11 of Fetch is the first that a follower serves.
+ * Reads all records that this broker knows to be committed, so that the replicas can be compared. It uses version 11 of
+ * Fetch, the first that a follower serves.
  */
 export async function digestOf(query: Query): Promise<Digest> {
   const data: Record<string, string> = {};

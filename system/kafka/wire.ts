@@ -21,16 +21,18 @@ export type Query = (exchange: Exchange) => Promise<unknown>;
 
 const loadCodec = (name: string): unknown => createRequire(import.meta.url)(`kafkajs/src/protocol/${name}`);
 
-/** The version of each request. Kafka 4 accepts no Fetch below 4, and a follower serves one only from 11 on. */
+/** The version of each request that Minos sends by default. For Fetch, 4 is the oldest that Kafka 4 accepts. */
 const versions = { Produce: 7, Fetch: 4, ListOffsets: 2, Metadata: 6, CreateTopics: 3, AlterPartitionReassignments: 0 };
 type Api = keyof typeof versions;
 
 const { requests } = loadCodec("requests") as {
   readonly requests: Record<Api, { protocol(chosen: { version: number }): (fields: object) => Exchange }>;
 };
+/** Encodes a request with its length and header. */
 const frameOf = loadCodec("request") as (parts: object) => Promise<Encoder>;
 export const Encoder = loadCodec("encoder") as new () => Encoder;
 
+/** Builds a request of this kind from the fields that kafkajs takes for it. */
 export const exchangeOf = (api: Api, fields: object, version = versions[api]): Exchange =>
   requests[api].protocol({ version })(fields);
 
@@ -50,20 +52,20 @@ function batchesIn(body: Buffer): Buffer {
   const topicNameBytes = body.readInt16BE(8);
   const abortedOffset = fixedBytesBeforeAborted + topicNameBytes;
   const abortedCount = Math.max(0, body.readInt32BE(abortedOffset));
-  // The list begins with its count, and is followed by the length of the batches. Each takes four bytes.
+  // Two numbers of four bytes are skipped too: the count before the list, and the length of the batches after it.
   return body.subarray(abortedOffset + 4 + bytesPerAborted * abortedCount + 4);
 }
 
 /**
- * Makes a fetch of one partition reject a damaged batch. A broker leaves that check to its consumers, and kafkajs omits
- * it.
+ * Makes a fetch of one partition throw if a batch of records has a wrong checksum. A broker leaves that check to its
+ * consumers, but kafkajs does not make it.
  */
 export function withChecksums({ request, response }: Exchange): Exchange {
   async function decode(body: Buffer): Promise<unknown> {
     let rest = batchesIn(body);
     while (rest.length >= inBatch.checked) {
       const end = inBatch.counted + rest.readUInt32BE(inBatch.length);
-      // The limit of a fetch may cut its last batch, which kafkajs then drops.
+      // The size limit of a fetch may cut its last batch short. That batch is not checked, because kafkajs drops it.
       if (end > rest.length) break;
       if (crc32C(rest.subarray(inBatch.checked, end)) !== rest.readUInt32BE(inBatch.checksum))
         throw new Error("a batch of records has a wrong checksum");

@@ -37,7 +37,8 @@ interface Hello {
 export const hello = (address: Address, signal: AbortSignal) => runCommand<Hello>(address, { hello: 1 }, signal);
 
 /**
- * Reads a member's own documents, up to the 16 MB of one answer. Unlike `dbHash`, that shows which document differs.
+ * Reads a member's own documents, as many as fit in the 16 MB of one answer, so that the replicas can be compared.
+ * The command `dbHash` is not used, because a hash would not show which document differs.
  */
 export async function digest({ admin, signal }: DigestSite): Promise<Digest> {
   type Found = { cursor: { firstBatch: { _id: string }[] }; operationTime: BSON.Timestamp };
@@ -45,5 +46,6 @@ export async function digest({ admin, signal }: DigestSite): Promise<Digest> {
   const command = { ...findAll, $db: database, $readPreference: { mode: "nearest" } };
   const { cursor, operationTime } = await runCommand<Found>(admin, command, signal);
   const data = Object.fromEntries(cursor.firstBatch.map(({ _id: key, ...fields }) => [key, fields]));
+  // A timestamp of MongoDB has seconds (`t`) and a counter within that second (`i`).
   return { position: `${operationTime.t}.${operationTime.i}`, data };
 }

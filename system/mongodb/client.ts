@@ -25,12 +25,13 @@ export function mongoDbClient(address: Address, { w, reads }: MongoDbSettings): 
 const connectDriver = (address: Address): Promise<MongoClient> =>
   MongoClient.connect(`mongodb://${textOf(address)}`, {
     directConnection: true,
-    // After a retry, even "not primary" may stand for a write that took effect.
+    // The driver must not retry. Otherwise even "not primary" could be the answer to the second attempt of a write
+    // whose first attempt took effect.
     retryWrites: false,
     retryReads: false,
-    // Polling needs one connection less than streaming does.
+    // The driver monitors its server. By polling, that takes one connection less than by streaming.
     serverMonitoringMode: "poll",
-    // After "not primary", the driver sends nothing until its next heartbeat.
+    // After "not primary", the driver sends nothing until its next heartbeat, so heartbeats may follow quickly.
     minHeartbeatFrequencyMS: 10,
     serverSelectionTimeoutMS: 1_000,
   });

@@ -1,4 +1,4 @@
-// What Minos must know about MongoDB. README.md gives the reasons.
+// How Minos starts a replica set of MongoDB, and what it may expect of it. README.md explains the choices.
 import { realpathSync } from "node:fs";
 import { withLimit } from "../../common/index.js";
 import {
@@ -38,7 +38,7 @@ const adminActions = {
     on: "leader",
     needsPeers: true,
     async perform({ admin, others, signal, untilLeads }) {
-      // For three seconds, the old primary does not stand for election.
+      // The old primary does not stand for election in the next three seconds, so another member wins.
       await runCommand(admin, { replSetStepDown: 3, secondaryCatchUpPeriodSecs: 2 }, signal);
       return untilLeads(others);
     },
@@ -74,7 +74,8 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
       statusEveryMs: 300,
     },
     defaults: {
-      // A primary that is cut off keeps acknowledging writes. In a set, no later write hides those that it then loses.
+      // With w=1, a primary that is cut off keeps acknowledging writes, and loses them later. The workload `set` shows
+      // each such loss, whereas a later write to a register would hide it.
       ...(settings.w === "1" ? { nemesis: "partitions", workload: "set" } : {}),
       rate_per_s: 150,
       concurrency: 18,
@@ -127,7 +128,7 @@ function argsOf({ listen, dataDirectory, thresholds }: NodeContext): readonly st
     "--nounixsocket",
     "--noscripting",
     "--wiredTigerCacheSizeGB=0.25",
-    // `--synced-copies` looks for the values in the journal.
+    // The journal is not compressed, because Minos' option `--synced-copies` searches it for the written values.
     "--wiredTigerJournalCompressor=none",
     // By default, each member reserves two journal files of 100 MB.
     "--wiredTigerEngineConfigString=log=(file_max=4MB)",

@@ -8,6 +8,7 @@ export const collection = "documents";
 export const readingFunctions = ["get", "set-get", "counter-get"];
 export const functions = [...readingFunctions, "put", "cas", "set-add", "counter-add", "generate"];
 
+/** The document of one key. A register uses `value`, a set `elements`, and a counter or a generator of ids `count`. */
 export interface Stored {
   readonly _id: string;
   readonly value?: string;
@@ -41,7 +42,8 @@ export async function perform(
       const swap = input as { readonly expected: JsonValue; readonly new: JsonValue };
       const expected = JSON.stringify(swap.expected);
       const wanted = JSON.stringify(swap.new);
-      // The comparison is in the update, not in its filter. So a mismatch also writes the stamp, and needs a majority.
+      // The comparison is in the update, and not in its filter. So even a refused cas writes the stamp, and its answer
+      // is confirmed by a majority.
       const value = { $cond: [{ $eq: ["$value", expected] }, wanted, "$value"] };
       const old = (await documents.findOneAndUpdate(byKey, [{ $set: { stamp, value } }], { upsert: true }))?.value;
       if (old === undefined) return { status: "not-found", observed: null };

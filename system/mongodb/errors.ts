@@ -5,7 +5,8 @@ import { knownTimeOut, type KnownError } from "../../cluster/index.js";
 export const errors: readonly KnownError[] = [
   {
     name: "not primary",
-    // A primary that steps down during a write has the same code, with another message.
+    // The pattern includes the message, so that it does not match a primary that steps down during a write. That error
+    // has the same code, and its write may take effect.
     pattern: /^NotWritablePrimary: (?:not primary|cannot satisfy linearizable read concern on non-primary node)$/,
     outcome: "fail",
     evidence: "A secondary refused the command. The primary did not have the write afterwards.",

@@ -40,8 +40,8 @@ async function metaLeaderAt(node: NodeName, site: AdminActionSite): Promise<Node
 }
 
 /**
- * Waits for a meta leader other than `oldLeader`. It must name itself too, because a server may name one that has since
- * restarted.
+ * Waits for a meta leader other than `oldLeader`, and returns it. A server may still name a leader that has since
+ * restarted, so the named server is asked too, and must name itself.
  */
 const untilMetaLeader = (site: AdminActionSite, oldLeader: NodeName | null): Promise<NodeName> =>
   retry(`no ${oldLeader === null ? "" : "other "}server became the meta leader`, site.signal, async () => {
@@ -75,7 +75,8 @@ export const adminActions = {
       withConnection(site, user, async (connection) => {
         const inbox = createInbox();
         const pieces = connection.subscribe(inbox);
-        // Watchers come and go, and a backup fails if one of its consumers does not answer.
+        // The backup leaves out the stream's consumers. Each watcher of the workload is a short-lived consumer, and a
+        // backup would fail if one of them did not answer.
         const body = JSON.stringify({ deliver_subject: inbox, no_consumers: true });
         await request(connection, `STREAM.SNAPSHOT.${streamName}`, body);
 
@@ -88,6 +89,7 @@ export const adminActions = {
             break;
           }
           bytes += piece.data.length;
+          // The server waits for this acknowledgement before it sends more pieces.
           piece.respond();
         }
         throw new Error(`the backup was aborted after ${bytes} bytes`);

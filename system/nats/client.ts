@@ -22,7 +22,7 @@ import { createStream, logFunctions, performOnLog, tokenOf } from "./stream.js";
 import { bucketDirectories } from "./watch.js";
 
 export const user = "minos";
-/** The user of the system account. */
+/** The user of the system account, which may remove servers and depose the meta leader. */
 export const operator = "operator";
 const bucketName = "minos";
 /** A run has one stream. It is the bucket's own, or a stream for logs that is given the same name. */
@@ -44,6 +44,7 @@ export const dial = ({ host, port }: Address, userName = user): Promise<NatsConn
 
 export const hangUp = (connection: NatsConnection): void => void connection.close().catch(() => undefined);
 
+/** `paddedBytes` is the length to which each message of a log is padded. */
 export function natsClient(address: Address, reads: Reads, paddedBytes: number): Client {
   return libraryClient({
     errors,
@@ -94,8 +95,8 @@ function keyOf(bucket: KV, streams: StreamAPI, key: JsonValue): Key {
     async successorOf(revision) {
       const query = { seq: revision + 1, next_by_subj: `$KV.${bucketName}.${name}` };
       const message = await streams.getMessage(streamName, query);
-      // NATS drops the oldest revisions of a key. Only while it still has `revision` is the next message its true
-      // successor.
+      // NATS drops the oldest revisions of a key. If it has dropped `revision`, it may have dropped the true successor
+      // too, and the message that was found proves nothing. So `revision` must still exist.
       if (message === null || (await streams.getMessage(streamName, { seq: revision })) === null) return null;
       return { value: storedValue(message.string()), revision: message.seq };
     },
@@ -112,7 +113,7 @@ export async function setUp(
   if (hasLogs && !functions.every((name) => logFunctions.includes(name)))
     throw new Error("a run of NATS has either logs or a bucket; use send and poll in a workload of their own");
 
-  // `successorOf` needs old revisions, and NATS keeps at most this many of a key.
+  // `successorOf` needs the old revisions of a key, so the bucket keeps as many as NATS allows.
   const options = { replicas: servers.length, history: 64 };
   for (const server of servers) {
     const connection = await dial(server);

@@ -1,4 +1,4 @@
-// A cluster of NATS servers that all hold a replica of one stream.
+// How Minos starts NATS, and what it may expect of it. All servers of the cluster hold a replica of one stream.
 import { withLimit } from "../../common/index.js";
 import {
   isOlder,
@@ -35,7 +35,8 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     defaults: {
       time_limit_ms: 50_000,
       rate_per_s: 300,
-      // Many keys, because a confirmed read is a write (register.ts), so reads of one key compete with each other.
+      // By default, each read confirms its value by writing it back (register.ts). Reads of one key therefore compete
+      // with each other, so the load is spread over many keys.
       keys: 16,
       // Many clients, so that a deposed leader still gets requests while other clients wait for their time limit.
       concurrency: 18,
@@ -75,7 +76,8 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     setUp: (clients, signal, _, functions) =>
       withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], limited, functions)),
     status: statusWith(settings),
-    // A direct get goes to a random replica, so only these counts are certainly a server's own.
+    // The digest holds only counts from the monitoring page. The messages themselves cannot be read from one chosen
+    // server, because a direct get goes to a random replica.
     async digest({ admin, signal }) {
       const [stream] = (await jetStreamAt(admin, signal)).streams;
       if (stream === undefined) throw new Error("the server has no stream");
@@ -109,7 +111,7 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
             listen: textOf(listen.peer),
             authorization,
             routes: [...peers.values()].map((peer) => `nats-route://${user}:${password}@${textOf(peer)}`),
-            // A dead address, because servers pass this one on and dial it. The real one would lead around the proxies.
+            // Servers pass this address on and dial it. The real one would bypass the proxies, so it is a dead one.
             advertise: "127.0.0.1:1",
           },
   };
@@ -121,7 +123,8 @@ const statusWith =
   async (admin, signal, { node, nodes }) => {
     const { meta, streams } = await jetStreamAt(admin, signal);
     const [stream] = streams;
-    // A restarted server names itself as leader until it has joined the stream's group.
+    // A restarted server wrongly names itself as the leader until it has joined the stream's group. Until then it lists
+    // no replicas, so its leader is ignored in that case.
     const namedLeader = stream?.cluster?.replicas === undefined ? undefined : stream.cluster.leader;
     const isAlone = nodes.length === 1;
     const leader = isAlone ? node : nodeOfServer(namedLeader, nodes);

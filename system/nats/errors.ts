@@ -1,6 +1,7 @@
 // The errors that writes to NATS got. errors.systems.nightly.test.ts provokes each one.
 import { knownTimeOut, type KnownError } from "../../cluster/index.js";
 
+/** The error of an update that a server has refused for its revision, but that may have taken effect (register.ts). */
 export const wrongRevision = "wrong last sequence";
 
 export const errors: readonly KnownError[] = [

@@ -1,6 +1,8 @@
 // Adds and removes servers of NATS. An operator removes a server from JetStream by a request. A server with a new name
 // and an empty disk joins by itself, and gets the missing replicas.
 // Source: https://docs.nats.io/running-a-nats-service/configuration/clustering/jetstream_clustering/administration
+//
+// The meta group is JetStream's Raft group of all servers, which decides where the replicas of each stream are.
 import { createHash } from "node:crypto";
 import { setTimeout as elapse } from "node:timers/promises";
 import type { Membership, MemberSite, NodeContext, NodeName } from "../../cluster/index.js";
@@ -8,20 +10,20 @@ import { operator } from "./client.js";
 import { isHealthy, jetStreamAt, serverNameOf } from "./monitoring.js";
 import { withConnection, request } from "./admin-actions.js";
 
-/** A replica counts as current if it has, within this time, every message that any other replica had. */
+/** A replica counts as current if it has every message that any other replica had this long before. */
 const maxLagMs = 100;
 
 const base62Digits = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/** JetStream's id of a server, a hash of its name. A restarted server knows an absent one only by this id. */
+/** JetStream's id of a server, which is a hash of its name. After a restart, servers know an absent peer only by id. */
 function peerIdOf(context: NodeContext): string {
   const hash = createHash("sha256").update(serverNameOf(context)).digest();
   return Array.from(hash.subarray(0, 8), (byte) => base62Digits[byte % base62Digits.length]).join("");
 }
 
 /**
- * Lists the servers that hold the streams. Rejects while a change is under way, so that the streams and the meta group
- * differ.
+ * Lists the servers that hold the streams, as `node` sees them. Rejects while a change is under way, which shows in
+ * that the streams disagree with each other or with the size of the meta group.
  */
 async function list({ node, nodes, adminOf, contextOf, signal }: MemberSite): Promise<readonly NodeName[]> {
   const { meta, streams } = await jetStreamAt(adminOf(node), signal);
@@ -43,7 +45,7 @@ async function list({ node, nodes, adminOf, contextOf, signal }: MemberSite): Pr
   return first;
 }
 
-/** The servers that pass the health check, and have what any server had a moment ago. */
+/** Returns the servers that pass the health check, and have all messages that any server had `maxLagMs` ago. */
 async function currentServers({ nodes, adminOf, signal }: MemberSite): Promise<readonly NodeName[]> {
   const streamsAt = (node: NodeName) =>
     jetStreamAt(adminOf(node), signal).then(
@@ -73,12 +75,13 @@ export const membership: Membership = {
       return;
     }
 
-    // The request below has already taken effect if the meta group has shrunk to one server. The node can then stop.
+    // If the meta group has shrunk to one server, an earlier attempt has already removed the node, which can now stop.
     if ((await jetStreamAt(site.adminOf(site.node), site.signal)).meta?.cluster_size === 1) await site.stop();
     const members = await list(site);
     if (!members.includes(node)) return;
 
-    // NATS leaves it to the operator to see that the other replicas have the data.
+    // NATS does not check that the remaining replicas have the data. So the removal is refused unless the other
+    // servers that are current make up at least half of the members.
     const current = (await currentServers(site)).filter((server) => server !== node);
     if (2 * current.length < members.length) throw new Error(`only ${current.length} of the other servers are current`);
 

@@ -1,7 +1,7 @@
 // Builds get, put and cas on a key of a bucket. NATS has no linearizable read, and its conditional update compares
 // revisions instead of values. So a cas reads the key, and then updates it on condition that the revision is unchanged.
-// A "confirmed" get does the same and writes the value back, because only an accepted update proves that the read was
-// not stale.
+// With `--set reads=confirmed`, a get also writes back the value that it has read, on the same condition. Only an
+// accepted update proves that a read was not stale.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { NotSent, type ClientRequest, type JsonValue } from "../../cluster/index.js";
@@ -21,8 +21,8 @@ export interface Key {
   /** Resolves with the new revision. The function `generate` uses that as a unique id. */
   put(value: JsonValue): Promise<unknown>;
   /**
-   * Writes if the key still has this revision. False if a server has refused, which does not prove that the write is
-   * lost.
+   * Writes the value if the key still has this revision. Returns false if a server has refused. Even then the write may
+   * take effect later (see `proveUpdateLost`).
    */
   update(value: JsonValue, revision: number): Promise<boolean>;
   /** The entry that replaced this revision. Null if the server knows none yet. */
@@ -42,12 +42,12 @@ export async function perform(key: Key, request: ClientRequest, reads: Reads, si
   return matches(observed) ? { status: "ok" } : { status: "mismatch", observed };
 }
 
-/** A stale server can refuse every update at once, which must not become an endless loop. */
+/** How often `exchange` reads and updates before it gives up. A stale server may refuse every update for ever. */
 const maxRounds = 8;
 
 /**
- * Replaces the value atomically, and returns the old one. Even an unchanged value is written, to confirm the read.
- * A refusal says nothing about the value, so the next round reads again.
+ * Replaces the value atomically by `change(value)`, and returns the old value. Even an unchanged value is written, to
+ * confirm the read. If the update is refused, the revision was stale, so the next round reads the key again.
  */
 async function exchange(key: Key, change: (value: JsonValue) => JsonValue, signal: AbortSignal): Promise<JsonValue> {
   for (let round = 0; round < maxRounds; round += 1) {
@@ -55,6 +55,8 @@ async function exchange(key: Key, change: (value: JsonValue) => JsonValue, signa
     signal.throwIfAborted();
     const next = change(value);
     if (await key.update(next, revision)) return value;
+    // A refused update that would change the value must not take effect later. One that only writes it back is
+    // harmless.
     if (next !== value) await proveUpdateLost(key, { value: next, revision }, signal);
   }
   return throwNotSent(new Error(`the revision changed ${maxRounds} times`));

@@ -9,7 +9,7 @@ export const logFunctions: readonly string[] = ["send", "poll"];
 
 /** One direct get returns at most this many messages. */
 const batch = 64;
-/** Minos uses batches from this release on. It polls an older server message by message. */
+/** From this release on, Minos asks for batches of messages. It polls an older server message by message. */
 const batchesSince = "2.15";
 /** One poll sends at most this many direct gets. */
 const maxRequests = 16;
@@ -42,7 +42,8 @@ export async function performOnLog(stream: Stream, { function: name, key, input 
   const subject = `log.${tokenOf(key)}`;
   if (name === "poll") return poll(stream, subject, Number(input));
 
-  // Each server that claims to lead gets a copy of the message. NATS promises to store it only once if it has an id.
+  // While two servers both believe that they lead, each gets a copy of the message. NATS promises to store a message
+  // only once if it has an id, so each gets one.
   const { seq, duplicate } = await stream.client.publish(subject, JSON.stringify(input).padEnd(stream.paddedBytes), {
     msgID: tokenOf([key, input]),
   });
@@ -81,7 +82,7 @@ export async function pairsIn(answer: AsyncIterable<Pick<Msg, "headers" | "strin
     if (headers?.code === notFound || headers?.code === endOfBatch) return { pairs, mayGoOn: false };
     if (headers?.has("Nats-Sequence") !== true) throw new Error(`a direct get failed: ${headers?.status}`);
 
-    // Each message of a batch names the sequence number of the one before it.
+    // Each message of a batch names the sequence number of the one before it, which reveals a missing message.
     const isBatch = headers.has("Nats-Num-Pending");
     if (isBatch && Number(headers.get("Nats-Last-Sequence")) !== (pairs.at(-1)?.[0] ?? 0)) break;
     pairs.push([Number(headers.get("Nats-Sequence")), storedValue(message.string())]);

@@ -1,6 +1,6 @@
 // The workload `watch` on the bucket (cluster/clients/watching.ts). A directory is a prefix of subjects, and a revision
-// is a sequence number of the stream. Each watcher is a JetStream consumer, like that of the library's `watch`. But it
-// never resumes after a break, so any gap in its events is the server's doing.
+// is a sequence number of the stream. Each watcher is a JetStream consumer, as in the library's own `watch`. Unlike the
+// library, this file never resumes a watcher after a break, so any gap in its events is the server's doing.
 import { AckPolicy, DeliverPolicy, type JetStreamClient } from "@nats-io/jetstream";
 import { createInbox, headers, nanos, type Msg, type NatsConnection } from "@nats-io/transport-node";
 import { eventOf, type Directories, type EventSink, type JsonValue } from "../../cluster/index.js";
@@ -8,7 +8,8 @@ import { tokenOf } from "./stream.js";
 
 const heartbeatMs = 1_000;
 /**
- * A watcher ends after this much silence. Its consumer lives on one server, and NATS does not report when that is lost.
+ * A watcher ends if neither an event nor a heartbeat arrives for this long. Its consumer lives on one server, and NATS
+ * does not report the loss of that server.
  */
 const silenceMs = 3 * heartbeatMs;
 const operationHeader = "KV-Operation";
@@ -16,7 +17,7 @@ const operationHeader = "KV-Operation";
 export function bucketDirectories(connection: NatsConnection, client: JetStreamClient, bucket: string): Directories {
   const prefixOf = (key: JsonValue): string => `$KV.${bucket}.${tokenOf(key)}.`;
   return {
-    // The library's `delete` sends the same message, but does not return the revision.
+    // This publishes the messages itself, because the library's `delete` does not return the revision.
     async change(key, { name, value }) {
       const messageHeaders = headers();
       if (value === undefined) messageHeaders.set(operationHeader, "DEL");
@@ -72,13 +73,15 @@ export function receiver(prefix: string, from: number, sink: Pick<EventSink, "ev
     }
 
     // The reply subject is $JS.ACK.[domain.account.]stream.consumer.deliveries.revision.number.time.pending
+    // Here `number` counts the messages of this consumer from 1. The domain and the account are optional.
     const tokens = (message.reply ?? "").split(".");
     const hasDomain = tokens.length !== 9;
     const [revision = NaN, number] = tokens.slice(hasDomain ? 7 : 5).map(Number);
     received += 1;
     if (number !== received) return endWithLoss();
 
-    // By design, older servers begin at the end of their replica if `from` lies beyond it. Such events are skipped.
+    // If `from` lies beyond the end of its replica, an older server begins at that end, by design. So the events
+    // before the first one at or after `from` are skipped.
     hasBegun ||= revision >= from;
     const isDelete = message.headers?.get(operationHeader) === "DEL";
     if (hasBegun) sink.event(eventOf(revision, message.subject, prefix, isDelete ? null : message.string()));

@@ -32,11 +32,12 @@ import { switchover } from "./switchover.js";
 const bootTimeoutMs = 120_000;
 
 /**
- * Whether a server is a standby, and from where it streams. Patroni's own API calls a standby healthy even if it cannot
- * follow.
+ * Asks whether a server is a standby, and from which address it streams the log. Minos does not use Patroni's own API
+ * for the status, because that calls a standby healthy even if it cannot follow the primary.
  */
 const roleAndSource = `SELECT pg_is_in_recovery(),
   (SELECT sender_host || ':' || sender_port FROM pg_stat_wal_receiver WHERE status = 'streaming')`;
+/** Asks how far a standby has replayed the log, or how far a primary has written it. */
 const walPosition = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END";
 
 export async function describePatroni(
@@ -118,7 +119,9 @@ async function installedPathOf(dependency: CatalogueEntry): Promise<string> {
   return path;
 }
 
-/** Creates the table once the primary streams to all other nodes. Rejects until every node has it. */
+/**
+ * Creates the table once the primary streams to all other nodes. Rejects unless all nodes have it; the caller retries.
+ */
 async function createAtPrimary(
   ask: Ask,
   addresses: readonly Address[],
@@ -127,7 +130,7 @@ async function createAtPrimary(
 ): Promise<void> {
   for (const address of addresses) {
     const standbys = await ask(address, "SELECT sync_state FROM pg_stat_replication WHERE state = 'streaming'", signal);
-    // Until Patroni has named its first synchronous standby, a commit waits for none.
+    // Until Patroni has named its first synchronous standby, a commit waits for no standby, and could be lost.
     const isSafeToWrite = standby === "asynchronous" || standbys.some(([state]) => state === "sync");
     if (isSafeToWrite && standbys.length === addresses.length - 1) await ask(address, createTable, signal);
   }

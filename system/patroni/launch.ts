@@ -79,7 +79,7 @@ function configuration(bin: string, { standby }: PatroniSettings, context: NodeC
     restapi: addresses("api"),
     // Without `use_proxies`, Patroni would discover the other members of etcd, and dial them past Minos' proxies.
     etcd3: { hosts: [textOf(listenOn("etcdClient"))], use_proxies: true, username: "root", password },
-    // A watchdog would restart the whole machine.
+    // Patroni's watchdog is switched off, because it would restart the whole machine.
     watchdog: { mode: "off" },
     bootstrap: {
       initdb: ["no-sync", ...Object.entries(initdbOptions).map(([name, value]) => ({ [name]: value }))],
@@ -97,7 +97,7 @@ function configuration(bin: string, { standby }: PatroniSettings, context: NodeC
       data_dir: `${dataDirectory}/postgresql`,
       pg_hba: ["all", "replication"].map((database) => `host ${database} all all ${initdbOptions.auth}`),
       basebackup: [{ checkpoint: "fast" }],
-      // Otherwise a deposed primary keeps its own timeline, and never follows the new one.
+      // Without a rewind, a deposed primary keeps its own timeline, and never follows the new primary.
       use_pg_rewind: true,
       remove_data_directory_on_rewind_failure: true,
       parameters: {
@@ -114,7 +114,7 @@ function configuration(bin: string, { standby }: PatroniSettings, context: NodeC
 function etcdArgs(context: NodeContext): readonly string[] {
   return [
     ...memberArgs(context, { peer: "etcdPeer", clients: ["etcdClient"] }),
-    // Otherwise a member that returns forces an election.
+    // Without a pre-vote, a member that returns from a fault forces an election.
     "--pre-vote",
     // The password is random, so a costly hash would only delay each login.
     "--bcrypt-cost=4",

@@ -12,7 +12,8 @@ const curlCommand = String.raw`echo "user = $API_LOGIN" | curl --config - --sile
 
 /**
  * Patroni 3.0.2 refuses a switchover for two seconds after it has chosen a synchronous standby. Minos does not see that
- * answer, so it asks again after this time. That is safe: a request names the primary, so a late one is refused.
+ * answer, so it asks again after this time. That is safe, because each request names the old primary, and Patroni
+ * refuses it once another node leads.
  */
 const askAgainMs = 3_000;
 

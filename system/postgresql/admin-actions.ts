@@ -1,8 +1,12 @@
-// The admin actions and thresholds of a PostgreSQL server, alone or under Patroni.
+// The admin actions of a PostgreSQL server, alone or under Patroni, and its thresholds: the settings that a run makes
+// small, so that checkpoints happen often.
 import type { NodeContext, System, AdminAction } from "../../cluster/index.js";
 import type { Ask } from "../common/sql.js";
 
-/** `on` says which nodes get the actions. A standby refuses to vacuum, and may skip a checkpoint. */
+/**
+ * The actions `checkpoint` and `vacuum`. `on` says which nodes get them. Under Patroni that must be the leader, because
+ * a standby refuses to vacuum, and may skip a checkpoint.
+ */
 export function maintenance(ask: Ask, on: AdminAction["on"]): NonNullable<System["adminActions"]> {
   /** An action that runs `statement`. The evidence is that `query` gives another answer afterwards. */
   const confirmedBy = (statement: string, query: string): AdminAction => ({
@@ -32,5 +36,5 @@ export const thresholds = { max_wal_size: [2, 4], wal_buffers: [4, 16] } as cons
 export const thresholdParameters = ({ thresholds: drawn }: NodeContext): object =>
   "max_wal_size" in drawn ? { ...drawn, min_wal_size: 2 } : drawn;
 
-/** A checkpoint is PostgreSQL's snapshot: recovery begins there. */
+/** The log line of a checkpoint, which counts as PostgreSQL's snapshot because recovery begins there. */
 export const checkpointLine = /(?:checkpoint|restartpoint) complete: /;

@@ -5,7 +5,7 @@ import { password } from "../common/password.js";
 import type { Dialect, Driver } from "../common/sql.js";
 import type { Isolation } from "./isolation.js";
 
-/** A superuser can run programs, so the password must be secret. */
+/** The user as whom Minos logs in. A superuser can run programs on the machine, so its password must be secret. */
 export const superuser = { username: "postgres", password };
 
 export const driver: Driver = async (socket, address) => {
@@ -20,8 +20,8 @@ export const driver: Driver = async (socket, address) => {
   return async (text, values = []) => {
     warnings.length = 0;
     const { rows } = await client.query<unknown[]>({ text, values: [...values], rowMode: "array" });
-    // If its wait for a standby is cancelled, a COMMIT still succeeds, with only a warning. Its outcome is then
-    // unknown.
+    // If its wait for a standby is cancelled, a COMMIT still succeeds, with only a warning. A failover may then lose
+    // the transaction, so the warning is thrown as an error, which makes the operation indeterminate.
     if (text === "COMMIT" && warnings.length > 0) throw new Error(warnings.join("; "));
     return rows;
   };

@@ -11,12 +11,16 @@ export type Isolation = (typeof isolation.values)[number];
 
 export const isolationPage = "https://www.postgresql.org/docs/15/transaction-iso.html";
 
+/** The consistency model by which Minos judges each level. */
 export const promisedLevels = {
   serializable: "serializable",
   "repeatable-read": "snapshot-isolation",
   "read-committed": "read-committed",
 } as const satisfies Record<Isolation, string>;
 
+/**
+ * The anomalies that PostgreSQL's manual allows at each level. A run that is judged by a stronger model may find them.
+ */
 export const allowedAnomalies: Readonly<Record<Isolation, readonly DocumentedWeakness[]>> = {
   serializable: [],
   "repeatable-read": [

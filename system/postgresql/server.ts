@@ -8,14 +8,14 @@ export const initdbOptions = { auth: "md5", locale: "C", encoding: "UTF8", "wal-
 export const parameters = {
   // No Unix socket, because the path of a run's folder is too long for one.
   unix_socket_directories: "",
-  // A killed server would leave files in /dev/shm.
+  // With the default type, a killed server would leave files in /dev/shm.
   dynamic_shared_memory_type: "mmap",
   shared_buffers: "16MB",
-  // The workloads cause many deadlocks, and each would block its keys for a second.
+  // The workloads cause many deadlocks. With the default time-out, each would block its keys for a second.
   deadlock_timeout: "20ms",
   // A client behind a cut link must not keep its locks.
   idle_in_transaction_session_timeout: "10s",
-  // The history has the errors of clients already.
+  // The errors of clients are not logged, because the history has them already.
   log_min_messages: "log",
   jit: "off",
 };

@@ -1,5 +1,6 @@
 // A client of one node, for the workload `queue`. An enqueue is `ok` once the node has confirmed the message (a
-// publisher confirm). A dequeue acknowledges its message only after it has read it.
+// publisher confirm). A dequeue first gets a message, and then sends RabbitMQ an `ack`, which removes it from the
+// queue.
 import { randomUUID } from "node:crypto";
 import { connect, type ConfirmChannel } from "amqplib";
 import {
@@ -19,7 +20,8 @@ import { errors } from "./errors.js";
 export const queueName = "k0";
 
 export function rabbitMqClient(address: Address): Client {
-  // A dequeue counts as a read: after an error it has acknowledged nothing, so its message must return to the queue.
+  // A dequeue is listed as a read, so that each error of it means `fail`. That is right because such a dequeue has sent
+  // no `ack`, so RabbitMQ must put its message back into the queue.
   return libraryClient({ open: (signal) => open(address, signal), errors, reads: ["dequeue", "is-empty"] });
 }
 
@@ -54,6 +56,7 @@ async function open(address: Address, signal: AbortSignal): Promise<QueueConnect
 }
 
 class QueueConnection implements Connection {
+  /** Whether the node has sent the last published message back, because no queue took it. */
   #wasReturned = false;
 
   constructor(
@@ -98,19 +101,21 @@ class QueueConnection implements Connection {
     const message = await this.channel.get(queueName, { noAck: false });
     if (message === false) return null;
     const value = storedValue(message.content.toString());
-    // After the time limit, the history will not show this message, so it must stay in the queue.
+    // After the time limit, the history will not show this message. So it gets no `ack`, and returns to the queue.
     signal.throwIfAborted();
     this.channel.ack(message);
     return value;
   }
 
   /**
-   * Whether the queue is certainly empty. The queue counts its ready messages and its consumers, and each client that
-   * holds an unacknowledged message is a consumer. But two zeros prove nothing: a node also reports them if the queue
-   * does not answer, or if it has asked a stale replica.
+   * Whether the queue is certainly empty. RabbitMQ counts the ready messages of a queue, and its consumers. A client
+   * counts as a consumer while it holds a message for which it has sent no `ack`, so that count shows held messages.
+   * But two zeros prove nothing: a node also reports them if the queue does not answer, or if it has asked a stale
+   * replica.
    *
-   * So the client sends a probe through the queue, and requires the counts to follow it: one ready, and then one held.
-   * The probe's value is null, so a dequeue that gets an abandoned probe reports an empty queue.
+   * So the client sends a probe message through the queue, and requires the counts to follow it: first one ready
+   * message, and then one held. If the probe is left behind, a dequeue may get it. That does no harm, because its value
+   * is null, which is also a dequeue's output for an empty queue.
    */
   async #isEmpty(): Promise<boolean> {
     if (!(await this.#hasCounts({ ready: 0, held: 0 }))) return false;

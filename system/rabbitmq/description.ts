@@ -1,4 +1,4 @@
-// How Minos starts and observes RabbitMQ. README.md gives the reasons.
+// How Minos starts and observes RabbitMQ. README.md explains the choices.
 import { realpathSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
@@ -71,7 +71,8 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       const [stage, namedLeader] = (await askNodeModule(admin, "", signal)).split(" ");
       if (namedLeader === undefined) throw new Error("the node closed the connection");
       const leader = nodes.find((node) => erlangName(node) === namedLeader) ?? null;
-      // A waiting node could serve if its group were complete.
+      // The stage "waiting" means that the node waits for a peer to return. It counts as ready, because it could serve
+      // if enough other nodes were up.
       return { ready: stage === "ready" || stage === "waiting", leader, phase: stage };
     },
     connect: (address) => Promise.resolve(rabbitMqClient(address)),
@@ -107,7 +108,8 @@ function launch(program: Program, context: NodeContext): Launch {
     program,
     args: [
       ["-noinput", "-epmd_module", moduleName],
-      // RabbitMQ asks the standard module for its own port. With this flag, that needs no epmd.
+      // RabbitMQ asks Erlang's standard module for its own port. With this flag, that module answers without epmd,
+      // Erlang's name server, which does not run here.
       ["-erl_epmd_port", String(listen.peer.port)],
       ["-kernel", "inet_dist_use_interface", `{${listen.peer.host.replaceAll(".", ",")}}`],
       configuration(context),
@@ -118,11 +120,12 @@ function launch(program: Program, context: NodeContext): Launch {
       MINOS_PASSWORD: password,
       HOME: dataDirectory,
       ERL_CRASH_DUMP_SECONDS: "0",
-      // With these two, the script is replaced by the VM, and node-module.ts boots RabbitMQ. Otherwise the script would
-      // hide the exit code.
+      // With the next two variables, RabbitMQ's start script replaces itself by the Erlang VM, and leaves the boot of
+      // RabbitMQ to node-module.ts. Otherwise the script would stay in front of the VM, and hide its exit code.
       RABBITMQ_ALLOW_INPUT: "true",
       RABBITMQ_NODE_ONLY: "true",
-      // One scheduler that never spins, and that is not bound to the first processor.
+      // To save processor time, the VM gets one scheduler that never busy-waits. Unlike RabbitMQ's default flags, these
+      // do not bind it to the first processor.
       RABBITMQ_SERVER_ERL_ARGS: "+S 1:1 +SDcpu 1:1 +SDio 4 +sbwt none +sbwtdcpu none +sbwtdio none +zdbbl 128000",
       RABBITMQ_NODENAME: erlangName(node),
       RABBITMQ_NODE_IP_ADDRESS: listen.client.host,
@@ -143,7 +146,10 @@ function launch(program: Program, context: NodeContext): Launch {
   };
 }
 
-/** The settings, as flags of the VM. Any configuration file would make a node parse its schemas at each start. */
+/**
+ * RabbitMQ's settings, as flags of the Erlang VM. There is no configuration file, because a node would then parse all
+ * its schemas at each start, which is slow.
+ */
 function configuration({ node, nodes, thresholds }: NodeContext): readonly string[] {
   // The first node founds the cluster. Each other node waits for those before it, and joins them.
   const earlierNodes = nodes.slice(0, nodes.indexOf(node)).map((earlier) => `'${erlangName(earlier)}'`);
@@ -151,7 +157,7 @@ function configuration({ node, nodes, thresholds }: NodeContext): readonly strin
     ["-rabbit", "loopback_users", "[]"],
     ["-rabbit", "cluster_nodes", `{[${earlierNodes.join(",")}],disc}`],
     ["-rabbit", "log", "[{categories,[{connection,[{level,error}]}]}]"],
-    // By default, followers look for a silent leader every 5 s. Most faults end before that.
+    // By default, followers check only every 5 s whether their leader is silent, and most faults would end unnoticed.
     ["-aten", "poll_interval", "500"],
     ...Object.entries(thresholds).map(([name, value]) => ["-ra", name, String(value)]),
   ].flat();

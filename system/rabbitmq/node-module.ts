@@ -12,9 +12,9 @@ export const moduleSource = `-module(${moduleName}).
          listen_port_please/2, port_please/2, address_please/3]).
 
 boot() ->
-    % Each minute RabbitMQ starts another VM, only to make that start epmd.
+    % Each minute RabbitMQ starts another VM, only so that this VM starts epmd. These flags keep it from doing that.
     os:putenv("ERL_FLAGS", "-start_epmd false -dist_listen false -nocookie +S 1"),
-    % The cookie allows running code in a node, so it must hold from the first connection on.
+    % Whoever knows the cookie can run code in a node. So the secret cookie is set before the node accepts connections.
     Password = list_to_binary(os:getenv("MINOS_PASSWORD")),
     file:delete(".erlang.cookie"),
     ok = file:write_file(".erlang.cookie", Password),
@@ -40,8 +40,9 @@ await_turn() ->
         false -> timer:sleep(200), await_turn()
     end.
 
-% RabbitMQ loads every listed module of every library, to look for its own boot steps. These
-% libraries have none, and still load on demand. Each load searches the path from its start.
+% At its boot, RabbitMQ loads every module that a library lists, to look for boot steps. The libraries below have none,
+% so their lists are removed; their modules still load on demand. Each load searches the code path from its start, so
+% the most used libraries are moved to the front.
 shorten_boot() ->
     [application:load({application, App, lists:keydelete(modules, 1, Keys)})
      || App <- [compiler, cuttlefish, inets, observer_cli, public_key, ssl, syntax_tools, tools, xmerl],
@@ -79,7 +80,8 @@ status() ->
         _ -> io_lib:format("~s ~s", [Stage, Leader])
     end.
 
-% After all nodes were down, a node loads its tables only when the last survivor is back.
+% After all nodes were down, a node loads its tables only when the node that stopped last is back. This says whether the
+% node is waiting for that.
 awaits_peer() ->
     is_pid(whereis(mnesia_late_loader)) andalso mnesia:system_info(is_running) == yes
         andalso mnesia:table_info(rabbit_durable_queue, where_to_read) == nowhere

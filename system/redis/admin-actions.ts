@@ -29,7 +29,7 @@ const inBackground = (command: string, successLines: readonly string[]): AdminAc
       return info;
     });
 
-    // A server that has just restarted has these lines too.
+    // A server that has just restarted shows these lines too. Its run id changes at each start, which reveals that.
     if (runIdIn(finalInfo) !== runId) throw new Error(`the server restarted during ${command}`);
     return successLines;
   },
@@ -60,6 +60,7 @@ export const adminActions = {
     needsPeers: true,
     async perform({ admin, others, signal, untilLeads }) {
       // A Sentinel refuses until a replica has reported a good state, and it asks each replica only every ten seconds.
+      // So the request is repeated until it is accepted.
       while (!(await tryFailover(admin, signal))) await elapse(askAgainMs, undefined, { signal });
       return untilLeads(others);
     },

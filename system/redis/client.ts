@@ -28,17 +28,18 @@ export async function openRedis(address: Address, signal: AbortSignal): Promise<
     autoResendUnfulfilledCommands: false,
     enableOfflineQueue: false,
     disconnectTimeout: 0,
-    // Without a handshake, requests also reach a server that is paused or loading.
+    // The next three options switch off the library's handshake, so that requests also reach a server that is paused or
+    // still loading its data.
     protocol: 2,
     enableReadyCheck: false,
     disableClientInfo: true,
   });
 
-  // `connect` only says that the connection is closed. The event says why.
+  // If `connect` fails, its error only says that the connection is closed. The event has the cause, so it is used.
   const failed = new Promise<never>((_, reject) => redis.on("error", reject));
   try {
     await unlessAborted(signal, Promise.race([failed, redis.connect()]));
-    // The login is not awaited, for the same reason that there is no handshake. If it fails, so do all later commands.
+    // The login is not awaited, because a paused server would not answer it. If it fails, so do all later commands.
     redis.auth(password).catch(() => undefined);
     return redis;
   } catch (error) {
@@ -64,8 +65,8 @@ export function redisClient(address: Address, replicasToWaitFor: number): Client
 }
 
 /**
- * The line `#!lua` makes a replica refuse the whole script. Without it, a replica would report mismatches from old
- * data.
+ * The script of a cas. Its line `#!lua` makes a replica refuse the whole script. Without that line, a replica would
+ * refuse only the SET, and so could report a mismatch from stale data.
  */
 const compareAndSet = `#!lua
 local observed = redis.call("GET", KEYS[1])
@@ -96,7 +97,10 @@ async function perform(redis: Redis, request: ClientRequest, replicasToWaitFor: 
   return { status: "ok", observed: input.expected };
 }
 
-/** One transaction reads the role and the value, so the role cannot change in between. */
+/**
+ * Runs a read that has been queued in a MULTI, and rejects unless the server is a primary. The same transaction asks
+ * for the server's role, so the role cannot change between the check and the read.
+ */
 async function readAtPrimary(read: ChainableCommander): Promise<unknown> {
   const [value, role] = ((await read.role().exec()) ?? []).map(([error, result]) => {
     if (error !== null) throw error;
@@ -108,8 +112,8 @@ async function readAtPrimary(read: ChainableCommander): Promise<unknown> {
 }
 
 /**
- * A script that returns all keys without an expiry. Each server hides an expired key by its own clock, so those may
- * differ.
+ * A script that returns all keys without an expiry, with their values. Keys that expire are left out, because each
+ * server hides an expired key by its own clock, so correct replicas may differ in them.
  */
 const readLastingKeys = `#!lua flags=no-writes
 local data = {}
@@ -121,8 +125,8 @@ end
 return cjson.encode(data)`;
 
 /**
- * Reads a server's own data. By Redis' manual on replication, its replication id and offset identify one version of the
- * data.
+ * Reads a server's own data, so that the replicas can be compared. The position is the replication id and offset, which
+ * by Redis' manual identify one version of the data.
  */
 export async function digest({ client, signal }: DigestSite) {
   const redis = await openRedis(client, signal);
@@ -133,7 +137,8 @@ export async function digest({ client, signal }: DigestSite) {
 }
 
 /**
- * Runs WAIT. The primary already has the write, so any error is renamed, and cannot be taken for a definite refusal.
+ * Waits until this many replicas have the last write. The primary already has that write, so an error here must not be
+ * taken for a definite refusal such as READONLY. Each error is therefore wrapped as "WAIT failed".
  */
 async function waitForReplicas(redis: Redis, replicas: number): Promise<void> {
   if (replicas === 0) return;

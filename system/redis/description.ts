@@ -32,23 +32,25 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
       bootTimeoutMs,
       // A primary waits up to 10 s for its replicas before it stops.
       stopTimeoutMs: 25_000,
-      // A deposed primary serves until a Sentinel has watched it for 8 s, and Sentinels ask for its role only every 10
-      // s.
+      // A deposed primary that returns keeps serving for a long time. A Sentinel asks for its role only every 10 s, and
+      // then watches it for 8 s before it makes it a replica. The load must last that long.
       loadAfterReturnMs: 20_000,
       statusEveryMs: 400,
     },
     defaults: {
       workload: "set",
-      // With this many sets, none fills up. The final reads then show exactly which additions have survived.
+      // The workload limits the size of a set. With this many sets, none reaches that limit, so the final reads show
+      // exactly which additions have survived.
       keys: 48,
-      // The preset `standard` would also pause nodes, after which a Sentinel does nothing for 30 s (its TILT mode).
+      // Only partitions are used. The preset `standard` would also pause nodes, after which a Sentinel does nothing for
+      // 30 s (its TILT mode).
       nemesis: "partitions",
       rate_per_s: 400,
       time_limit_ms: 45_000,
       operation_timeout_ms: 1_000,
       recovery_bound_ms: 30_000,
-      // Two primaries first show as a stale read. The run must continue to show the writes that vanish when one steps
-      // down.
+      // When there are two primaries, the first violation is usually a stale read. The run continues after it, to show
+      // also the writes that are lost when one of them steps down.
       on_violation: "continue",
     },
     documentedWeaknesses: weaknessesOf(entry, settings),
@@ -78,7 +80,8 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
         program,
         args: [`${dataDirectory}/redis.conf`],
         companions: [{ program, args: [`${dataDirectory}/sentinel.conf`, "--sentinel"] }],
-        // Both programs keep the result of each failover in their configuration.
+        // Both programs write the result of each failover into their configuration, so Minos writes each file only
+        // once.
         files: [
           { path: "redis.conf", content: serverConfiguration(context, settings), once: true },
           { path: "sentinel.conf", content: sentinelConfiguration(context), once: true },
@@ -151,7 +154,7 @@ async function untilReplicating(clients: ReadonlyMap<NodeName, Address>, signal:
   };
 
   await retry(`Redis was not ready within ${bootTimeoutMs / 1000} s`, signal, async () => {
-    // On a busy machine, an early failover may close these connections.
+    // On a busy machine, an early failover may close these connections. So an error only means "not yet".
     for (const address of clients.values()) if (await hasAllReplicas(address).catch(() => false)) return;
     throw new Error("no primary has all its replicas");
   });

@@ -3,7 +3,10 @@
 import type { Redis } from "ioredis";
 import type { JsonValue } from "../../cluster/index.js";
 
-/** Returns the token, or null if the lock is held. The line `#!lua` makes a replica refuse a script. */
+/**
+ * The script that takes the lock KEYS[1] for ARGV[1] ms, with a new token from the counter KEYS[2]. It returns the
+ * token, or null if the lock is held. The line `#!lua` makes a replica refuse a script.
+ */
 const acquire = `#!lua
 local token = redis.call("INCR", KEYS[2])
 return redis.call("SET", KEYS[1], token, "NX", "PX", ARGV[1]) and token`;

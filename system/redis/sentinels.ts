@@ -19,6 +19,7 @@ async function openSentinel(admin: Address, signal: AbortSignal) {
   return { socket: redis.stream, query };
 }
 
+/** Provides the `status` of the system, by asking the Sentinel of each node. */
 export class Sentinels {
   readonly #nodesByAddress = new Map<string, NodeName>();
   readonly #askForServers = pooledRequester(openSentinel);

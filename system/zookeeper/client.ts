@@ -15,6 +15,7 @@ import type { Session, Znode } from "./session.js";
 
 type Reads = ZooKeeperSettings["reads"];
 
+/** `open` opens a session with one server. `reads` is the setting that says what precedes each read (`catchUp`). */
 export function zooKeeperClient(open: (signal: AbortSignal) => Promise<Session>, reads: Reads): Client {
   return libraryClient({
     errors,
@@ -38,7 +39,8 @@ async function perform(
       return valueOf(await read(session, path, reads));
     case "put": {
       const data = encode(request.input);
-      // The znode may be absent, and another client may create it between the two requests.
+      // `setData` fails if the znode is absent, and `create` fails if another client has created it meanwhile. So both
+      // are repeated until one succeeds.
       while (!(await session.setData(path, data)) && !(await session.create(path, data))) signal.throwIfAborted();
       return null;
     }
@@ -63,6 +65,8 @@ async function addChild(session: Session, path: string, value: JsonValue, signal
   for (;;) {
     const child = await session.createSequential(prefix);
     if (child !== null) return Number(child.slice(prefix.length));
+
+    // The parent does not exist yet.
     await session.create(path, encode(null));
     signal.throwIfAborted();
   }
@@ -75,7 +79,7 @@ const valueInName = (name: string) => storedValue(decodeURIComponent(name.slice(
  */
 async function catchUp(session: Session, reads: Reads): Promise<void> {
   if (reads === "sync") await session.sync();
-  // The server answers this write only after it has applied all earlier ones.
+  // This write to the root changes no key. The server answers it only after it has applied all earlier writes.
   if (reads === "after-write") await session.setData("/", encode(null));
 }
 
@@ -85,8 +89,9 @@ async function read(session: Session, path: string, reads: Reads): Promise<Znode
 }
 
 /**
- * Reads all znodes from the server's own copy, and closes the session. The digest needs no position, because a server
- * grants a new session only after it has applied all earlier writes.
+ * Reads all znodes from the server's own copy, so that the replicas can be compared, and closes the session. The copy
+ * cannot lag, because a server grants a new session only after it has applied all earlier writes. So the digest needs
+ * no `position`.
  */
 export async function digestOf(session: Session, signal: AbortSignal) {
   signal.addEventListener("abort", () => session.close());
@@ -101,8 +106,10 @@ export async function digestOf(session: Session, signal: AbortSignal) {
 type CasInput = { readonly expected: JsonValue; readonly new: JsonValue };
 
 /**
- * ZooKeeper compares versions, not values. Only a linearizable read proves a mismatch: any other
- * read may be stale, and a new version may hold the expected value again.
+ * ZooKeeper's conditional write compares versions, and not values. So this reads the znode, compares its value, and
+ * writes on condition that the version is unchanged. If the version has changed, it begins again, because the new
+ * version may hold the expected value too. The read is always linearizable, whatever the setting `reads` says, because
+ * a stale read would report a false mismatch.
  */
 async function compareAndSet(session: Session, path: string, input: CasInput, signal: AbortSignal): Promise<JsonValue> {
   const data = encode(input.new);

@@ -1,4 +1,4 @@
-// What Minos must know about ZooKeeper. README.md gives the reasons.
+// How Minos starts ZooKeeper, and what it may expect of it. README.md explains the choices.
 import { withLimit } from "../../common/index.js";
 import { type Address, type DocumentedWeakness, type SystemDescription } from "../../cluster/index.js";
 import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
@@ -21,9 +21,10 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "set-add", "set-get", "generate"],
     peerAddressing: "per-observer",
+    // Peers vote at the port `election`. If a relay listens there (election-relay.ts), the server uses `behindRelay`.
     ports: { client: 2181, admin: 2181, peer: 2888, election: 3888, behindRelay: 3889 },
     timing: {
-      // The followers first wait for the old leader. Then they vote, and join the new one.
+      // The followers first wait `syncLimitMs` for the old leader. The rest is for voting and joining the new one.
       electionTimeoutMs: syncLimitMs + 500,
       bootTimeoutMs,
       loadAfterReturnMs: 5_000,
@@ -31,7 +32,8 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
       redialMs,
     },
     defaults: {
-      // Latency shows stale reads best: a server that is cut off soon stops serving, but a slow one serves old values.
+      // Plain reads may be stale, and latency shows that best: a server that is cut off soon stops serving, but one
+      // behind a slow link keeps serving old values.
       ...(settings.reads === "plain" ? { nemesis: "latency" } : {}),
       time_limit_ms: 50_000,
       rate_per_s: 300,
@@ -42,7 +44,8 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
       recovery_bound_ms: 30_000,
     },
     documentedWeaknesses: weaknessesOf(entry, settings),
-    // "Severe unrecoverable error" is no crash: a follower that loses its leader may log it, and then recovers.
+    // The line "Severe unrecoverable error" is not listed, because a follower that loses its leader may log it and
+    // recover.
     crashPatterns: [javaCrash],
     dataFiles: ["version-2/log.*", "version-2/snapshot.*", "version-2/*Epoch"],
     damagePromise: {
@@ -84,7 +87,8 @@ function weaknessesOf({ claim }: Entry, { reads, forceSync }: ZooKeeperSettings)
   if (reads === "sync")
     weaknesses.push({
       ...stale,
-      // A lost write can look like a stale read, so the weakness explains only the known case: just after a pause.
+      // A lost write can look like a stale read, and must not be excused by this weakness. So the weakness is limited
+      // to the known case, in which a leader has just resumed from a pause.
       afterFaults: ["pause", "pause-program"],
       withinMs: 3_000,
       message: "A sync does not ask a majority, so a deposed leader may answer it and then serve an old value.",

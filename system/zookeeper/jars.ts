@@ -1,5 +1,5 @@
-// The jars of a server. Debian and `installCommand` both put them into one folder, without versions
-// in their names.
+// The jars of a ZooKeeper server. Debian and `installCommand` both put them into one folder, without versions in their
+// names.
 import { dirname, join } from "node:path";
 
 /** Maven's coordinates of what a server loads if it has no admin server and no TLS. */
@@ -28,5 +28,6 @@ export function installCommand(version: string, folder: string): string {
   );
 }
 
+/** The paths of all jars of a server, given the path of its main jar. */
 export const jarsBeside = (mainJar: string): readonly string[] =>
   artifactsOf("").map((artifact) => join(dirname(mainJar), `${artifact.split(":")[1]}.jar`));

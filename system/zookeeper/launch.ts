@@ -1,5 +1,6 @@
 // The command line and the files of one server. Servers find each other in one of two ways. If the members are fixed,
-// each has its own list of its proxies. If the run changes members, all share one list of names (named-peers.ts).
+// each server has its own list of peers, with the addresses of its proxies. If the run changes members, ZooKeeper
+// requires one list for all servers, which then holds host names (named-peers.ts).
 import { join } from "node:path";
 import { ClusterError, type Joined, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "../common/entry.js";
@@ -20,7 +21,7 @@ const initLimitMs = 3_000;
 const javaOptions = [
   ...leanJavaOptions,
   "-Dzookeeper.jmx.log4j.disable=true",
-  // This class logs each status request, and a stack trace for each refused client.
+  // This class is silenced, because it logs each status request, and a stack trace for each refused client.
   "-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error",
 ];
 
@@ -46,7 +47,8 @@ export function launch(
   const peers = context.joined === undefined ? fixedPeers(context) : changingPeers(context, context.joined);
   const content = `${[...peers.lines, ...configurationOf(context, settings)].join("\n")}\n`;
   return {
-    // A run that changes members needs a relay beside the server, which the official image cannot run.
+    // A run that changes members needs a relay beside the server. The official image cannot run that relay, so this
+    // machine's files are used instead.
     program: context.joined !== undefined && program.kind === "image" ? (program.otherwise ?? program) : program,
     args: [
       ...javaOptions,
@@ -96,7 +98,8 @@ function fixedPeers({ node, nodes, listen, listenOn, addressOf }: NodeContext): 
 
 function changingPeers(context: NodeContext, { times, members }: Joined): Peers {
   return {
-    // The server rewrites this file when members change. To join again after its removal, it needs a new one.
+    // The server rewrites this file when members change, so Minos writes it only once. A server that joins again after
+    // its removal needs the present members, so it gets a file with a new name.
     configuration: { path: times === 0 ? "zoo.cfg" : `zoo-${times}.cfg`, once: true },
     lines: [
       ...members.map((member) => `server.${context.nodes.indexOf(member) + 1}=${namedAddressesOf(member)}`),
@@ -116,7 +119,7 @@ function configurationOf(context: NodeContext, { forceSync }: ZooKeeperSettings)
     "standaloneEnabled=false",
     `clientPortAddress=${listen.client.host}`,
     `clientPort=${listen.client.port}`,
-    // All clients come from one address.
+    // The limit of connections per client address is switched off, because all clients come from one address.
     "maxClientCnxns=0",
     `maxSessionTimeout=${sessionTimeoutMs}`,
     `dataDir=${dataDirectory}`,

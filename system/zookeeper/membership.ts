@@ -1,6 +1,6 @@
 // Changes of servers as https://zookeeper.apache.org/doc/current/zookeeperReconfig.html describes them.
-// The client's library has no `reconfig`, and throws at its error codes. So this file writes the bytes
-// itself. Source of the records: zookeeper.jute.
+// The client library has no `reconfig`, and throws at the error codes of that request. So this file encodes the
+// requests itself. Their layout comes from ZooKeeper's file zookeeper.jute.
 import { connect } from "node:net";
 import { addAbortSignal } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -19,6 +19,7 @@ function withLength(...parts: readonly Buffer[]): Buffer {
   const body = Buffer.concat(parts);
   return Buffer.concat([int32(body.length), body]);
 }
+/** Encodes a string. The length -1 stands for null. */
 const text = (value: string | null): Buffer => (value === null ? int32(-1) : withLength(Buffer.from(value)));
 const int64 = (hex: string): Buffer => Buffer.from(hex.padStart(16, "0"), "hex");
 
@@ -54,7 +55,9 @@ async function ask(
 
 const idOf = (node: NodeName, { nodes }: MemberSite): number => nodes.indexOf(node) + 1;
 
+/** Reads the members, and the version of their list, from the znode in which ZooKeeper publishes its configuration. */
 async function configurationAt(site: MemberSite) {
+  // The last byte says that no watch is set.
   const lines = await ask(site, opCodes.getData, text("/zookeeper/config"), Buffer.of(0));
   const version = /^version=([0-9a-f]+)$/m.exec(lines)?.[1];
   if (version === undefined) throw new Error(`${site.node} has no configuration`);
@@ -66,9 +69,11 @@ export const membership: Membership = {
   list: async (site) => (await configurationAt(site)).members,
   async change({ how, node }, site) {
     if (how === "add") await site.start();
-    // An added server is asked itself, because it answers only once it follows the leader.
+    // For an addition, the new server itself is asked. It answers only once it follows the leader, so the change is not
+    // made before it has caught up.
     const { version, members } = await configurationAt(how === "add" ? { ...site, node } : site);
-    if (members.includes(node) === (how === "add")) return;
+    const isAlreadyMade = members.includes(node) === (how === "add");
+    if (isAlreadyMade) return;
 
     const id = idOf(node, site);
     const server = `server.${id}=${namedAddressesOf(node)};${textOf(site.contextOf(node).listen.client)}`;

@@ -1,4 +1,5 @@
-// Keeps the servers behind the proxies while their members change.
+// Keeps the traffic between ZooKeeper's servers on Minos' proxies in a run that changes members. Faults of links act on
+// these proxies.
 //
 // ZooKeeper's `reconfig` gives all servers the same list of addresses, and each server listens on its own entry. So an
 // entry cannot be a proxy. Instead the list has host names, such as `n2:2890:3890`. Each server has its own hosts file,
@@ -11,8 +12,8 @@ const ports = { peer: 2890, election: 3890 } as const;
 export const namedAddressesOf = (node: NodeName): string => `${node}:${ports.peer}:${ports.election}`;
 
 /**
- * The loopback address at which this server sees `node`. It contains the server's own port, so it is unique on the
- * machine.
+ * The loopback address at which this server sees `node`. Its middle two bytes are this server's own peer port, so no
+ * other server on the machine uses the same address.
  */
 const hostOf = (node: NodeName, { nodes, listen: { peer } }: NodeContext): string =>
   `127.${peer.port >> 8}.${peer.port & 255}.${nodes.indexOf(node) + 1}`;
@@ -21,10 +22,13 @@ const hostOf = (node: NodeName, { nodes, listen: { peer } }: NodeContext): strin
 export const hostsFileOf = (context: NodeContext): string =>
   ["127.0.0.1 localhost\n", ...context.nodes.map((node) => `${hostOf(node, context)} ${node}\n`)].join("");
 
-/** A new leader opens its port while its followers already dial it. */
+/**
+ * How long a refused connection to a server is dialled again. Followers may dial a new leader just before it has opened
+ * its port, and must not take that refusal for the leader's death.
+ */
 export const redialMs = 500;
 
-/** A companion that passes the server's calls to its proxies, and the proxies' calls to the server. */
+/** A further program of the node, which passes the server's connections to its proxies, and theirs to the server. */
 export function namesRelay(context: NodeContext): Pick<Launch, "program" | "args"> {
   const routes = context.nodes.flatMap((node) =>
     Object.entries(ports).map(([name, port]) => {

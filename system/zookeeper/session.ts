@@ -22,6 +22,7 @@ export interface Session {
   createSequential(prefix: string): Promise<string | null>;
   /** Null if the znode is absent. */
   getChildren(path: string): Promise<readonly string[] | null>;
+  /** Asks the server to catch up with its leader. */
   sync(): Promise<unknown>;
   isOpen(): boolean;
   close(): void;
@@ -51,7 +52,7 @@ export async function openSession({ host, port }: Address, signal: AbortSignal):
   const client = zookeeper.createClient(`${host}:${port}`, { sessionTimeout: sessionTimeoutMs, retries: 0 });
   const manager = (client as Client & { readonly connectionManager: ConnectionManager }).connectionManager;
   const ended = new AbortController();
-  // The library's own `close` waits for the server, which may never answer.
+  // This destroys the socket itself, because the library's own `close` waits for the server, which may never answer.
   const close = (): void => {
     ended.abort(new Error("CONNECTION_LOSS"));
     clearTimeout(manager.connectTimeoutHandler);
@@ -64,12 +65,12 @@ export async function openSession({ host, port }: Address, signal: AbortSignal):
   try {
     await unlessAborted(signal, unlessAborted(ended.signal, once(client, "connected")));
   } catch (error) {
-    // The library creates its socket only in the next tick, so there may be nothing to close yet.
+    // The library creates its socket only in the next tick, so closing it must wait until then.
     process.nextTick(close);
     throw error;
   }
 
-  /** Resolves with null if the server answers with one of the `refusals`. */
+  /** Sends a request. Resolves with null if the server answers with one of the errors that `refusals` names. */
   const send = <T>(refusals: readonly string[], request: (done: Done<T>) => void): Promise<T | null> =>
     new Promise((resolve, reject) => {
       ended.signal.throwIfAborted();
@@ -101,10 +102,12 @@ export async function openSession({ host, port }: Address, signal: AbortSignal):
 
 const opCodes = { create: 1, sync: 9 } as const;
 
-/** A sync of "/". The server syncs all znodes, whatever the path. */
+/**
+ * Builds a sync request, which the library lacks. Its path is "/", but the server syncs all znodes whatever the path.
+ */
 function syncRequest(): RawRequest {
-  // The library fills in the request's id, `xid`, and parses the answer by `type`. It does not know sync, but the
-  // answer to a create has the same form.
+  // The library fills in the request's id, `xid`, and parses the answer according to `type`. It cannot parse the answer
+  // to a sync, but that to a create has the same form. So the header claims a create, while the bytes send a sync.
   const header = { xid: 0, type: opCodes.create };
   const toBuffer = (): Buffer => {
     const path = Buffer.from("/");

@@ -10,7 +10,7 @@ export async function status(admin: Address, signal: AbortSignal, asked: Asked):
   const socket = addAbortSignal(signal, connect(admin));
   socket.write("srvr");
   const answer = await text(socket);
-  // A proxy accepts the connection even if the server is down.
+  // A proxy accepts the connection even if the server is down, and then closes it. That is reported as a network error.
   if (answer === "") throw Object.assign(new Error("the connection ended without an answer"), { code: "ECONNRESET" });
   return statusOf(answer, asked);
 }
@@ -22,7 +22,8 @@ interface KnownLeader {
 }
 
 /**
- * A follower does not say whom it follows, so Minos remembers for each cluster which server last said that it leads.
+ * A follower does not say whom it follows, so Minos remembers which server last said that it leads. The key is the
+ * array of nodes, which is the same object in all calls for one cluster.
  */
 const leaders = new WeakMap<Asked["nodes"], KnownLeader>();
 
@@ -33,6 +34,7 @@ export function statusOf(answer: string, { node, nodes }: Asked): NodeStatus {
   // leader.
   const epoch = Number(BigInt(zxid ?? 0) >> 32n);
 
+  // The known leader is forgotten when any server reports a newer epoch, or when that leader no longer says it leads.
   let latest = leaders.get(nodes) ?? { node: null, epoch };
   if (mode === "leader" && epoch >= latest.epoch) latest = { node, epoch };
   else if (epoch > latest.epoch || node === latest.node) latest = { node: null, epoch: Math.max(epoch, latest.epoch) };

@@ -63,7 +63,7 @@ const contentLength = /\ncontent-length: *(\d+)\r/i;
 
 /** Reads one response (RFC 9112), which may arrive in any number of pieces. */
 class ResponseReader {
-  /** The server will not answer again on this connection. */
+  /** Whether the server closes the connection after this response, so that it must not be reused. */
   serverCloses = false;
   #head = "";
   #status = 0;

@@ -23,6 +23,7 @@ export function openSocket(address: Address, signal: AbortSignal, events: Socket
       } catch (error) {
         socket.destroy(error as Error);
       }
+      // False would pause the socket.
       return true;
     };
     const socket = connect({ host: address.host, port: address.port, noDelay: true, onread: { buffer, callback } });

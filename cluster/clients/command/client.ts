@@ -6,7 +6,8 @@ import { timedOut } from "./protocol.js";
 import type { Lease } from "./pool.js";
 
 /**
- * Minos waits this much longer than the time-out, because the process starts its own timer later and must still answer.
+ * Minos waits for an answer this much longer than the operation's time-out. The process starts its own timer only when
+ * it gets the request, and it needs a moment to report that the timer has expired.
  */
 const slackMs = 200;
 
@@ -38,8 +39,9 @@ export class CommandClient implements Client {
     const { outputs, prefix } = this;
     const { timeoutMs } = invocation;
     const beganMs = performance.now();
-    // The wait for a process gets only half the time. A request that is sent near its limit would be indeterminate for
-    // no reason.
+
+    // The wait for a process may take only half of the operation's time. A request that was sent any later would
+    // probably time out, and be indeterminate although the system has done nothing wrong.
     const error = this.lease.isReady ? null : await this.lease.prepare(timeoutMs / 2);
     if (invocation.relayed !== undefined) this.lease.carry(invocation.relayed);
     if (!this.lease.isReady) return { outcome: "fail", error: error ?? "the client was closed", attempts: 0 };
@@ -53,6 +55,7 @@ export class CommandClient implements Client {
 
     if (reply.kind === "ok") return { outcome: "ok", output: outputForHistory(invocation, reply.output) };
     if (reply.kind === "silence") return { outcome: "info", error: timedOut(limitMs) };
+    // An indeterminate read is recorded as `fail`, because it has changed nothing in any case.
     const hasNoEffect = reply.kind === "fail" || (reply.kind === "unknown" && outputs.isRead(request));
     return { outcome: hasNoEffect ? "fail" : "info", error: reply.error };
   }
@@ -74,7 +77,8 @@ export function withPrefixedKeys(request: ClientRequest, prefix: string): Client
  * The output must have passed its check, so that it has as many steps as the request.
  */
 export function outputForHistory(request: ClientRequest, output: JsonValue): JsonValue {
-  // Languages such as Go write null for a field that was not set. The checker would take that for an absent key.
+  // Languages such as Go write null for a field that was not set. The checker would read `observed: null` as "the cas
+  // found the key absent", so the field is dropped.
   if (request.function === "cas" && fieldOf(output, "observed") === null)
     return { status: fieldOf(output, "status") ?? null };
 

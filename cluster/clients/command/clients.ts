@@ -18,17 +18,19 @@ import { SetUp } from "./set-up.js";
 import { startHere } from "./start.js";
 import { Statuses, statusOf } from "./status.js";
 
+/** The time-out of an operation if the cluster has no plan. */
 export const defaultTimeoutMs = 1_000;
+/** How long the system may take to serve again after a fault, if the cluster has no plan. */
 export const defaultRecoveryMs = 30_000;
 const maxLogBytes = 16 * 2 ** 20;
 /**
- * A late answer gets at least this long before its process is killed. A library may retry, with the whole time-out each
- * time.
+ * A process that has missed the time-out of a request gets at least this much more time before it is killed. Its
+ * library may be retrying the request, and may wait for the whole time-out in each attempt.
  */
 const minOverdueMs = 5_000;
 /**
- * A process whose requests all fail is replaced after a time in this range, so that its successor fits in the recovery
- * bound.
+ * A process whose requests all fail is replaced after a third of the time that the system has for its recovery, so that
+ * the new process can still succeed within that time. The wait is kept within this range.
  */
 const replaceFailingAfterMs = { min: 1_000, max: 5_000 };
 
@@ -41,11 +43,13 @@ export class CommandClients implements Clients {
   readonly #outputs: Outputs;
   readonly #folder: string;
   readonly #timeoutMs: number;
+  /** How long a process may take for an answer after its time-out, before it is killed. */
   readonly #overdueMs: number;
   /** The kinds of trouble that have been reported to the user. Each is reported only once. */
   readonly #reportedKinds = new Set<string>();
   /** Finds processes that the clients leave behind. Created with the first process that starts on this machine. */
   #registry: Promise<RunProcesses> | null = null;
+  /** How many threads of the run will need a process. */
   #threads = 1;
   #processCount = 0;
   /** The first violation of the protocol by any process. */
@@ -83,14 +87,16 @@ export class CommandClients implements Clients {
       maxOpening: () => (this.#isSetUp ? Math.max(2, availableParallelism()) : Infinity),
       maxOverdue: threadsPerDestination + 1,
       replaceFailingAfterMs: Math.max(replaceFailingAfterMs.min, Math.min(replaceFailingAfterMs.max, recoveryMs / 3)),
-      // Followers answer `status` too, so where these clients ask for it, a success does not show who serves.
+      // If these clients also ask for statuses, the processes of followers succeed too, because followers answer
+      // `status`. A success then does not show which node serves, so the pool must not rely on that.
       onlyOneServes: servingOf(system, nodes).onlyLeaderServes && !options.givesStatus,
     });
 
     const statuses = new Statuses(site, this.#pool, openMs, (line) => {
       if (this.#claimFirstReport("leader")) site.emit({ type: "output", line });
     });
-    // After a mistake during the boot, every node counts as ready, so that `setUp` can report the mistake at once.
+    // Once a client has broken the protocol during the boot, no status is asked, and every node counts as ready. The
+    // boot then goes straight on to `setUp`, which reports the mistake, instead of waiting for its time-out.
     const shouldAsk = (): boolean => described.hasStatus && (this.#isSetUp || this.#mistake === null);
     this.status = options.givesStatus
       ? async (node, signal) => (shouldAsk() ? statuses.of(node, signal) : statusOf(node, nodes))
@@ -99,13 +105,15 @@ export class CommandClients implements Clients {
 
   warmUp(threads: number): void {
     const { described, site } = this;
-    // A run adds one background reader for each server, unless the system wraps its driver.
+    // Beside the workload's threads, a run has one thread for each server that reads in the background. It has none if
+    // the system wraps its driver.
     const hasReaders = site.plan !== undefined && site.system.wrapDriver === undefined;
     this.#threads = threads + (hasReaders && described.functions.includes("get") ? this.#servers().length : 0);
     if (described.note !== undefined) site.emit({ type: "output", line: described.note });
 
     const forStatus = this.options.givesStatus && described.hasStatus ? site.nodes.length : 0;
-    // A fault of connections needs new processes behind relays. To start them then would take its first seconds.
+    // A fault that breaks connections needs a further process for each thread, behind a TCP relay. These are started
+    // now, because their start would otherwise use up the first seconds of the fault.
     const forRelays = site.prepare?.includes("break-connections") === true ? threads : 0;
     const spare = 1;
     this.#pool.keepWaiting(this.#destinations().length + forStatus + forRelays + spare);
@@ -184,7 +192,7 @@ export class CommandClients implements Clients {
   async #openRequestFor(destination: Destination, relay?: Relay): Promise<Request> {
     const { prefix, relayTo = relayOnLoopback } = this.site;
     const addresses = [...this.site.addresses()];
-    // A client may follow a redirect to any of the nodes, so all addresses must lead through the relay.
+    // A client may follow a redirect to any of the nodes, so each address is replaced by one that leads to the relay.
     if (relay !== undefined) for (const entry of addresses) entry[1] = await relayTo(relay, ...entry);
 
     const withKnownPort = addresses.filter(([, { port }]) => port !== 0);
@@ -211,7 +219,7 @@ export class CommandClients implements Clients {
     const { command, environment } = this.described;
     const { start, runId } = this.site;
     mkdirSync(this.#folder, { recursive: true });
-    // The log must exist even if the client never writes to it.
+    // An empty write creates the log, which must exist even if the client never writes to it.
     this.#log.append(Buffer.alloc(0));
 
     if (start !== undefined) return start(command, environment);
@@ -222,12 +230,14 @@ export class CommandClients implements Clients {
   }
 
   /**
-   * Tells the user of a lost process. During the boot, exits and silence are expected, and `setUp` reports mistakes.
+   * Tells the user that a process was given up, once for each kind of trouble. Nothing is reported during the boot:
+   * exits and silence are normal while the nodes start, and `setUp` reports a violation of the protocol by itself.
    */
   #report({ kind, error }: Trouble): void {
     if (kind === "mistake") this.#mistake ??= error;
     if (!this.#isSetUp || !this.#claimFirstReport(kind)) return;
-    // No run is valid after a mistake.
+
+    // After a violation of the protocol, the history cannot be trusted, so the run ends.
     if (kind === "mistake") this.site.emit({ type: "error", detail: error, endsRun: true, cause: "client" });
     else if (kind === "silence") this.site.emit({ type: "output", line: error });
     else this.site.emit({ type: "error", detail: `${error}. Minos replaces such a process` });

@@ -33,10 +33,14 @@ interface PendingRequest extends Asked {
   timer: NodeJS.Timeout;
 }
 
-/** How long Minos reads on after the exit. The wait is limited, because a child can keep the pipes open for ever. */
+/**
+ * How long Minos goes on reading a process's output after its exit. It cannot wait for the end of the output, because a
+ * child of the process may keep the pipes open for ever.
+ */
 const lastOutputMs = 200;
-/** How long a process may take to end by itself before it is killed. `go run` removes its temporary files then. */
+/** How long a process may take to clean up and exit before it is killed. For example, `go run` removes its files. */
 const exitGraceMs = 1_000;
+/** How many of the last lines of standard error are kept, to be quoted when the process exits. */
 const tailLines = 4;
 const maxTailLineLength = 200;
 const maxLogLineLength = 16_384;
@@ -78,7 +82,10 @@ export class Conversation {
     return this.#pending !== null;
   }
 
-  /** Never rejects. After `silence`, the process stays busy until its late answer, which is dropped. */
+  /**
+   * Sends a request, and resolves with its reply. Never rejects. If no answer comes within `limitMs`, the reply is
+   * `silence`, and the process stays busy until it answers after all. That late answer is dropped.
+   */
   ask(request: Request, limitMs: number, check?: OutputCheck): Promise<Reply> {
     if (this.#pending !== null) throw new Error("a client's process takes one request at a time");
     const id = ++this.#lastId;
@@ -111,12 +118,13 @@ export class Conversation {
     this.#withProcess(({ input }) => input.end());
   }
 
-  /** Ends the process: at once if it is busy. An open request gets an indeterminate outcome. */
+  /** Ends the process. An idle one may exit by itself first. A busy one is killed, and its request is indeterminate. */
   async close(): Promise<void> {
     const pending = this.#pending;
     const waitMs = pending === null ? exitGraceMs : 0;
-    // A short run may end before a silent process is due to be killed, so the silence is reported here. After twice
-    // the limit, the library's own time-outs have certainly expired.
+
+    // A short run may end before `overdueMs` has passed, and the user would then never hear of a process that hangs. So
+    // it is reported here if it has been silent for twice its limit, by when its library should have timed out.
     const silentMs = performance.now() - (pending?.askedMs ?? Infinity);
     if (pending !== null && silentMs > 2 * pending.limitMs) this.#abandon(silence(pending, silentMs));
 
@@ -136,7 +144,7 @@ export class Conversation {
 
   /** Reads the output of the process until it ends. Returns its exit code, or else how it ended. */
   async #follow(process: ClientProcess): Promise<number | string> {
-    // A write to a dead process fails, and its exit is reported anyway.
+    // A write to a dead process fails. That error is ignored, because the exit itself is reported.
     process.input.on("error", () => undefined);
     const allRead = Promise.all([
       readLines(process.output, maxLineLength, (line, isWhole) => this.#onOutputLine(line, isWhole)),
@@ -176,7 +184,8 @@ export class Conversation {
   }
 
   /**
-   * Kills the process and answers its pending request with the trouble. After a mistake, no later line can be trusted.
+   * Gives the process up: kills it, and answers its pending request with the trouble. This also follows a single wrong
+   * line, because no later line of that process could be trusted.
    */
   #abandon(trouble: Trouble): void {
     if (this.#isOver) return;
@@ -187,7 +196,10 @@ export class Conversation {
   }
 }
 
-/** Resolves at the end of the stream. A line beyond `maxLength` comes in pieces that are not whole. */
+/**
+ * Calls `onLine` for each line of the stream, and resolves at its end. If more than `maxLength` characters arrive
+ * without a line break, they are passed on at once, with `isWhole` false.
+ */
 function readLines(
   stream: ClientProcess["output"],
   maxLength: number,

@@ -14,7 +14,9 @@ export interface DescribeOptions {
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /** Starts the process that is asked. Default: it runs on this machine. */
   readonly start?: StartClient | undefined;
-  /** Starts nothing, and assumes a client with `get` and `put` that knows the given variables. */
+  /**
+   * Starts no process, and assumes a client that supports `get` and `put` and accepts the variables of `environment`.
+   */
   readonly isDryRun?: boolean | undefined;
 }
 
@@ -70,13 +72,14 @@ const answerSchema = v.nullable(
 /** Requests that belong to the protocol itself. A client lists them among its functions, but no workload calls them. */
 const protocolFunctions = ["describe", "open", "setup", "status", "digest", "admin"];
 
-/** The first start may compile the client. */
+/** The time limit for the answer of the first process. It is long, because the command may first compile the client. */
 const firstStartMs = 180_000;
 /**
- * If the answer takes longer, Minos closes the client's input, which makes a client without flushes write its answer.
+ * If the answer takes longer than this, Minos closes the client's input. A client that has forgotten to flush its
+ * output then exits, and its buffered answer appears.
  */
 const promptAnswerMs = 3_000;
-/** How long Minos then waits for such an answer. */
+/** How long Minos waits for such a buffered answer after it has closed the input. */
 const flushMs = 500;
 /** The limit for a further process, which need not be compiled again. */
 const secondStartMs = 10_000;
@@ -108,7 +111,8 @@ export async function describeClient(command: string, options: DescribeOptions =
 
   try {
     const reply = await firstReply(startProcess);
-    // A program that ends with code 0 and no answer is no client at all.
+    // A client may crash on `describe` because it does not know that request. That is tolerated if it can run at all.
+    // But a program that exits with code 0 and gives no answer is not a client.
     const hasFailedOnDescribe = reply.kind === "exit" && (await conversations.at(-1)?.ended) !== 0;
     const isTolerated = hasFailedOnDescribe && (await runsWithoutInput(startProcess()));
     const isUnusable = reply.kind === "mistake" || reply.kind === "silence" || (reply.kind === "exit" && !isTolerated);
@@ -133,13 +137,15 @@ export async function describeClient(command: string, options: DescribeOptions =
   }
 }
 
+/** The line that tells the user why Minos has assumed the defaults for this client. */
 function noteOn(reply: Reply): string {
   const reason = reply.kind === "exit" ? reply.error : "the client does not know describe";
   return `Minos assumes only get and put, no setup, no status and no routing (${seeProtocol}), because ${reason}`;
 }
 
 /**
- * Checks the answer to `open`. A client that describes itself there does so too late for the plan, and must learn that.
+ * Checks the answer to `open`. A client may wrongly put the fields of `describe` there. The plan is already made by
+ * then, so Minos reports a mistake instead of ignoring them. Returns null if the answer has none of these fields.
  */
 export const problemOfOpen = (output: JsonValue): string | null =>
   Object.keys(answerSchema.wrapped.entries).some((field) => fieldOf(output, field) !== undefined)
@@ -154,13 +160,17 @@ async function firstReply(startProcess: () => Conversation): Promise<Reply> {
   if (promptReply !== null) return promptReply;
 
   first.endInput();
-  if ((await within(flushMs, reply)) === null) return reply;
-  // Either it did not flush, or it has just finished its start.
+  const isStillStarting = (await within(flushMs, reply)) === null;
+  if (isStillStarting) return reply;
+
+  // The answer came right after the input was closed. Either the client does not flush, or its start happened to end
+  // just then. A second process, whose input stays open, shows which: without flushes it stays silent.
   return startProcess().ask({ f: "describe" }, secondStartMs, problemOfDescription);
 }
 
 /**
- * Tells a client that fails on an unknown request from one that cannot start: only the first ends well without input.
+ * Whether the process exits with code 0 when it gets no request at all. That is true of a client that only crashes on
+ * requests that it does not know, and false of one that cannot start.
  */
 async function runsWithoutInput(conversation: Conversation): Promise<boolean> {
   conversation.endInput();

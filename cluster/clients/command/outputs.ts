@@ -11,7 +11,10 @@ import { printable } from "./protocol.js";
 /** One step of a transaction: `[action, key, value]`, where the action is "r", "w" or "append". */
 export type Step = readonly JsonValue[];
 
-/** Values are checked only until this many have been written. A client that garbles them does so from the start. */
+/**
+ * Values are checked only until this many have been written, which bounds the memory. That is enough, because a client
+ * that garbles values does so from its first operation.
+ */
 const maxWrites = 10_000;
 
 const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
@@ -36,8 +39,12 @@ export class Outputs {
   readonly #examplesByKey = new Map<string, Map<string, JsonValue>>();
   /** The keys to which a transaction has appended. */
   readonly #listKeys = new Set<string>();
-  /** A system that mixes up keys returns a value of this set, and that is not the client's mistake. */
+  /**
+   * The values written to any key. A read of one of these is never blamed on the client, because a system that mixes up
+   * keys would return such a value.
+   */
   readonly #allWrittenValues: Set<string>;
+  /** How many more writes are recorded. At 0 or below, the record is incomplete, and values are no longer checked. */
   #writesLeft = maxWrites;
 
   constructor(
@@ -57,7 +64,7 @@ export class Outputs {
 
   /**
    * Records what the request writes, and returns the check for its answer. Call this before the request is sent.
-   * Returns undefined if the function's signature allows any answer.
+   * Returns undefined if the workload declares no form for the answers of this function (see `Signatures`).
    */
   expect(request: ClientRequest): OutputCheck | undefined {
     const { function: name, key, input } = request;
@@ -66,7 +73,8 @@ export class Outputs {
 
     const { reads, stores, answer } = this.signatures.get(name) ?? {};
     for (const value of stores?.(input) ?? []) this.#recordWrite(key, value);
-    // A function that declares neither may write any value, so no later read can be checked.
+    // If the workload declares neither that the function only reads nor what it stores, it may write any value. No
+    // later read can then be checked.
     if (reads === undefined && stores === undefined) this.#writesLeft = 0;
 
     if (answer === undefined) return undefined;

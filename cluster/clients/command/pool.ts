@@ -3,9 +3,9 @@
 //
 // A process goes through these states:
 //
-//   waiting (started ahead of need) -> opening (has got `open` for a node) -> open (leased or free) -> over
+//   waiting (started ahead of need) -> opening (was sent the request `open`) -> open (leased or free) -> over
 //
-// A process whose `open` fails is waiting again.
+// The request `open` tells a process which node to connect to. A process whose `open` fails is waiting again.
 import { messageOf, within } from "../../../common/index.js";
 import { Relay, type NodeName, type RelayedOperation } from "../../index.js";
 import { noProcess } from "../../../history/index.js";
@@ -24,6 +24,7 @@ interface PooledProcess {
   relay?: Relay | undefined;
   /** Null unless the process is opening. Resolves with the error of `open`, or with null if it has succeeded. */
   opening: Promise<string | null> | null;
+  /** Whether a `Lease` holds the process. */
   isTaken: boolean;
   /** The time of the first failure since the last success, or null if the last request has succeeded. */
   failsSinceMs: number | null;
@@ -38,11 +39,14 @@ export interface PoolOptions {
   readonly openMs: () => number;
   /** A destination gets no new process while this many of its free processes still owe an answer. */
   readonly maxOverdue: number;
-  /** How many processes of one destination may open at once. A storm of starts starves the nodes and the runner. */
+  /** How many processes of one destination may open at once. Many starts at once would starve the nodes and Minos. */
   readonly maxOpening: () => number;
   /** A process is replaced when its requests have failed for this long. */
   readonly replaceFailingAfterMs: number;
-  /** Only one node serves at a time. While it does, the processes of the others are right to fail, and are kept. */
+  /**
+   * Only one node serves at a time, such as the leader. While it does, the processes of the other nodes are right to
+   * fail, so they are not replaced.
+   */
   readonly onlyOneServes?: boolean;
 }
 
@@ -54,14 +58,17 @@ interface FailedOpen {
   readonly untilMs: number;
 }
 
-/** Keeps a client that dies in `open` from being started for each operation. */
+/**
+ * After a failed `open`, the destination gets no new attempt for this long. Otherwise a client that dies in `open`
+ * would be started again for each operation.
+ */
 const afterFailedOpenMs = 200;
 
 export class Pool {
   readonly #processes = new Set<PooledProcess>();
   readonly #failedOpens = new Map<Destination, FailedOpen>();
   #isClosed = false;
-  /** Why the last process with a relay could not use it. */
+  /** Why the last process that was opened behind a relay could not use that relay. Null if it could. */
   relayProblem: string | null = null;
 
   constructor(private readonly options: PoolOptions) {}
@@ -134,7 +141,8 @@ export class Pool {
       (pooled) => pooled.destination === destination && pooled.opening !== null,
     );
     if (opening.length >= this.options.maxOpening()) {
-      // If the last process could not connect, those that are opening probably wait for the system too.
+      // If the last process answered that it could not connect, those that are opening probably wait for the system
+      // too. That error then explains the failure better than a lack of processes does.
       return failed?.isAnswer === true ? failed.error : `${noProcess}: others are starting`;
     }
 
@@ -187,7 +195,10 @@ export class Lease {
     private readonly isRelayed = false,
   ) {}
 
-  /** Hands the operation to the relay of the process. Without a process, it records the reason in the operation. */
+  /**
+   * Tells the relay of the process how to treat the connections of this operation. If the lease has no process, it
+   * records in the operation what was wrong with the last relay.
+   */
   carry(operation: RelayedOperation): void {
     if (this.isReady) this.#process?.relay?.carry(operation);
     else operation.problem = this.pool.relayProblem;
@@ -210,7 +221,8 @@ export class Lease {
     const opening = pooled.opening?.then((error) => ({ error }));
     const opened = opening === undefined ? { error: null } : await within(withinMs, opening);
     if (opened?.error === null && this.isReady) return null;
-    // The process is not ready in time, so the next attempt may take another one.
+
+    // The process has failed to open, or is not ready in time. It is released, so that the next call may take another.
     this.#release();
     return opened === null ? `${noProcess}: it has not answered open yet` : (opened.error ?? closed);
   }
@@ -240,4 +252,5 @@ export class Lease {
   }
 }
 
+/** The error of an operation whose client was closed. */
 const closed = "the client was closed";

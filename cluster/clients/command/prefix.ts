@@ -13,12 +13,13 @@ export function withKeyPrefix(system: System): System {
   const clientsAt = system.clientsAt?.bind(system);
   if (clientsAt) return { ...system, clientsAt: (site) => clientsAt({ ...site, prefix: prefixOf(site.runId) }) };
 
-  // `connect` is not told the run's id, so the prefix is random.
+  // A system without `clientsAt` creates its clients in `connect`, which is not told the run's id. A random id is used.
   const prefix = prefixOf(randomUUID());
   const withPrefix = (client: Client): Client => ({
     close: () => client.close(),
     async invoke(invocation, hooks) {
       const answer = await client.invoke({ ...invocation, ...withPrefixedKeys(invocation, prefix) }, hooks);
+      // The output of a transaction is a list of steps that repeat their keys, from which the prefix must be removed.
       return Array.isArray(answer.output) ? { ...answer, output: outputForHistory(invocation, answer.output) } : answer;
     },
   });

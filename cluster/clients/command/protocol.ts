@@ -27,9 +27,13 @@ export interface Asked {
   readonly line: string;
 }
 
+/** A hint for the user, which ends messages about a client's mistakes. */
 export const seeProtocol = "docs/clients.md has the protocol";
+/** The longest line that a client may write, in characters. */
 export const maxLineLength = 16 * 2 ** 20;
+/** How many characters of a client's line a message quotes by default. */
 const maxShown = 120;
+/** How many characters of the reason of a `fail` or `unknown` the history keeps. */
 const maxReasonLength = 300;
 const outcomes = ["ok", "fail", "unknown"] as const;
 
@@ -38,7 +42,7 @@ const unprintable = /[\p{Cc}\u2028-\u202E\u2066-\u2069]/gu;
 
 /** Shortens a client's text to one line that is safe to print in a terminal. */
 export function printable(text: string, max = maxShown): string {
-  // The cut may split a surrogate pair, which the buffer repairs.
+  // The cut may split a surrogate pair. The round trip through a buffer turns such a half into a replacement character.
   const short = text.length <= max ? text : `${Buffer.from(text.slice(0, max)).toString()}â€¦`;
   return short.replaceAll(unprintable, (control) =>
     /\s/.test(control) ? " " : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
@@ -56,7 +60,8 @@ const exampleAnswer = (id: number): string => `a line such as {"id":${id},"ok":â
 
 /** The trouble for a request that got no answer in time. */
 export function silence({ id, line }: Asked, withinMs: number): Trouble {
-  // A process that has answered an earlier request evidently flushes its output.
+  // Silence at the first request usually means that the client does not flush its output. A process that has answered
+  // before does flush, so its library probably waits without a time-out.
   const advice = id === 1 ? "Flush after each line" : "Give each call of the library the timeout_ms of open";
   const expected = `expected ${exampleAnswer(id)}. ${advice}`;
   return {
@@ -100,7 +105,8 @@ export function replyIn(line: string, asked: Asked | null): Reply {
 
   const value = fields[kind] ?? null;
   if (kind === "ok") return { kind, output: value };
-  // `"fail": false` may well mean success, and a write that counts as failed would accuse the system.
+  // Only a string is accepted as a reason. `"fail": false` may well mean success, and if Minos recorded that write as
+  // failed, the checker would blame the system when its value is read.
   if (typeof value !== "string") return mistake(line, `but "${kind}" takes the reason as a string`);
   return { kind, error: printable(value, maxReasonLength) };
 }

@@ -7,7 +7,7 @@ import { prefixOf, withKeyPrefix } from "./prefix.js";
 import { statusOf } from "./status.js";
 import { systemOfClient } from "./system.js";
 
-/** The name of such a system and of its backend. */
+/** The name that plans and reports give to a system that already runs, and to its backend. */
 export const runningName = "running";
 
 /** A cluster needs at least one node. This one stands for the whole system. */
@@ -30,7 +30,8 @@ export function runningSystem(client: DescribedClient): { readonly system: Syste
   const base = systemOfClient(runningName, described);
   const system: System = {
     ...withKeyPrefix(base),
-    // The system is up already, so a long wait would only hide a wrong address.
+    // The system is up already, so it should serve at once. A longer wait would only delay the report of a wrong
+    // address.
     timing: { ...base.timing, bootTimeoutMs: 15_000 },
     defaults: { ...base.defaults, nodes: 1, concurrency: 8, nemesis: "none" },
     refuses: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
@@ -38,6 +39,9 @@ export function runningSystem(client: DescribedClient): { readonly system: Syste
   return { system, on: { name: runningName, nodeNames: () => [node], create: async (options) => clusterOf(options) } };
 }
 
+/**
+ * A cluster that only runs the clients. Its one node always counts as running and ready, and every fault is refused.
+ */
 function clusterOf({ system, nodes, runId, directory, plan, signatures }: ClusterOptions): Cluster {
   const listeners: ((event: ClusterEvent) => void)[] = [];
   const emit = (event: ClusterEvent): void => listeners.forEach((listener) => listener(event));

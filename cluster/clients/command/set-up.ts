@@ -24,6 +24,7 @@ export interface SetUpOptions {
   readonly prefix: string;
   /** The limit of one read. */
   readonly readMs: number;
+  /** The file that holds the standard error of the client's processes. */
   readonly logPath: string;
   /** Returns the first violation of the protocol by any process. That ends the wait, because retries cannot cure it. */
   readonly mistake: () => string | null;
@@ -42,8 +43,9 @@ export class SetUp {
   constructor(private readonly options: SetUpOptions) {}
 
   /**
-   * Opens a process for each thread, runs `setup`, and reads. Rejects with SystemFailed after the boot time, or after
-   * a third of it if nodes of another service turn out to serve the client.
+   * Opens a process for each thread, sends `setup`, and reads until the system serves. Rejects with SystemFailed if it
+   * does not serve within the boot time-out. After a third of that time, it rejects at once if nodes of another service
+   * (`System.services`) serve the client although the chosen servers do not.
    */
   async perform(signal: AbortSignal): Promise<void> {
     const { site, pool, destinations } = this.options;
@@ -79,7 +81,8 @@ export class SetUp {
   }
 
   /**
-   * If nodes of another service serve the client, Minos has probably chosen the wrong servers, and waiting is useless.
+   * Tries a read at the nodes of other services than those that fail. If one serves it, Minos has probably chosen the
+   * wrong service for the clients. Waiting is then useless, so this aborts `earlyFailure` with an error that says so.
    */
   async #tryOtherServices(earlyFailure: AbortController): Promise<void> {
     const { system, nodes } = this.options.site;
@@ -127,7 +130,8 @@ export class SetUp {
     if (onlyLeaderServes) await this.#retryUntilOneSucceeds(onePerServer, signal, this.#read);
     else await Promise.all(onePerServer.map((lease) => this.#retryUntilOneSucceeds([lease], signal, this.#read)));
 
-    // A process that cannot open now gets another try with its first operation.
+    // Now the processes of all threads are opened. A failure is ignored, because the thread's first operation tries
+    // again.
     await Promise.all(leases.map((lease) => lease.prepare(timing.bootTimeoutMs)));
     this.#assertProtocol();
   }
@@ -179,7 +183,8 @@ export class SetUp {
   #probe(): { readonly request: Request; readonly check: OutputCheck } | null {
     const { described, site, prefix } = this.options;
     const reads: readonly ClientRequest[] = [
-      // Without `put`, a `get` belongs to a workload of the user, whose keys Minos does not know.
+      // A client that has `get` without `put` is written for a workload of the user. Minos does not know what keys that
+      // `get` accepts, so it does not call it.
       ...(described.functions.includes("put") ? [{ function: "get", key: probeKey, input: null }] : []),
       { function: transactionFunction, key: null, input: [["r", probeKey, null]] },
     ];
@@ -189,7 +194,7 @@ export class SetUp {
     const { function: f, key, input } = withPrefixedKeys(read, prefix);
     const { initialValue } = site.system;
     const checkForm = new Outputs(initialValue).expect({ function: f, key, input });
-    // A client that knows only lists may read an empty one.
+    // A transaction of a client that stores only lists may read an absent key as the empty list.
     const valuesOfAbsentKey = f === "get" ? [initialValue] : [initialValue, null, []];
     const checkValue = (output: JsonValue): string | null => {
       const value = f === "get" ? output : ((output as readonly Step[])[0]?.[2] ?? null);

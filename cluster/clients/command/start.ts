@@ -16,13 +16,17 @@ export function assertShellAvailable(): void {
  */
 const withWatchdog = '(read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & exec /bin/sh -c "$0" 3<&-';
 
-/** Runs the command with `sh` in the working directory. `registry` finds children that leave its group. */
+/**
+ * Runs the command with `sh` in the working directory. The optional `registry` marks the process, so that Minos can
+ * later find and kill children that have left its process group.
+ */
 export async function startHere(
   command: string,
   environment: Readonly<Record<string, string>>,
   registry?: RunProcesses,
 ): Promise<ClientProcess> {
-  // In a process group of its own, the client gets no Ctrl-C, and one signal reaches all its processes.
+  // The client gets a process group of its own. The terminal's Ctrl-C then does not reach it, and Minos can kill all
+  // its processes with one signal.
   const child = spawn("/bin/sh", ["-c", withWatchdog, command], {
     stdio: ["pipe", "pipe", "pipe", "pipe"],
     detached: true,
@@ -36,6 +40,7 @@ export async function startHere(
   };
   const ended = new Promise<number | string>((resolve) =>
     child.once("exit", (code, signal) => {
+      // This kills any children that the command has left behind.
       kill();
       hasEnded = true;
       child.stdio[3]?.destroy();

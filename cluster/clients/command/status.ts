@@ -15,7 +15,7 @@ export const statusOf = (node: NodeName, members: readonly NodeName[], leader?: 
 /** Asks each node through a process of its own. */
 export class Statuses {
   readonly #leases = new Map<NodeName, Lease>();
-  /** Callers share an open request, so a node that hangs costs no further processes. */
+  /** The unanswered request for each node. Further callers share it, so a node that hangs occupies only one process. */
   readonly #pending = new Map<NodeName, Promise<NodeStatus>>();
   /** The leader that each node has named last. */
   readonly #lastNamedLeaders = new Map<NodeName, NodeName | null>();
@@ -28,6 +28,7 @@ export class Statuses {
     private readonly onUnknownLeader: (message: string) => void,
   ) {}
 
+  /** Asks for the node's status. Rejects if the client fails, or when `signal` aborts. */
   of(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
     const status = this.#pending.get(node) ?? this.#ask(node).finally(() => this.#pending.delete(node));
     this.#pending.set(node, status);
@@ -57,8 +58,11 @@ export class Statuses {
   }
 
   /**
-   * Records the leader that a node has named, and returns the leader for its status. A leader is elected only by its
-   * tier, the nodes of the same service. A node of another tier need not know it, and gets that tier's majority.
+   * Records the leader that a node has named, and returns the leader to put into its status.
+   *
+   * The nodes of one service are called a tier here, and they elect a leader among themselves. A node of another tier,
+   * such as a proxy, need not know that leader. If it names none, it gets the one that a majority of the leader's own
+   * tier has named.
    */
   #leaderFor(node: NodeName, named: NodeName | null): NodeName | null {
     const { nodes, system } = this.site;

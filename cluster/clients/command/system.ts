@@ -12,15 +12,18 @@ import { CommandClients, defaultRecoveryMs, defaultTimeoutMs } from "./clients.j
 import type { DescribedClient } from "./describe.js";
 
 /**
- * The plan's defaults that the client asks for. Without a workload or `fallback`, the plan takes one that fits the
- * functions.
+ * The defaults of the plan that the client asks for in its answer to `describe`. If it names no workload,
+ * `fallbackWorkload` is used. Without either, Minos later chooses a workload that fits the client's functions.
  */
-function defaultsOf(described: DescribedClient, fallback?: string): PlanDefaults {
-  const { consistency, workload = fallback } = described;
+function defaultsOf(described: DescribedClient, fallbackWorkload?: string): PlanDefaults {
+  const { consistency, workload = fallbackWorkload } = described;
   return { ...(workload === undefined ? {} : { workload }), ...(consistency === undefined ? {} : { consistency }) };
 }
 
-/** The field `adminActions`, if the client offers any. They replace existing actions of the same name. */
+/**
+ * Returns an object to spread into a system. If the client offers admin actions, it has the field `adminActions` with
+ * those and the `existing` ones. An action of the client replaces an existing one of the same name.
+ */
 function adminActionsOf({ admin_actions: offered }: DescribedClient, existing: System["adminActions"] = {}) {
   const actions = Object.entries(offered ?? {}).map(([name, action]): [string, AdminAction] => [
     name,
@@ -43,11 +46,15 @@ function adminActionsOf({ admin_actions: offered }: DescribedClient, existing: S
 export function withClient(description: SystemDescription, described: DescribedClient): System {
   const system = completeSystem(description);
   const { functions, routes } = described;
-  // A system without `defaults` runs in groups of three. The result has `defaults`, so it must say that explicitly.
+  // A system without `defaults` runs in groups of three nodes. The result always has `defaults`, which would change
+  // that to a single group, so the replication is spelt out.
   const { workload, ...defaults }: PlanDefaults = system.defaults ?? { replication: 3 };
   const hasAllFunctions = system.functions.every((name) => functions.includes(name));
   const lackingFunction = system.membership?.functions?.find((name) => !functions.includes(name));
   const whyMembersAreFixed = lackingFunction === undefined ? null : `the client lacks the function ${lackingFunction}`;
+  const withoutMemberChanges = (reason: string) => ({
+    unsupportedFaults: { ...system.unsupportedFaults, "change-members": reason, "spare-nodes": reason },
+  });
 
   const result: System = {
     ...system,
@@ -58,15 +65,7 @@ export function withClient(description: SystemDescription, described: DescribedC
     buffered: described.buffered ?? [],
     maxValueBytes: undefined,
     repeatsRequests: false,
-    ...(whyMembersAreFixed === null
-      ? {}
-      : {
-          unsupportedFaults: {
-            ...system.unsupportedFaults,
-            "change-members": whyMembersAreFixed,
-            "spare-nodes": whyMembersAreFixed,
-          },
-        }),
+    ...(whyMembersAreFixed === null ? {} : withoutMemberChanges(whyMembersAreFixed)),
     defaults: { ...defaults, ...defaultsOf(described, hasAllFunctions ? workload : undefined) },
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false }),
   };

@@ -28,11 +28,11 @@ const initialWindow = 65_535;
 const largeWindow = 2 ** 30;
 /** Also the mask for the 31 bits of a stream's id or of a window's increment. */
 const maxStreamId = 2 ** 31 - 1;
-/** etcd refuses requests above 1.5 MiB, and Minos asks for single keys. */
+/** A limit far above any real answer: etcd stores no value above 1.5 MiB, and Minos reads only a few keys at once. */
 const maxAnswerBytes = 16 * 2 ** 20;
 /**
- * Pings are answered this rarely. The server pings after each request unless a ping is open, so prompt answers would
- * double the work.
+ * A ping is answered with a later call, and usually only once in this time. The server sends a ping after each request
+ * unless its last ping is still unanswered, so prompt answers would double the number of frames.
  */
 const pingsEveryMs = 1_000;
 
@@ -50,13 +50,17 @@ interface Call {
   used: number;
   /** The bytes of the answer so far. */
   answer: Buffer | null;
+  /** Gets each piece of the answer, if the method streams. */
   readonly onStream: ((piece: Buffer) => void) | undefined;
   resolve(answer: Message): void;
   reject(error: Error): void;
 }
 
 export class Channel {
-  /** Sends all calls of one turn of the event loop in one write, at the end of that turn. For shared channels. */
+  /**
+   * If true, all calls of one turn of the event loop leave in one write, at the end of that turn. That saves system
+   * calls on a channel that many clients share.
+   */
   gathersCalls = false;
   readonly #calls = new Map<number, Call>();
   readonly #headersByPath = new Map<string, Buffer>();
@@ -69,7 +73,9 @@ export class Channel {
   /** The last trailers that said OK. Nearly all trailers are the same bytes, so they need not be decoded again. */
   #lastOkTrailers: Buffer | null = null;
   #nextStream = 1;
+  /** How many more bytes of DATA the server accepts on the whole connection. */
   #connectionWindow = initialWindow;
+  /** The window with which each stream begins. */
   #streamWindow = initialWindow;
   /** The bytes of DATA that have arrived since this client last renewed the connection's window. */
   #received = 0;
@@ -77,6 +83,7 @@ export class Channel {
   #pingAnsweredAtMs = 0;
   /** The server has sent GOAWAY: it finishes the accepted calls, and takes no new ones. */
   #isGoingAway = false;
+  /** Called when the server's SETTINGS arrive, for which `open` waits. */
   #onSettings = (): void => undefined;
 
   private constructor(
@@ -127,6 +134,7 @@ export class Channel {
 
     return new Promise((resolve, reject) => {
       const call: Call = { stream: this.#nextStream, unsent, used: 0, answer: null, onStream, resolve, reject };
+      // The streams that a client opens have odd numbers.
       this.#nextStream += 2;
       this.#calls.set(call.stream, call);
 
@@ -201,6 +209,7 @@ export class Channel {
 
   #queue(type: number, flags: number, stream: number, payload: Buffer): void {
     const head = Buffer.allocUnsafe(frameHeaderBytes);
+    // The length takes three bytes and the type the fourth, so both are written as one number.
     head.writeUInt32BE(256 * payload.length + type, 0);
     head.writeUInt8(flags, 4);
     head.writeUInt32BE(stream, 5);
@@ -230,7 +239,7 @@ export class Channel {
     }
     this.#unread = offset === bytes.length ? null : Buffer.from(bytes.subarray(offset));
 
-    // A server that shuts down waits for the answer to its ping.
+    // A server that shuts down waits for the answer to its ping, so that answer is not delayed.
     if (this.#isGoingAway) this.#answerPing();
     this.#flush();
   }
@@ -290,6 +299,7 @@ export class Channel {
     if (call === undefined) return;
     const content = contentOf(flags & flag.padded, payload);
     call.onStream?.(content);
+    // A stream's pieces are not collected. Its answer is an empty message, so that the call ends as any other does.
     call.answer = call.onStream === undefined ? Buffer.concat([call.answer ?? noBytes, content]) : emptyMessage;
     if (call.answer.length > maxAnswerBytes) throw new Error(`an answer has more than ${maxAnswerBytes} bytes`);
     if ((flags & flag.endStream) !== 0) this.#end(call, new Error("the answer has no status"));
@@ -332,7 +342,8 @@ export class Channel {
     this.#calls.delete(call.stream);
     if (result instanceof Error) call.reject(result);
     else call.resolve(result);
-    // An open connection would delay a server that stops.
+    // After GOAWAY, the server waits for its connections to close before it stops. So this one closes with its last
+    // call.
     if (this.#isGoingAway && this.#calls.size === 0) this.socket.destroy();
   }
 }

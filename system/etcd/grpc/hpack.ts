@@ -4,6 +4,7 @@
 /** A request's headers as plain literals. Each name and value is shorter than 127 bytes. */
 export function encodeHeaders(headers: Readonly<Record<string, string>>): Buffer {
   const literal = (text: string): string => `${String.fromCharCode(text.length)}${text}`;
+  // The byte 0 begins a field whose name and value are both spelt out.
   const fields = Object.entries(headers).map(([name, value]) => `\0${literal(name)}${literal(value)}`);
   return Buffer.from(fields.join(""), "latin1");
 }
@@ -56,8 +57,9 @@ export function decodeHeaders(block: Buffer): ReadonlyMap<string, string> {
 }
 
 /**
- * The symbols of the Huffman code by the length of their codes (appendix B). The code is canonical, so
- * the lengths determine it. gRPC escapes all characters that have longer codes.
+ * The characters of the Huffman code (appendix B), by the number of bits of their codes. The code is canonical: the
+ * codes of one length are consecutive numbers, in the order given here, so this table determines them all. The
+ * characters that are missing cannot occur, because gRPC escapes them.
  */
 const symbolsOfLength: Readonly<Record<number, string>> = {
   5: "012aceiost",
@@ -76,7 +78,8 @@ const longestCode = 19;
 
 function decodeHuffman(bytes: Buffer): string {
   let text = "";
-  // `rank` is the code that has been read so far, minus the first code of the same length.
+  // `length` is the number of bits read since the last character, and `rank` is their value minus the first code of
+  // that length. If `rank` is the index of a character of that length, that character is complete.
   let rank = 0;
   let length = 0;
   for (const byte of bytes)

@@ -2,16 +2,18 @@
 // leases of etcd.
 //
 // While a member of etcd has few clients, each gets a channel of its own. With many, they share one channel, on which
-// their requests leave together. A system call for each request would cost etcd and Minos more than the request itself.
+// their requests leave together, because a system call for each request would cost more than the request itself.
 import { unlessAborted } from "../../../common/index.js";
 import { textOf, type Address } from "../../../cluster/index.js";
 import { Channel } from "./channel.js";
 
 export interface Lease {
   readonly channel: Channel;
-  /** False if the channel has ended, or if this client should move to the shared one. It then takes a new lease. */
+  /**
+   * False if the channel has ended, or if the client should move to a shared channel. It must then take a new lease.
+   */
   isOpen(): boolean;
-  /** The channel ends with its last lease. An open call may still take effect. */
+  /** Gives the lease up. The channel closes with its last lease. A call that is still open may yet take effect. */
   close(): void;
 }
 
@@ -33,7 +35,7 @@ interface LeasedChannel {
 const maxUnsharedChannels = 12;
 const members = new Map<string, Member>();
 
-/** Rejects as `Channel.open` does. */
+/** Gets a channel to the member at this address, new or shared. Rejects as `Channel.open` does. */
 export async function leaseChannel(address: Address, signal: AbortSignal): Promise<Lease> {
   const name = textOf(address);
   const member = members.get(name) ?? { clients: 0, shared: null };

@@ -5,8 +5,8 @@
 const wireType = { varint: 0, fixed64: 1, withLength: 2, fixed32: 5 } as const;
 
 /**
- * The fields of a message to send, as pairs of number and value. A list is a nested message. An `id` comes from
- * `Message.id`.
+ * The fields of a message to send, as pairs of field number and value. A value that is a list is a nested message.
+ * A value `{ id }` is an integer of 64 bits, in the form that `Message.id` returns.
  */
 export type Fields = readonly (readonly [number: number, value: number | string | Fields | { readonly id: string }])[];
 
@@ -60,7 +60,10 @@ export class Message {
     return this.#seek(number) ? this.#readVarint() : 0;
   }
 
-  /** An integer of up to 64 bits, as the hex digits of its varint. It can be compared and sent back. Empty for 0. */
+  /**
+   * The first integer with this number, for ids of up to 64 bits, which a JavaScript number would round. The result is
+   * its encoded bytes in hex, so it can be compared and sent back. Empty if the field is absent, which means 0.
+   */
   id(number: number): string {
     if (!this.#seek(number)) return "";
     const from = this.#offset;

@@ -1,6 +1,7 @@
 #!/bin/sh -e
 # Waits for the node's member of etcd, and then runs the arguments, which start Patroni.
-# etcd holds the settings of PostgreSQL, so the first node (FOUNDS=true) gives it a password before any Patroni starts.
+# etcd holds the settings of PostgreSQL, so it must be protected before any Patroni starts. The first node (FOUNDS=true)
+# therefore creates etcd's user root and enables logins. Each node starts Patroni once its login returns a token.
 # The script also waits until etcd knows the cluster's version, because Patroni 3.0.2 would exit without it.
 ask() { echo "$2" | curl --silent --noproxy '*' --max-time 2 --data @- "$ETCD/v3/auth/$1" || :; }
 login='{"name":"root","password":"'$PATRONI_SUPERUSER_PASSWORD'"}'

@@ -5,6 +5,7 @@ if [ ! -d "$PGDATA" ]; then
   echo "$PASSWORD" | "$BIN/initdb" --no-sync --pwfile=/dev/stdin $INITDB_OPTIONS
   echo "host all all all $AUTH_METHOD" >"$PGDATA/pg_hba.conf"
 fi
-# All old processes of the node have ended. But an unrelated process may have the old pid, and the server would refuse.
+# The old pid file is removed. All old processes of the node have ended, but an unrelated process may now have that pid,
+# and the server would then refuse to start.
 rm -f "$PGDATA/postmaster.pid"
 exec "$BIN/postgres" "$@"
