@@ -34,7 +34,7 @@ export interface StoredReport extends ReportInput {
   readonly judgedAgain: boolean;
 }
 
-const environmentSchema = v.object({ options: v.object({}), clock_zero_unix_ms: v.nullish(v.number()) });
+const environmentSchema = v.object({ provenance: v.object({}), clock_zero_unix_ms: v.nullish(v.number()) });
 const sampleSchema = v.object({
   time_ns: v.number(),
   node: v.string(),
@@ -60,7 +60,7 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
   const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, maxCheckerMs) : stored;
 
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
-  const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.options, directory.planFile);
+  const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.provenance, directory.planFile);
   const samples = readStatuses(directory);
   const input = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
   return { ...input, events: document.packed.events, document, plan, subject: reportSubjectOf(plan), judgedAgain };

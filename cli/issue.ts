@@ -95,7 +95,7 @@ export async function writeIssue(
   // The archive normally holds a plan for `minos run`. A run from a simulated hunt was not made from options, so
   // `minos run` could not repeat it. Such a run is packed as a replay file instead.
   const environment = input.environment as Environment | null;
-  const hasOptions = "seed" in (environment?.options ?? {});
+  const hasOptions = "seed" in (environment?.provenance ?? {});
   const needsReplay = input.plan.on === "simulation" && !hasOptions;
   const run = needsReplay && "document" in input ? input.document : null;
   const fileOf = (plan: Plan) => (run === null ? plan : replayOf({ plan, run, verdict: input.verdict }));

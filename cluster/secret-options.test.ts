@@ -5,9 +5,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { hideVariables } from "../docker/compose/file/secrets.js";
-import { masked, maskedValue } from "../history/index.js";
+import { masked, maskedValue, type FaultEvidence } from "../history/index.js";
 import { chosenSettings } from "../plan/settings.js";
 import { quotedForPosix } from "../run/command-line.js";
+import type { Environment } from "../run/environment.js";
 import { maskLogs } from "../run/stored-runs/log-excerpts.js";
 import { runDirectoryAt } from "../run/stored-runs/results-folder.js";
 import { hideCommand, hideSetting, keepSecretsOf, unmasked } from "./secret-options.js";
@@ -107,6 +108,21 @@ test("a document keeps its names and its data, and loses the secrets in its mess
     lines: ["dial redis://:***@db", '{"password":"***"}'],
   });
   expect(masked("no poppyseed here", true)).toBe("no ********* here");
+});
+
+test("the evidence of a fault loses the secrets in its errors, also in one without a space", () => {
+  hideSetting("API_TOKEN", "hawthorn15");
+  const answer = '{"token":"hawthorn15"}';
+  const evidence: FaultEvidence = { call_error: answer, missing: answer };
+
+  expect(JSON.stringify(maskedValue(evidence))).not.toContain("hawthorn15");
+});
+
+test("environment.json loses the secrets in the options of its run", () => {
+  const provenance = { client: { value: "python3 client.py --password=juniper16", from: "flag" } } as const;
+  const environment: Pick<Environment, "provenance"> = { provenance };
+
+  expect(JSON.stringify(maskedValue(environment))).not.toContain("juniper16");
 });
 
 test("a secret of the environment is masked, and is stored only if an option holds it", () => {

@@ -60,6 +60,7 @@ const nodeEvidenceShape = object<NodeEvidence>({
   state: optional(oneOf(processStates)),
   not_ready: optional(isString),
   crash_point: optional(orNull(isString)),
+  held_call: optional(isString),
   files: optional(listOf(fileChangeShape)),
   damage: optional(object<FileDamage>({ path: isString, change: isString, was_down: isBoolean })),
   refused_damage: optional(isBoolean),

@@ -63,6 +63,8 @@ export type NodeEvidence = {
    * crash point has this field. It is null if the node came to none in time.
    */
   readonly crash_point?: string | null;
+  /** The file call that a `slow-call` has held up, named like a crash point. */
+  readonly held_call?: string;
   /** What a power cut or a failed file call has taken from the node's files. */
   readonly files?: readonly FileChange[];
   /** The file that Minos has damaged while the node was stopped. */

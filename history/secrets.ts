@@ -179,9 +179,35 @@ export function masked(text: string, keepsLength = false): string {
 }
 
 /** A run is repeated and judged by these fields, so they are never masked. */
-const dataFields = ["input", "output", "key", "initial", "options", "spec", "point", "patch", "class", "fingerprint"];
+const dataFields = [
+  "input",
+  "output",
+  "key",
+  "initial",
+  "options",
+  "spec",
+  "point",
+  "crash_point",
+  "held_call",
+  "patch",
+  "class",
+  "fingerprint",
+];
 /** The fields that quote a system or a client. Their text is searched for secrets even if it is a single word. */
-const quotingFields = ["error", "errors", "reason", "message", "detail", "line", "lines", "log_tail", "version"];
+const quotingFields = [
+  "error",
+  "errors",
+  "call_error",
+  "missing",
+  "incomplete",
+  "reason",
+  "message",
+  "detail",
+  "line",
+  "lines",
+  "log_tail",
+  "version",
+];
 
 /** A copy of a JSON document in which each message and command is `masked`. The fields in `except` are left alone. */
 export function maskedValue<Value>(value: Value, except: readonly string[] = []): Value {

@@ -30,7 +30,8 @@ export interface Environment {
   readonly boot_ms: number | null;
   /** The Unix time at which the history's clock was 0. Null before the load, and in virtual time. */
   readonly clock_zero_unix_ms: number | null;
-  readonly options: Provenance;
+  /** Each option with its value and its origin. It is not called `options`, because secrets are not masked in such a field. */
+  readonly provenance: Provenance;
 }
 
 /** The environment of a run. Before the boot, `boot` is null. */
@@ -50,6 +51,6 @@ export function describeEnvironment(
     cluster: boot?.details ?? {},
     boot_ms: boot === null ? null : Math.round(boot.bootMs),
     clock_zero_unix_ms: null,
-    options: provenance,
+    provenance,
   };
 }

@@ -9,8 +9,8 @@ function watched(share = 1) {
   const turns = { current: 1 as number | null, memoryMb: 0 };
   let said: string | null = null;
   const end = watchProgram({ turns, timeLimitMs: 1_000, others: () => 0 }, (why) => {
- said ??= why;
-});
+    said ??= why;
+  });
   onTestFinished(() => {
     end();
     for (const spy of [cpu, resident]) spy.mockRestore();

@@ -116,8 +116,8 @@ test("leftovers are removed even when no run was under way", async () => {
 test("runs are made by the same node and loader as the campaign", async () => {
   const before = process.execArgv;
   onTestFinished(() => {
- process.execArgv = before;
-});
+    process.execArgv = before;
+  });
   process.execArgv = ["--inspect=0", "--title=as the parent"];
   const campaign = campaignWith(1);
   await campaign.perform();

@@ -70,6 +70,7 @@ const fault: FaultEvent = {
         state: "exited",
         not_ready: "connection refused",
         crash_point: "sync wal",
+        held_call: "sync wal",
         files: [{ file: "wal", what: "dropped", offset: 512, bytes: 40 }],
         damage: { path: "wal", change: "1 bit flipped", was_down: false },
         refused_damage: false,

@@ -11,7 +11,7 @@ import { allOrFirstError } from "../../common/index.js";
 import { partOf, type Cluster, type NodeName, type Point } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
-import { confirmGathered } from "./confirmation.js";
+import { confirmGathered, confirmNodes, seenAtNode } from "./confirmation.js";
 import { point } from "./crash-point.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
 import { optional, whole } from "./fields.js";
@@ -93,7 +93,7 @@ function pauseProgram(nodes: readonly NodeName[], programIndex: number): Action 
 
 /** The action that holds the nodes' calls at the crash points that match `pattern`, until its end. */
 function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
-  const held = new Map<NodeName, JsonValue>();
+  const held = new Map<NodeName, Point>();
   const released = new Map<NodeName, JsonValue>();
   let stopListening = (): void => undefined;
 
@@ -101,7 +101,7 @@ function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
     async begin(cluster) {
       const interceptors = partOf(cluster, "interceptors");
       stopListening = interceptors.listen((event) => {
-        if (event.type === "reached" && nodes.includes(event.node)) held.set(event.node, { point: event.point });
+        if (event.type === "reached" && nodes.includes(event.node)) held.set(event.node, event.point);
       });
       await allOrFirstError(nodes.map((node) => interceptors.arm(node, { point: pattern, skip: 0, act: "hold" })));
     },
@@ -110,7 +110,11 @@ function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
       await allOrFirstError(nodes.map((node) => partOf(cluster, "interceptors").release(node)));
       for (const node of nodes) released.set(node, "released");
     },
-    confirmOn: () => confirmEachIn(held, nodes),
+    confirmOn: () =>
+      confirmNodes(nodes, {}, (node) => {
+        const point = held.get(node);
+        return point === undefined ? seenAtNode(false, {}) : seenAtNode(true, { held_call: point });
+      }),
     confirmOff: () => confirmEachIn(released, nodes),
   };
 }

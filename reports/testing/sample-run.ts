@@ -125,7 +125,7 @@ export function sampleRun(options: SampleOptions): ReportInput<readonly HistoryE
       node: "v20.20.2",
       system: { name: "minos-kv", build: plan.build },
       cluster: { on: "local", proxy: "built-in" },
-      options: { rate_per_s: { value: ratePerSecond, from: "default" } },
+      provenance: { rate_per_s: { value: ratePerSecond, from: "default" } },
     },
     events: [
       {

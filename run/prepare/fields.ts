@@ -13,6 +13,8 @@ const number = v.number("expected a number");
 const flag = v.boolean("expected true or false");
 const list = v.array(v.unknown(), "expected an array");
 const object = v.looseObject({}, "expected an object");
+/** What the documentation of a system says, and where. */
+const quotation = v.looseObject({ message: text, source: text }, "expected { message, source }");
 const method = v.function("expected a function");
 /**
  * For a field in which any value is valid, or which other code checks with a better message than a schema could give.
@@ -52,12 +54,14 @@ const systemSchemas = {
   ...optional(flag, "wipedNodeMayRejoin", "rejectsWipedNodes", "claimsDurability", "needsSurvivor", "repeatsRequests"),
   ...optional(flag, "electsLeaders", "onlyLeaderServes", "clientsRoute", "guaranteesRecovery"),
   ...optional(list, "crashPatterns", "filesToCollect"),
-  ...optional(list, "faults", "documentedWeaknesses", "libraryFlaws", "dataFiles", "servers", "routesTo", "buffered"),
-  ...optional(object, "defaults", "damagePromise", "adminActions", "thresholds", "watchThresholds", "snapshotLines"),
+  ...optional(list, "faults", "libraryFlaws", "dataFiles", "servers", "routesTo", "buffered"),
+  ...optional(object, "defaults", "adminActions", "thresholds", "watchThresholds", "snapshotLines"),
   ...optional(object, "ports", "membership", "unsupportedFaults", "services"),
   ...optional(method, "refuses", "groupOfKey", "setUp", "digest", "decisions", "clientsAt", "wrapDriver"),
   ...optional(method, "deterministic", "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
+  ...optional(v.array(quotation, "expected an array"), "documentedWeaknesses"),
+  ...optional(quotation, "damagePromise"),
   ...optional(number, "maxValueBytes"),
   ...optional(clockTolerance, "clockTolerance"),
   ...optional(anything, "initialValue", "checker"),

@@ -12,7 +12,7 @@ import { runDirectoryAt } from "./results-folder.js";
 const zeroMs = Date.parse("2025-01-14T03:12:07.000Z");
 let folder = "";
 beforeEach(() => {
- folder = mkdtempSync(join(tmpdir(), "minos-excerpt-"));
+  folder = mkdtempSync(join(tmpdir(), "minos-excerpt-"));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 

@@ -36,7 +36,7 @@ const killedAt = (run: RunDirectory): readonly string[] =>
 const heldAt = (run: RunDirectory): readonly string[] =>
   (readJsonLines(run.faultsFile) as readonly FaultEvent[])
     .filter(({ kind, stage }) => kind === "slow-call" && stage === "confirmed-on")
-    .flatMap(({ targets, evidence }) => targets.map((node) => evidence.nodes?.[node]?.crash_point))
+    .flatMap(({ targets, evidence }) => targets.map((node) => evidence.nodes?.[node]?.held_call))
     .filter((point) => typeof point === "string");
 
 async function rowOf(folder: string): Promise<readonly string[]> {

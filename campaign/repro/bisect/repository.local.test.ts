@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { removeDeadFolders } from "../../../cluster/index.js";
 import { Repository } from "./repository.js";
 import { withSystemAt, type SystemAtCommit } from "./system-at-commit.js";
+import { placeOfProcess } from "../../../common/index.js";
 
 const who = ["-c", "user.name=A. Tester", "-c", "user.email=tester@example.org", "-c", "commit.gpgsign=false"];
 
@@ -119,9 +120,10 @@ test("a commit finds no package in the temporary folder, and cleaning finds the 
   const commit = await made.commit("HEAD", "--good");
   const system = join(root, "built.js");
   // No process has the number of this folder, which is beside that of our process.
-  const prepare = `mkdir ../../../99999999-0; "${process.execPath}" -e 'require("of-a-stranger")'`;
+  const deadFolder = `99999999.${placeOfProcess()}.0`;
+  const prepare = `mkdir ../../../${deadFolder}; "${process.execPath}" -e 'require("of-a-stranger")'`;
   const { signal } = new AbortController();
   const at = await withSystemAt({ repository: made, commit, plan: {}, system, prepare, signal }, async (one) => one);
   expect(JSON.stringify(at)).toContain("Cannot find module 'of-a-stranger'");
-  expect(removeDeadFolders().removed).toEqual([expect.stringContaining("99999999-0")]);
+  expect(removeDeadFolders().removed).toEqual([expect.stringContaining(deadFolder)]);
 });
