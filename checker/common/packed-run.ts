@@ -61,7 +61,10 @@ function* itemsFrom<Item>(items: Sequence<Item>, start: number): Generator<Item>
   }
 }
 
-/** A finished run for one checker. The checker may sort or replace its arrays, but cannot change what others see. */
+/**
+ * A finished run for one checker. The checker gets an array of operations of its own, and may replace either array. The
+ * events and the objects of the operations are shared with the other checkers, and are frozen only in the mode `run`.
+ */
 export function finishedRun({ history, ...circumstances }: PackedRun): Recorded {
   /** Freezes the list in the mode `run`, where checkers that a user wrote may get it. */
   const frozenInRuns = <List extends object>(list: List): List => {

@@ -2,7 +2,7 @@
 //
 // The sweep walks through the history in time order, and counts the calls and the completions on each key. When an
 // operation completes, it has overlapped all that were called so far, minus those that had ended before its own call.
-// One sweep serves all keys, because the operations of one key lie far apart in memory.
+// One sweep serves all keys. A sweep for each key would jump around in memory, because the history is in time order.
 import { transactionFunction, type History } from "../../history/index.js";
 import { keysOf } from "../common/access.js";
 import { addTo, canonical, getOrCreate } from "../common/values.js";

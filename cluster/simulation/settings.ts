@@ -23,7 +23,10 @@ export interface WorldSettings {
   /** The chance that an fsync instead takes any time up to `slowFsyncNs`. */
   readonly slowFsyncChance: number;
   readonly slowFsyncNs: number;
-  /** The chance that a crash keeps the whole batch whose fsync was pending. */
+  /**
+   * The chance that a crash keeps a whole batch. A batch is the changes that a node has written, and whose fsync has not
+   * returned yet (see `disk.ts`).
+   */
   readonly keptAtCrashChance: number;
   /** The chance that a crash keeps a part of that batch. A batch that is neither kept nor torn is lost. */
   readonly tornAtCrashChance: number;

@@ -40,7 +40,8 @@ export function relaysTo(
     const targets = (ports.get(node) ?? []).map((targetPort) => ({ host, port: targetPort }));
     if (client === null) {
       const relayHost = randomHostIn(`127.${randomInt(1, 256)}`);
-      // Failing to get one port is an error, because the client might then reach the user's own project at that port.
+      // If a port is taken, the user's own running copy of the compose project may have published it on all addresses.
+      // The client would then reach that copy instead of the relay, so this is an error.
       for (const target of targets)
         await relay.listen(target, { ...target, host: relayHost }).catch((error: unknown) => {
           throw new ClusterError(

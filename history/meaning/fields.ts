@@ -38,7 +38,7 @@ const roles: ReadonlyMap<string, Role> = new Map(
   Object.entries(namesByRole).flatMap(([role, names]) => names.split(" ").map((name) => [name, role as Role] as const)),
 );
 
-/** The roles that `--field` can give. */
+/** The meanings that `--field` can give. All but `time` and `ignored` are also roles. */
 export const fieldMeanings = ["key", "value", "previous", "error", "success", "found", "time", "ignored"] as const;
 export type FieldMeaning = (typeof fieldMeanings)[number];
 

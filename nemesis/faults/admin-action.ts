@@ -3,7 +3,7 @@
 // Operators do these things to a system under load, but they hardly ever happen by themselves in a short test. So this
 // fault reaches bugs in code that rewrites a node's files or hands over its role while clients go on.
 //
-// The description of the system lists the actions, and knows how to perform each. The fault is confirmed when that call
+// A `System` lists its actions in `adminActions`, with the code that performs each. The fault is confirmed when that code
 // has returned its evidence for every target. There is nothing to heal.
 import { allOrFirstError } from "../../common/index.js";
 import { needsLeader, partOf, type NodeName } from "../../cluster/index.js";

@@ -1,4 +1,4 @@
-// What the faults that shape traffic share: their calls, and the readings of links that confirm them.
+// What the faults that shape traffic share: how they begin and end, and the readings of links that confirm them.
 //
 // To shape a link is to let its proxy delay, throttle or cut short what passes. The proxy counts the bytes that were
 // offered to each link and those that it has delivered. No single reading shows a fault, so confirmations keep a series
@@ -13,7 +13,8 @@ type Shaping = Pick<Action, "begin" | "end" | "probesBeforeTimes">;
 export const shaping = (links: readonly DirectedLink[], shape: LinkShape): Shaping => ({
   begin: (cluster) => partOf(cluster, "links").shape(links, shape),
   end: (cluster) => partOf(cluster, "links").heal(links),
-  // Bytes that are missing in all samples before the fault are stuck or lost, and not delayed by it (`waitingBefore`).
+  // The executor takes several samples before the fault. Bytes that are undelivered in all of them were stuck or lost
+  // already, and must not count as delayed by the fault (`waitingBefore`).
   probesBeforeTimes: 3,
 });
 
@@ -25,9 +26,9 @@ export interface LinkReading {
   readonly offered: number;
   /** The bytes that have left it. */
   readonly delivered: number;
-  /** The offered bytes that can still arrive. The other missing ones ended with their connection. */
+  /** The bytes that were offered, are not delivered yet, and can still arrive. Those of a closed connection cannot. */
   readonly waiting: number;
-  /** The bytes of both directions that ended with their connection. Null if nothing counts them. */
+  /** The bytes of both directions that were lost when their connection closed. Null if nothing counts them. */
   readonly lostBothWays: number | null;
   /** False if the counts are only bounds, because some of the counted bytes may belong to another link. */
   readonly isExact: boolean;
@@ -68,7 +69,7 @@ export function waitingBefore(before: readonly Sample[], link: DirectedLink): nu
 
 /** This many of the latest readings are all kept. At one reading per 25 ms, they span 3 s. */
 const maxRecentReadings = 120;
-/** This many older readings are kept too, so that a latency of several elections can be proved. */
+/** This many older readings are kept too, so that an injected delay of more than those 3 s can still be measured. */
 const maxOlderReadings = 30;
 
 /** The latest readings of each link, and some that are spread evenly over the time before. */

@@ -163,31 +163,34 @@ function placeLayers(
     return findingWithoutReason([chain[0]]);
 
   let wait: Wait | null = null;
-  let nextWait: Wait | null = null;
+  // Of the reads and the entries of elements that are placed so far, this is the one with the latest call.
+  let lastCalledSoFar: Wait | null = null;
   for (const [rank, layer] of layers.entries()) {
     const read = chain[rank];
     // An empty layer means that its read equals the one before. Equal reads need no order among themselves, so `wait`
     // advances only at a layer that has members.
-    if (layer.length > 0) wait = nextWait;
+    if (layer.length > 0) wait = lastCalledSoFar;
     for (const number of layer) {
-      const entered = placeMember(memberOf(number), wait, read, schedule);
-      if (entered !== null && "kind" in entered) return entered;
-      if (entered !== null && entered.callNs > (nextWait?.step.callNs ?? -Infinity)) nextWait = { step: entered, read };
+      const notBefore = placeMember(memberOf(number), wait, read, schedule);
+      if (notBefore !== null && "kind" in notBefore) return notBefore;
+      if (notBefore !== null && notBefore.callNs > (lastCalledSoFar?.step.callNs ?? -Infinity))
+        lastCalledSoFar = { step: notBefore, read };
     }
 
     if (read === undefined) break;
-    if (layer.length > 0) wait = nextWait;
+    if (layer.length > 0) wait = lastCalledSoFar;
     if (wait !== null && read.endNs < wait.step.callNs) return findingWithoutReason([wait.step, wait.read, read]);
     schedule(read, Math.max(read.callNs, wait?.step.callNs ?? -Infinity));
-    if (read.callNs > (nextWait?.step.callNs ?? -Infinity)) nextWait = { step: read, read };
+    if (read.callNs > (lastCalledSoFar?.step.callNs ?? -Infinity)) lastCalledSoFar = { step: read, read };
   }
   return null;
 }
 
 /**
  * Schedules the operations on one element, so that it enters the set as early as possible. `read` is the first read
- * that shows it. Returns the operation on the element whose call is the earliest moment for that, or a finding if the
- * element cannot enter in time, or null if it is initial or need not enter.
+ * that shows it. Returns the operation before whose call the element cannot enter: the add that inserts it, or the last
+ * `contains` that missed it, whichever was called later. Returns a finding if the element cannot enter in time, and null
+ * if it is initial or need not enter.
  */
 function placeMember(
   member: Member,
@@ -227,18 +230,18 @@ function placeMember(
   else if (read === undefined && firstProof === undefined) return null;
   else if (insertion === undefined) return findingWithoutReason([read ?? firstProof]);
 
-  const latest = insertion && lastCalled(lastMiss, insertion);
-  const timeNs = Math.max(latest?.callNs ?? -Infinity, wait?.step.callNs ?? -Infinity);
+  const notBefore = insertion && lastCalled(lastMiss, insertion);
+  const timeNs = Math.max(notBefore?.callNs ?? -Infinity, wait?.step.callNs ?? -Infinity);
   if (firstProof !== undefined && firstProof.endNs < timeNs)
-    return wait === null || latest?.callNs === timeNs
-      ? findingWithoutReason([latest, firstProof])
+    return wait === null || notBefore?.callNs === timeNs
+      ? findingWithoutReason([notBefore, firstProof])
       : skipped(wait, firstProof);
 
   if (insertion !== undefined) schedule(insertion, timeNs);
   for (const step of steps)
     if (step !== insertion && !isContainsFalse(step) && step.endNs < Infinity)
       schedule(step, Math.max(timeNs, step.callNs));
-  return latest ?? null;
+  return notBefore ?? null;
 }
 
 const lastCalled = (current: Step | undefined, candidate: Step): Step =>

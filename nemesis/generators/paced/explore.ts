@@ -1,7 +1,7 @@
 // The preset `explore`, which draws the faults of one run of a hunt on real nodes (docs/hunt.md).
 //
 // Its faults belong to *families*, such as `absence` (a leader that is deposed without knowing it) or `crash-points`.
-// A run takes only one or two families, since in a constant mix one kind of fault repairs what another has broken
+// A run takes at most three families, since in a constant mix one kind of fault repairs what another has broken
 // (Groce et al., "Swarm Testing", 2012). A hunt makes many short runs, which together cover the combinations.
 // The families come from `sequences.ts`, from the rounds of `deep.ts`, and from `connections.ts` and `clocks.ts`.
 import type { GroupLayout } from "../../../cluster/index.js";

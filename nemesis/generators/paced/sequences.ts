@@ -80,7 +80,12 @@ const hasLeases = ({ system, workload }: ScheduleLimits): boolean =>
  * leads, or trusts a lease that expired during the pause, it answers a read from its own state. That read misses the
  * writes of step 3, so it is stale.
  *
- * The timeline shows the most likely draw. Each of its three lines has variants, and two simpler cases come first.
+ * The read comes from the workload, or from the background reader that stays connected to each server through every
+ * fault (run/execute/real/background-readers.ts). Users know this sequence as the family `absence`. The fault
+ * `late-answers` provokes the same bug, but waits for each step instead of timing it.
+ *
+ * Each of the timeline's three lines has variants, and two simpler cases are drawn first. For a system with leases, the
+ * first of those is the most likely draw.
  */
 export function staleLeader(sequence: SequenceBuilder): readonly Fault[] {
   const { random, roles } = sequence;

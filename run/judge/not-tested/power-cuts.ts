@@ -21,21 +21,25 @@
 //    file again after the cut. "Under load" means after the call of the first write that was acknowledged between the
 //    node's being ready and the cut. So a lock file, which changes only at a start, does not count, and neither does a
 //    text log, which is never read. A simulated node has no other disk, and needs no such proof. (`diskActivityOf`)
-// 4. More than half of the node's replicas lost their power in the same fault. A replica whose disk shows that it
-//    fails condition 3 has lost nothing. (`whyFsyncNotTested`, and `whyReplicasHideLoss` in fault-rules.ts)
+// 4. The same fault hit more than half of the node's replicas. That includes replicas that it only killed: with
+//    `behind_ms`, some are killed early so that they miss the write, and the others come back last. A replica whose
+//    disk shows that it fails condition 3 has lost nothing, and does not count. (`whyFsyncNotTested`, and
+//    `whyReplicasHideLoss` in fault-rules.ts)
 // 5. The last acknowledged write of some key before the heal was recent enough to be unsynced: it was called after the
-//    node was ready, and at most 5 s before the cut. If the fault first lets other replicas fall behind (`behind_ms`),
-//    the write was also called after the fault began. (`unsyncedSinceNs`)
+//    node was ready, and at most 5 s before the fault was requested (or confirmed, if it waits for a crash point). If
+//    the fault first lets other replicas fall behind (`behind_ms`) or watches names (`unsynced-names`), the write was
+//    also called after the fault began. (`unsyncedSinceNs`)
 // 6. That key depends on the nodes that were down. It belongs to the node's group, and if any read was answered during
 //    the outage, then this key was tried too, and none of its reads was. (`findLoss` in witness.ts)
 // 7. The first successful read of that key that was called after the fault's request, and that ended after the heal
 //    began, would have shown the loss. Either no other write can have replaced the value by then, or the read returned
 //    the value and no such write has the same one. A message that was dequeued before the heal does not count.
+//    A successful cas counts as a read. In a very long run, the search for such a read is limited, and may miss one.
 //    (`Operations.findReadThatShowsLoss` in operations.ts)
 //
 // As for every fault, a write must have been acknowledged before the cut, a read must have been answered after it, and
-// the node must have taken part in the work (witness.ts). A fault is looked at only if its kind names "missing-fsyncs"
-// in its `tests`; a cut that follows a flush counts as a mere kill (`effectiveFaults` in ../documented.ts).
+// the node must have taken part in the work (witness.ts). A fault is looked at only if it counts as a power cut
+// (`effectiveFaults` in ../documented.ts). A crash point with `power_cut` does, and a cut that follows a flush does not.
 //
 // The rules for torn writes and for unsynced names use the same evidence, so they are here too.
 import { runnerEvents, type TimeNs } from "../../../history/index.js";
