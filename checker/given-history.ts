@@ -227,7 +227,7 @@ class RecordValidator {
 
     const input = type === "invoke" ? { input: asJson(fields["input"]) } : {};
     const output = type === "ok" && "output" in fields ? { output: asJson(fields["output"]) } : {};
-    return { ...event, key: asJson(fields["key"]), ...input, ...output } as HistoryEvent;
+    return { ...event, key: asJson(fields["key"]), ...input, ...output };
   }
 
   /** Validates an operation, and fills in the fields that a user's history may omit. */

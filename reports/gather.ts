@@ -106,7 +106,7 @@ const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
 function markOf(event: NodeEvent | RunnerEvent): MarkRecord {
   const { type: _type, time: timeNs, ...mark } = event;
   if (event.type === "node") return { timeNs, ...mark } as MarkRecord;
-  return { timeNs, node: null, expected: !runnerProblems.has(event.what), ...mark } as MarkRecord;
+  return { timeNs, node: null, expected: !runnerProblems.has(event.what), ...mark };
 }
 
 /** The role of each node over time, in each group (the nodes that replicate the same keys). Only changes are kept. */

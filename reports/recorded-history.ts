@@ -67,7 +67,7 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
   const header: HeaderEvent = {
     type: "header",
     format: "minos-history",
-    version: 1,
+    version: 2,
     clock: { unit: "ns", origin: "run-start" },
     plan: name,
     run: name,

@@ -83,7 +83,7 @@ function readAgain(document: HistoryDocument): void {
           {
             type: "header",
             format: "minos-history",
-            version: 1,
+            version: 2,
             model: document.model,
             initial: document.initial,
             keyed: document.reading.keyed === "yes",

@@ -39,7 +39,7 @@ export function sampleFile(random: Random, format: FileFormat): string {
 const header = (keyed: boolean): HistoryEvent => ({
   type: "header",
   format: "minos-history",
-  version: 1,
+  version: 2,
   model: "cas-register",
   initial: null,
   keyed,

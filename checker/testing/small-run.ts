@@ -83,5 +83,5 @@ export function runnerEvent<What extends keyof RunnerDetails>(
   what: What,
   detail: RunnerDetails[What],
 ): RunnerEvent<What> {
-  return { type: "runner", time, what, detail } as RunnerEvent<What>;
+  return { type: "runner", time, what, detail };
 }

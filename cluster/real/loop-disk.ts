@@ -126,7 +126,7 @@ export class LoopDisk {
     // The cut may rewrite files, for example to tear them, and those changes must be durable before the next start.
     this.touch();
     const answers = await this.#ask(`cut ${flush ? "flush" : unsynced} ${seed}`);
-    const results = answers.map((text) => this.#parse<CutResult>(text, cutResultShape));
+    const results = answers.map((text) => this.#parse(text, cutResultShape) as CutResult);
 
     // The marker is a file that the holder writes without a sync just before the cut. A real cut must lose it, and a
     // control must keep it. If any file system has done the opposite, the result of the whole cut says so.
@@ -146,7 +146,7 @@ export class LoopDisk {
   /** See `Power.cuts`. */
   async cuts(): Promise<readonly PowerCutRecord[]> {
     const answers = await this.#ask("cuts");
-    return answers.flatMap((text) => this.#parse<readonly PowerCutRecord[]>(text, powerCutsShape));
+    return answers.flatMap((text) => this.#parse(text, powerCutsShape) as readonly PowerCutRecord[]);
   }
 
   /** Ends the disk holder, which thaws the disk first. */
@@ -173,10 +173,10 @@ export class LoopDisk {
   /**
    * Parses a holder's JSON and checks its shape, because verdicts rest on it and no compiler checks the Perl script.
    */
-  #parse<Answer>(text: string, shape: Shape): Answer {
+  #parse(text: string, shape: Shape): unknown {
     const answer: unknown = JSON.parse(text);
     const mismatch = shape(answer);
-    if (mismatch === null) return answer as Answer;
+    if (mismatch === null) return answer;
 
     throw this.#failure(`the answer about the disk of ${this.options.node} ${describeMismatch(mismatch)}`);
   }

@@ -19,5 +19,5 @@ export function nodeEvent<What extends keyof NodeDetails>(
   more: { readonly expected?: boolean; readonly detail?: Partial<NodeDetails[What]> } = {},
 ): NodeEvent<What> {
   const detail = { ...usualDetails[what], ...more.detail };
-  return { type: "node", time, node, what, expected: more.expected ?? true, detail } as NodeEvent<What>;
+  return { type: "node", time, node, what, expected: more.expected ?? true, detail };
 }

@@ -79,15 +79,18 @@ function assembleSystem(file: string, description: unknown, exported: Exports): 
     throw new Error("its default export is not a system");
 
   const loaded = systemOf(file, completeSystem(description as SystemDescription));
-  const definitions = exportedList<Workload | WorkloadDefinition>(exported, "workloads", ["begin", "create"]);
+  const definitions = exportedList(exported, "workloads", ["begin", "create"]) as readonly (
+    | Workload
+    | WorkloadDefinition
+  )[];
   const workloads = definitions.map((definition) => workloadOf(file, definition));
   const system = {
     ...loaded,
     // Plans identify the module by its path, and its version by its content.
     name: file,
     buildHash: loaded.buildHash ?? sha256Of(file),
-    faults: [...(loaded.faults ?? []), ...exportedList<FaultDefinition>(exported, "faults", ["plan"])],
-    parts: { workloads, backends: exportedList<Backend>(exported, "backends", ["create"]) },
+    faults: [...(loaded.faults ?? []), ...(exportedList(exported, "faults", ["plan"]) as readonly FaultDefinition[])],
+    parts: { workloads, backends: exportedList(exported, "backends", ["create"]) as readonly Backend[] },
   };
 
   // Each name in a stored plan must mean one value. `kindsWith` throws if two kinds of faults have the same name.
@@ -98,7 +101,7 @@ function assembleSystem(file: string, description: unknown, exported: Exports): 
 }
 
 /** Returns a list that the module exports, or an empty one. Each item must have at least one of these `methods`. */
-function exportedList<T>(exported: Exports, name: string, methods: readonly string[]): readonly T[] {
+function exportedList(exported: Exports, name: string, methods: readonly string[]): readonly unknown[] {
   const list = exported[name] ?? [];
   if (!Array.isArray(list)) throw new Error(`its export "${name}" is not a list`);
 

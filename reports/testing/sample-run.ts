@@ -131,7 +131,7 @@ export function sampleRun(options: SampleOptions): ReportInput<readonly HistoryE
       {
         type: "header",
         format: "minos-history",
-        version: 1,
+        version: 2,
         model: "cas-register",
         initial: null,
         keyed: true,

@@ -86,7 +86,7 @@ function headerOf({ payload }: Run): HistoryEvent {
   return {
     type: "header",
     format: "minos-history",
-    version: 1,
+    version: 2,
     model: run.model,
     ...(consistency === undefined ? {} : { consistency }),
     initial: run.initial,

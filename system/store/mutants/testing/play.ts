@@ -353,7 +353,7 @@ type Untimed = HistoryEvent extends infer Event
 export const sceneHeader: HistoryEvent = {
   type: "header",
   format: "minos-history",
-  version: 1,
+  version: 2,
   model: "cas-register",
   initial: null,
   keyed: true,
