@@ -89,8 +89,9 @@ function combineKeys(promise: WeakerModel, results: readonly CheckerResult[]): C
     return unknownFor("nothing-to-judge", `nothing could have contradicted ${promise}: ${lack}`);
   }
 
-  // A violation is "bound by time" if it says only that the replicas had not converged in time. After any other
-  // violation, a run does not wait for its replicas to converge. So if there is another one, only that is reported.
+  // A violation is "bound by time" if it says only that the replicas had not converged in time. A run that has found
+  // any other violation does not wait for its replicas to converge, so a violation that is bound by time may then be
+  // spurious. Such violations are therefore reported only if there is no other one.
   const certain = results.filter(({ isBoundByTime }) => !isBoundByTime).flatMap(({ violations }) => violations);
   if (certain.length > 0) return resultOf(checkerName, certain);
 

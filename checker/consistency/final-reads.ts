@@ -14,7 +14,10 @@ import { canonical } from "../common/values.js";
 export type WeakerInput = Sequences &
   Pick<Recorded, "initial" | "budget" | "clock" | "isUnsettled" | "onlyLeaderServes">;
 
-/** Maelstrom lets the nodes converge for this long before its final reads. */
+/**
+ * How long replicas get to converge in a history from another tool. The value is the time for which Maelstrom waits
+ * before its final reads.
+ */
 export const recoveryNs = 10e9;
 
 export interface FinalReads {
@@ -26,8 +29,8 @@ export interface FinalReads {
 
 /**
  * Finds the final reads of a key whose last acknowledged write ended at `writtenNs`. With `mayGuess`, a history from
- * another tool needs no marks: the reads that begin `recoveryNs` after that write are final, or else all reads after
- * it.
+ * another tool needs no marks: the reads that begin at least `recoveryNs` after that write are final. If there are
+ * none, all reads after the write are.
  */
 export type FinalReadFinder = (operations: Sequence<Operation>, writtenNs: number, mayGuess: boolean) => FinalReads;
 
@@ -63,7 +66,7 @@ export function finalReadsIn({ events, others, isUnsettled, onlyLeaderServes }: 
     const byValue = new Map(lastReads.map((read) => [canonical(read.output), read]));
 
     // Two final reads may also differ because an indeterminate write took effect between them. A run of Minos rules
-    // that out by reading again. In any other history, such a difference cannot count as a violation.
+    // that out by reading again. In any other history, a difference that such a write can explain is no violation.
     const isPendingWrite = ({ function: name, outcome, input }: Operation) =>
       name !== "get" && outcome === "info" && byValue.has(canonical(input));
     const mayChange = byValue.size > 1 && [...operations].some(isPendingWrite);

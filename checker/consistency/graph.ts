@@ -22,7 +22,8 @@ export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number
   // The sort needs nodes that count from 0, so each is shifted by one.
   const tails = Int32Array.from(edges, ({ from }) => from + 1);
   const heads = Int32Array.from(edges, ({ to }) => to + 1);
-  // An edge of a cycle is left over by a topological sort in both directions. Only such edges are searched.
+  // A topological sort cannot remove an edge of a cycle, whether it runs along the edges or against them. So only the
+  // edges that both sorts leave over are searched.
   const forwards = sortTopologically(tails, heads);
   const backwards = sortTopologically(heads, tails);
 

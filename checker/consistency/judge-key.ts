@@ -39,7 +39,10 @@ export const checkerName = "consistency";
 export const unknownFor = (code: UnknownReason["code"], message: string): CheckerResult =>
   resultOf(checkerName, [], undefined, [{ code, message }]);
 
-/** A key with more operations than this does not get the search of step 3, unless it proves to be linearizable. */
+/**
+ * In step 3, a key with more operations than this is only tested for linearizability, which implies the weaker models.
+ * It gets no search for the weaker models themselves.
+ */
 const maxSearched = 100_000;
 const searchAdvice = `use only get and put, and write each value once; a search takes at most ${maxSearched} operations of a key`;
 const finalReadAdvice =
@@ -92,7 +95,7 @@ export class KeyJudge {
     this.check.budget.poll();
     const { cycle, pairs } = orderWrites(rows, orderingModels, final);
 
-    // A cycle that needs the final read may only mean that the replicas lag, so it is left to step 4.
+    // A cycle that exists only together with the final read may just mean that the replicas lag. Step 4 handles that.
     const cycleWithoutFinal = cycle.length > 0 && final !== undefined ? orderWrites(rows, orderingModels).cycle : cycle;
     const noOrder = `No order of the writes satisfies ${promise}`;
     if (cycleWithoutFinal.length > 0)
@@ -118,6 +121,8 @@ export class KeyJudge {
     const doubt = final === undefined ? this.#unknownIfCompanionFails(promise) : null;
     if (doubt !== null) return doubt;
 
+    // Whether the key could have broken the model. `pairs` counts the pairs of operations that the model has ordered.
+    // If the search of step 3 has judged the key, it has not required the final value to come last (`mayMissLoss`).
     const isTested =
       promise === "eventual" ? finals.length > 0 : pairs > 0 || ["sequential", "regular"].includes(promise);
     const mayMissLoss = final !== undefined && orderingModels.length > 0 && !rows.isExact && this.#searched !== true;
@@ -179,7 +184,7 @@ export class KeyJudge {
 
   /**
    * Finds the final reads. `endings` lists the ways in which the order of writes may end: one for each write whose
-   * value the first final read may have returned, with the latest write first.
+   * value the first final read may have returned, with the latest write first. The other fields are `FinalReads`.
    */
   #finalReads(promise: WeakerModel) {
     const { source, value, position, return: endNs, isWrite, processOf } = this.rows;

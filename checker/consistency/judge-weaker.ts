@@ -54,8 +54,9 @@ export function judgeWeaker(
   const reading = "values" in normal ? readSessions(normal, operations) : { witness: normal.operations };
   if ("witness" in reading) return sameForAll(false, indicesOf(reading.witness));
 
-  // If a value was written several times, it is only a guess which write a read saw. So a contradiction counts only if
-  // it follows from what is known. An order may rest on the guess, because it is verified against the operations.
+  // If a value was written several times, it is not known which of those writes a read saw. `known` leaves such reads
+  // without a write, and `guess` picks one. A contradiction counts only if it follows from `known`. An order may rest
+  // on the guess, because it is verified against the operations.
   const { known, guess } = reading;
   const certain = judgeBlocks(known);
   const guessed = guess === known || guess === null || "witness" in certain ? certain : judgeBlocks(guess);

@@ -65,7 +65,8 @@ export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scra
   });
 
   const isExact = !hasCas && !hasPutAnswers && !source.includes(uncertain);
-  // For a row that expected the value `old`, the write of that value. An indeterminate cas may have replaced nothing.
+  // For a row that expected the value `old`, the write that the row has replaced. An indeterminate cas may have
+  // replaced nothing, so it gets `noWrite`.
   const replacedBy = (old: number, row: number) =>
     columns.return[row] === Infinity ? noWrite : (writers[old] ?? noWrite);
   const replaced = isExact ? new Int32Array() : columns.expected.map(replacedBy);
@@ -127,9 +128,10 @@ export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
 }
 
 /**
- * Finds a read that returned an older write of its own process than the last one. Returns the rows of the read and of
- * that last write, or an empty list. The formal definition of read your writes would allow such a read, by ordering the
- * two writes the other way round. The definition of jepsen.io forbids it, and Minos follows that.
+ * Finds a read that returned a write of its own process, although that process had since made another write. Returns
+ * the rows of the read and of the process's last write, or an empty list. The formal definition of read your writes
+ * would allow such a read, by ordering the two writes the other way round. The definition of jepsen.io forbids it, and
+ * Minos follows jepsen.io.
  */
 function readOfReplacedOwnWrite({ count, source, isWrite, processOf }: Rows): readonly number[] {
   const lastWrites = new Map<number | undefined, number>();

@@ -1,5 +1,5 @@
 // Decides sequential consistency (Lamport, 1979) of one register: one order of all operations must keep the order of
-// each session and explain every answer.
+// each session (the operations of one process) and explain every answer. A "step" is one operation of a session.
 //
 // No search is needed if the write that each read saw is known. A write and its readers must be adjacent in the order,
 // and a cas must directly follow the readers of the value that it replaces. So a put and the chain of cas behind it

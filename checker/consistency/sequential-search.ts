@@ -14,16 +14,17 @@ export function searchSequential<State>(
   budget: Budget,
 ): readonly number[] | null {
   const queues = queuesOf(model, operations);
+  // The number of operations that the order must contain. Indeterminate ones may be left out.
   const required = operations.filter(({ outcome }) => outcome === "ok").length;
-  const seen = new Set<string>();
+  const visited = new Set<string>();
   const stack: Point<State>[] = [{ heads: queues.map(() => 0), state: initial, answered: 0, last: null }];
 
   for (let point = stack.pop(); point !== undefined; point = stack.pop()) {
     budget.spend(1);
     if (point.answered === required) return orderOf(point);
     const key = `${point.heads.join()} ${model.identify(point.state)}`;
-    if (seen.has(key)) continue;
-    seen.add(key);
+    if (visited.has(key)) continue;
+    visited.add(key);
 
     const choices: { readonly point: Point<State>; readonly call: number }[] = [];
     for (const [session, queue] of queues.entries()) {
@@ -44,7 +45,7 @@ export function searchSequential<State>(
       choices.push({ point: next, call: operation.callNs });
     }
 
-    // Try the earliest call first, because most histories are nearly in order. It goes onto the stack last.
+    // Try the earliest call first, because most histories are nearly in order. So that choice goes onto the stack last.
     choices.sort((one, other) => other.call - one.call);
     for (const choice of choices) stack.push(choice.point);
   }

@@ -124,8 +124,8 @@ function guessWriters(
 
     const others = candidates.filter((write) => write !== operation && write.value !== excluded);
     const begun = others.filter(({ call }) => call <= operation.return);
-    // Take the last write that was called before the operation returned, or else any write. If there is none, `source`
-    // is the operation itself.
+    // Take the last write that was called before the operation returned, or else any write. If there is no write at
+    // all, `source` is the operation itself, which serves as a marker for "none".
     const source = begun.reduce(
       (last, next) => (next.call > last.call ? next : last),
       begun[0] ?? others.at(-1) ?? operation,
@@ -168,7 +168,8 @@ function bySession(
   sees: (operation: RegisterOperation) => number | null,
 ): readonly (readonly Step[])[] {
   const sessions = new Map<number, Step[]>();
-  // The operations were collected from last to first, so after reversing the sort has little to do.
+  // `happened` was filled roughly from the last operation to the first. Reversed, it is nearly sorted, which makes the
+  // sort fast.
   const inOrder = [...happened].reverse();
   inOrder.sort((one, other) => one.call - other.call || one.position - other.position);
   for (const operation of inOrder) {

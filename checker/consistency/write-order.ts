@@ -27,7 +27,8 @@ export const uncertain = -2;
 /** The reads and writes of one key as a table. The rows of each process are in order of call. */
 export interface Accesses {
   /**
-   * For a read, the row of the write whose value it returned, or `initialWrite` or `uncertain`. For a write, its row.
+   * For a read, the row of the write whose value it returned, or `initialWrite` or `uncertain`. For a write, its own
+   * row. This is called the row's "source".
    */
   readonly source: Int32Array;
   /**
@@ -59,7 +60,7 @@ export interface WriteOrderResult {
 
 /** Decides whether one order of the writes satisfies all `models` and the final read. Takes linear time. */
 export function orderWrites(accesses: Accesses, models: readonly WeakerModel[], final?: FinalRead): WriteOrderResult {
-  // A model adds at most three times as many edges as there are rows, and the final read at most one for each row.
+  // A model adds at most three times as many edges as there are rows. The final read adds at most one for each row.
   const graph = new WriteGraph(accesses.source.length * (3 * models.length + 1));
   let pairs = 0;
   for (const model of models) {
@@ -189,7 +190,8 @@ function addEdgesOfModel(graph: WriteGraph, accesses: Accesses, model: WeakerMod
       graph.addEdge(count + last, write, last, row);
     else {
       // The read returned a write of its own session. The extra node already follows that write, so an edge from it
-      // would make a false cycle. The session's writes get direct edges instead, and `write` stands for them hereafter.
+      // would make a false cycle. Each of the session's writes gets a direct edge to `write` instead. They all precede
+      // `write` now, so later reads need to be compared only with `write`.
       for (const ownWrite of session.ownWrites) graph.addEdge(ownWrite, write, ownWrite, row);
       session.ownWrites = [write];
     }

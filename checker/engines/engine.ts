@@ -9,7 +9,8 @@
 // 4. register/sweep.ts searches. It keeps a set of "configurations", the ways to linearize the history so far.
 //
 // Sets, counters and queues go to the "direct checks" in direct/, which use the rules of these data types. Strings with
-// appends go to no-search/appended-strings.ts. All other models, and what these leave undecided, go to general-search/.
+// appends go to no-search/appended-strings.ts. All other models go to general-search/, and so does a set, counter,
+// queue or string that its own check leaves undecided.
 // A "position" is an index into the list of operations that an engine was given.
 import { toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
@@ -91,8 +92,8 @@ export function firstEngine({ register, appends, collection }: AnyModel): Engine
 }
 
 /**
- * Judges one key's validated operations with the requested engine, or the first that applies.
- * Calls `onEngine` before each engine starts. Throws BudgetExhausted and EngineDoesNotApply.
+ * Judges one key's validated operations with the requested engine, or the first that applies. `initial` is the key's
+ * initial value. Calls `onEngine` before each engine starts. Throws BudgetExhausted and EngineDoesNotApply.
  */
 export function judgeOperations(
   operations: Sequence<Operation>,
@@ -144,7 +145,10 @@ export function judgeOperations(
  * `operationsIfChosen` takes the place of `operations`.
  */
 const fullSearchLimits = { operations: 300, unknown: 16, operationsIfChosen: 10_000 };
-/** The budget for a larger history, where a search that does not end soon hardly ever ends. */
+/**
+ * The budget of the general search for a history beyond `fullSearchLimits`. It is small because on such a history a
+ * search that does not end soon hardly ever ends.
+ */
 const shortSearch = { configurations: 1_000_000, timeMs: 3_000 };
 
 /**
@@ -201,7 +205,7 @@ function judgeColumns(
   requested: EngineName | null,
   onEngine: (engine: EngineName) => void,
 ): Judgement {
-  // A `Contradiction` is an answer that is impossible by itself, and needs no engine.
+  // Only a `Contradiction` has the field `operations`. It is an answer that is impossible by itself, so no engine runs.
   if ("operations" in columns) return { engine, answer: { valid: false, stuck: columns.operations[0] ?? null } };
 
   if (engine === "no-search") {
@@ -239,6 +243,7 @@ function answerForStrings(
 }
 
 function judgeByConfigurationSets(columns: RegisterColumns, budget: Budget): EngineAnswer {
+  // `tighten` simplifies the history for the search, or returns a `Contradiction`, which has no field `values`.
   const tight = tighten({ operations: objectsOf(columns), values: { length: columns.values.size } });
   return "values" in tight ? searchRegister(tight, budget) : { valid: false, stuck: tight.operations.at(-1) ?? null };
 }

@@ -10,9 +10,12 @@ import type { Violation } from "../common/verdict.js";
 import { seconds } from "./moments.js";
 import { wouldWrite } from "./register-facts.js";
 
-/** Writes are looked up for this many of the last operations of a violation. */
+/** The write of the value that an operation saw is looked up only for the last operations of a violation, this many. */
 const maxExplainedReads = 10;
-/** A power cut stops its nodes one after the other. Exits within this time count as one crash. */
+/**
+ * Node exits that are less than this far apart count as one crash, because a simulated power cut stops its nodes one
+ * after the other.
+ */
 const sameCrashNs = 1e9;
 
 /**
@@ -58,7 +61,7 @@ export function withCircumstances(violation: Violation, history: History): Viola
   const hasAllWrites = writes.every((index) => violation.operations.includes(index));
   const explained = hasAllWrites ? violation : { ...violation, writes };
 
-  // A class that rests on the system's own log (`evidence`) is not second-guessed.
+  // A violation has `evidence` if the system's own replicated log has decided its class. It then keeps its name.
   const isStale = violation.class === "stale read" && violation.evidence === undefined;
   const lastWrite = onKey.findLast((operation) => valueWritten(operation) !== null && precedes(operation, read));
   const source = sourceOf(read);
@@ -78,8 +81,8 @@ function crashBetween(write: Operation, read: Operation, history: History) {
   const nodeEvents = history.others.filter((event) => event.type === "node");
   const between = nodeEvents.filter(({ time }) => write.callNs < time && time < (read.returnNs ?? 0));
 
-  // The exit of the node that took the write always counts. Any other node counts only if it was also started in this
-  // time, because its exit may otherwise be a mere coincidence.
+  // An exit of the node that took the write always counts as such a crash. An exit of any other node counts only if
+  // that node was also started between the write and the read, because the exit may otherwise be a mere coincidence.
   const hasRestarted = (node: string) => between.some((event) => event.what === "started" && event.node === node);
   const crash = between.findLast(({ what, node }) => what === "exited" && (node === write.node || hasRestarted(node)));
   if (crash === undefined) return null;

@@ -8,7 +8,8 @@ import type { JsonValue, Operation } from "../../history/index.js";
 
 /**
  * One fact about a history. Operations are given by their `Operation.index`. `seenBy` is the operation whose answer
- * showed the value, and "begun by then" means called before that answer, or before the answer of `operation`.
+ * showed the value. "Begun by then" means called before `seenBy` returned or, if a claim has no `seenBy`, before its
+ * `operation` returned.
  */
 export type Claim =
   /** States what the operation answered. Most messages begin with this claim. */
@@ -174,7 +175,7 @@ export type Claim =
    * Only `unknown` indeterminate dequeues had begun, which is fewer.
    */
   | { readonly says: "copies left"; readonly operation: number; readonly count: number; readonly unknown: number }
-  /** A value that only grows went back: the same process had seen more of it in the operation `before`. */
+  /** A value that only grows went back: the same process had seen a later state of it in the operation `before`. */
   | { readonly says: "less than before"; readonly operation: number; readonly before: number }
   /**
    * The system's replicated log (see log-evidence.ts) lacks `lacking` of the acknowledged writes in `among`.
@@ -186,9 +187,9 @@ export type Claim =
       readonly lacking: number;
       readonly among: readonly number[];
     }
-  /** The decided log lacks an acknowledged write. `operation` names it, if it is known. */
+  /** The system's replicated log lacks an acknowledged write. `operation` names the write, if it is known. */
   | { readonly says: "log lacks"; readonly operation: number | null }
-  /** The log explains more answers if repeated requests take effect again. */
+  /** The system's replicated log explains more answers if a request that it holds twice also takes effect twice. */
   | { readonly says: "log repeats" }
   /** The log explains the answers of all puts and cas. Reads are not in the log. */
   | { readonly says: "log agrees" };

@@ -8,7 +8,8 @@
 // returned, because a system may serve reads from a stale replica, but must order its writes.
 //
 // Values are the numbers of engines/register/normalise.ts, where 0 is the initial value. A `required` operation is one
-// that returned, and so is not indeterminate.
+// that returned, and so is not indeterminate. The "witness" is the operation whose return made the history
+// inconsistent.
 import { itemAt, type JsonValue, type Operation } from "../../history/index.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -59,7 +60,10 @@ export function classify(evidence: Evidence): Classified {
   };
 }
 
-/** From the witness, the cas that wrote what it saw is followed backwards, and so on, for at most this many steps. */
+/**
+ * The suspects include the cas that wrote what the witness saw, the cas that wrote what that cas saw, and so on. This
+ * is the greatest length of that chain, with the witness.
+ */
 const maxChainLength = 64;
 /** How many recent operations outside the core are tried as the one that replaced a value. */
 const maxTriedOutsideCore = 30;
@@ -136,7 +140,10 @@ class Classifier {
     return JSON.parse(this.#evidence.values[number] ?? "null") as JsonValue;
   }
 
-  /** Builds the result of a rule. An indeterminate suspect has no answer, so the witness takes the blame for it. */
+  /**
+   * Builds the result of a rule: the class `name`, and the claims `more` after the claim that states the answer. An
+   * indeterminate suspect has no answer, so the witness takes the blame for it.
+   */
   #classified(name: ViolationClass, suspect: RegisterOperation, more: readonly Claim[]): Classified {
     const { witness } = this.#evidence;
     if (suspect.required)
@@ -207,14 +214,14 @@ class Classifier {
   #repeatedPut(suspect: RegisterOperation): Classified | null {
     const seen = observedValue(suspect);
     if (seen === null || isWrite(suspect) || this.#original(suspect).function !== "put") return null;
-    const by = this.#finishedBefore(suspect, seen, false).find(
+    const replacer = this.#finishedBefore(suspect, seen, false).find(
       (earlier) => !this.#facts.canFollow(seen, earlier, suspect.return, suspect),
     );
-    if (by === undefined) return null;
+    if (replacer === undefined) return null;
 
     const value = this.#value(seen);
     const operation = this.#index(suspect);
-    const since = this.#index(by);
+    const since = this.#index(replacer);
     return this.#classified("resurrected write", suspect, [{ says: "saw itself", value, operation, since }]);
   }
 
@@ -292,7 +299,10 @@ class Classifier {
     return [...inCore, ...others.filter(({ position }) => !this.#core.has(position)).slice(0, maxTriedOutsideCore)];
   }
 
-  /** Decides why a replaced value was seen: a stale or dirty read, or a lost or repeated write. */
+  /**
+   * Decides why a replaced value was seen: a stale or dirty read, or a lost or repeated write. The suspect saw the
+   * value `seen`, although `replacer` had already written or seen a newer one, as the claim `replaced` states.
+   */
   #classifyReplaced(
     suspect: RegisterOperation,
     seen: number,
@@ -301,22 +311,22 @@ class Classifier {
   ): Classified {
     const newer = valueAfter(replacer) ?? 0;
     // The write of the newer value, which the suspect should have seen.
-    const missing = isWrite(replacer) ? replacer : this.#facts.onlyWriterOf(newer, replacer.return);
+    const missedWrite = isWrite(replacer) ? replacer : this.#facts.onlyWriterOf(newer, replacer.return);
     const isReadOnly = this.#facts.isReadOnly(suspect);
-    if (missing === null) return this.#classified(isReadOnly ? "stale read" : "wrong answer", suspect, [replaced]);
+    if (missedWrite === null) return this.#classified(isReadOnly ? "stale read" : "wrong answer", suspect, [replaced]);
 
     const later = isReadOnly ? seenLater(suspect, seen, this.#evidence) : null;
     if (later?.shows === "another value") return this.#classified("stale read", suspect, [replaced]);
 
     const notAgain = later === null || later.by === null ? [] : this.#notSeenAgain(newer, suspect);
-    if (!missing.required) {
-      const operation = this.#index(missing);
+    if (!missedWrite.required) {
+      const operation = this.#index(missedWrite);
       const never: Claim = { says: "never acknowledged", operation, value: this.#value(newer) };
       return this.#classified("dirty read", suspect, [replaced, ...notAgain, never]);
     }
 
     // The write is certainly lost only if a write or cas found the old value. If only reads did, they may be stale,
-    // unless they went on after the system had settled.
+    // unless they went on after the system had recovered from all faults (`settledNs`).
     const laterWrite = later?.shows === "the state" ? later.by : null;
     const shownBy = later === null ? suspect : laterWrite;
     if (shownBy === null || this.#facts.canFollow(seen, replacer, this.#readDeadline(shownBy))) {
@@ -341,7 +351,7 @@ class Classifier {
       return this.#classified("resurrected write", suspect, [replaced, ...seenToo, again]);
     }
 
-    const gone: Claim = { says: "gone", operation: this.#index(missing), since, shownBy: this.#index(shownBy) };
+    const gone: Claim = { says: "gone", operation: this.#index(missedWrite), since, shownBy: this.#index(shownBy) };
     return this.#classified("lost write", suspect, [replaced, ...seenToo, gone]);
   }
 

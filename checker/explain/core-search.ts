@@ -17,7 +17,8 @@ import { addTo } from "../common/values.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 
 /**
- * A change that writes outside the core can make. `moments` lists the start and end of each interval that allows it.
+ * A change of the register's value that writes outside the core can make. `moments` lists the start and end of each
+ * interval in which the change can happen.
  */
 interface ContextMove {
   readonly isCas: boolean;
@@ -189,7 +190,8 @@ class Placement {
       if (after !== null) candidates.push({ index, operation, after });
     }
 
-    // A read that fits and does not move the latest call costs nothing, so no alternative needs to be tried.
+    // Placing a legal read that was called by `latestCall` changes neither the value nor `latestCall`. It therefore
+    // rules out no order, and no alternative needs to be tried.
     const safeRead = candidates.find(
       ({ operation }) => (operation.kind === "read" || operation.kind === "not") && operation.call <= latestCall,
     );

@@ -21,7 +21,8 @@ function describeCall({ function: name, input }: Operation): string {
 /** Names an operation as the subject of a sentence, such as `put 9 by process 1 (n2)`. */
 export function subject(operation: Operation): string {
   const { function: name, input, node } = operation;
-  // Each dequeue of a drain (one request that empties a queue) has a process of its own. Its input names the real one.
+  // A drain (one request that empties a queue) is recorded as several dequeues, each under an invented process. The
+  // input of such a dequeue names the process that really sent the drain.
   const process = (name === "dequeue" ? drainPlaceOf(input)?.client : undefined) ?? operation.process;
   const onNode = node === null ? "" : ` (${node})`;
   return `${describeCall(operation)} by process ${process}${onNode}`;

@@ -12,8 +12,8 @@ import { line, describeClaims } from "./describe-claims.js";
 export type UndescribedViolation = Omit<Violation, "message"> & { readonly claims: readonly Claim[] };
 
 /**
- * Adds the message to a violation. Operations that the message names, but that are not among the violation's own, are
- * listed as `related`. `operations` must include all that the claims name, as the clients sent them.
+ * Adds the message to a violation. Operations that the message names, but that are not in `violation.operations`, are
+ * listed as `related`. The parameter `operations` must include all that the claims name, as the clients sent them.
  */
 export function describeViolation(
   violation: UndescribedViolation,

@@ -2,11 +2,13 @@
 //
 // The core is a small set of answers that no order explains, even if every other operation is treated as indeterminate.
 // The core is found by dropping answers for as long as the general search still fails. The class is found by
-// experiment. If the core becomes consistent when its last operation is a read that may begin earlier, that is a stale
-// read. If it does when a failed write may take effect, that is a read of a failed write. If it does when writes may
-// take effect twice, that is a resurrected write.
+// experiment, from the assumption that would make the core consistent:
+// - "stale read": its last operation is a read, and may have begun earlier.
+// - "read of a failed write": a write that failed may have taken effect.
+// - "resurrected write": writes may take effect twice.
 //
-// The certificate of such a core has the context "open-ended" (see verifier/verifier-core.ts).
+// The certificate of such a core has the context "open-ended": each operation outside the core may happen once, at any
+// time after its call (see verifier/verifier-core.ts).
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import type { Model } from "../common/model.js";
@@ -123,7 +125,7 @@ function classifyByChecks<State>(
     .slice(-maxDenied)
     .find((operation) => explains([...kept, ...withoutAnswer(model, operation)]));
   if (denied !== undefined) {
-    // Only the advice about a time-out is wanted, and not the first claim, which is about a value.
+    // `denial` returns a claim about a value, followed by advice if the operation timed out. Only the advice is wanted.
     const [, ...advice] = denial(null, last.index, denied);
     return {
       name: "read of a failed write",
@@ -195,8 +197,8 @@ function begunBy(timeNs: number, name: string, operations: readonly Operation[])
 
 /**
  * Finds a core, or null if the budget runs out. The caller must drop failed operations.
- * `named` holds the `Operation.index` of operations that a direct check has blamed. The core is grown from them, and
- * always keeps the last of them.
+ * `named` holds the `Operation.index` of the operations that the check of a set, counter or queue (engines/direct/) has
+ * blamed. The core is grown from them, and always keeps the last of them.
  */
 export function coreOfModel<State>(
   model: Model<State>,

@@ -4,8 +4,8 @@
 // 2. minimise.ts finds the "core": a few operations that contradict each other.
 // 3. classify.ts names the anomaly, and log-evidence.ts refines that if the system has shown its replicated log.
 //
-// The steps first run without the gets, because a system may serve gets from a stale replica, so that a mistake in its
-// order of writes is clearer without them. If that gives no clear class, they run on all operations.
+// The steps first run without the gets. A system may serve gets from a stale replica, and such gets can hide or blur a
+// mistake in its order of writes. If that run gives no clear class, the steps run again on all operations.
 import { itemAt, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
@@ -43,7 +43,10 @@ export interface ExplainInput {
 
 const configurationsPerSearch = 300_000;
 
-/** Explains a register's violation. `found` is the engine's answer. */
+/**
+ * Explains a register's violation. `normal` is the result of `normaliseRegister` for the key, and `found` is the
+ * engine's answer.
+ */
 export function explainRegister(
   input: ExplainInput,
   normal: NormalisedRegister | Contradiction,
@@ -70,6 +73,7 @@ function budgetForOneSearch({ leftMs }: Budget): Budget {
 
 /** A subset of the key's operations that has no linearization. */
 interface Part {
+  /** The operations of the subset. */
   readonly focus: NormalisedRegister;
   /** What the engine has found out about the conflict in `focus`. */
   readonly known: Inconsistency;
@@ -79,8 +83,8 @@ interface Part {
 function explainPart(input: ExplainInput, allFacts: RegisterFacts, { focus, known }: Part, time: Budget) {
   const { operations, log } = input;
   const first = firstContradiction(focus, known, () => budgetForOneSearch(time));
-  // On a long history, those searches may run out of budget. Then try the operation at which the engine got stuck, and
-  // accept it below only if it is part of a core.
+  // On a long history, the searches of `firstContradiction` may run out of budget. Then the operation at which the
+  // engine got stuck is tried instead, and is accepted below only if it is part of a core.
   const last =
     first?.operation ?? focus.operations.find(({ position, required }) => required && position === known.stuck);
   if (last === undefined) return null;
@@ -172,8 +176,8 @@ function violationOf(
 
 /**
  * Builds the fingerprint `class/checker/shape`, which is equal for repeats of one bug. `culprit` is the function of the
- * blamed operation. It is mostly left out, because it is chance which operation first notices a lost write. A stale
- * read keeps it, because a stale get and a stale cas point to different bugs.
+ * blamed operation. The fingerprint mostly leaves that function out, because it is chance which operation first notices
+ * a lost write. That of a stale read includes it, because a stale get and a stale cas point to different bugs.
  */
 function fingerprintOf(name: ViolationClass, culprit: string): string {
   if (name === "stale read") return `${name}/linearizability/${culprit}`;

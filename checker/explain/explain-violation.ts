@@ -22,8 +22,8 @@ import { describeViolation, legendOf, undescribed } from "./describe-violation.j
 import { partialLinearizations, type ViolatedKey } from "./partials.js";
 
 /**
- * Finds the weaker consistency models that a key still satisfies. The caller supplies this function, because its
- * implementation, in `checker/consistency/`, describes violations with the code of this folder.
+ * Finds the consistency models below linearizability that a key still satisfies. The caller supplies this function,
+ * because its implementation in `checker/consistency/` imports this folder, which therefore must not import it.
  */
 export type WeakerModelsJudge = (
   model: AnyModel,
@@ -126,9 +126,9 @@ function staleness(violation: Violation, culprit: number, { operations, normal }
 }
 
 /**
- * How long at least the value that the read `culprit` returned had been gone when that read began, in the history's
- * unit of time. Null if nothing is certain. Take the operations that wrote or saw another value, and were called after
- * all writes of this value had ended. The value was gone when the first of them returned.
+ * For how long, at least, the value that the read `culprit` returned had already been gone when that read began, in the
+ * history's unit of time. Null if nothing is certain. Take the operations that wrote or saw another value, and were
+ * called after all writes of the read's value had ended. The value was gone when the first of them returned.
  */
 export function stalenessOf(culprit: RegisterOperation, operations: readonly RegisterOperation[]): number | null {
   if (culprit.kind !== "read") return null;

@@ -24,7 +24,7 @@ export function formatExplanation(violation: Violation): string {
   };
 
   const stalenessMs = Number((explanation.stalenessMs ?? 0).toFixed(3));
-  // If times are only line numbers, the staleness rounds to 0.
+  // If a history has line numbers in place of times, the staleness rounds to 0, and the sentence is left out.
   if (stalenessMs > 0) lines.push(`The value had been gone for at least ${stalenessMs} ms when the read began.`);
 
   const minimalNote = certificate?.minimal === true ? "; without any one of them the rest is consistent" : "";

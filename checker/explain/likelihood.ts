@@ -58,7 +58,7 @@ const anotherValue: SeenLater = { shows: "another value", by: null };
 /** An attempt of a request is assumed to reach the system at most this long after the operation has returned. */
 const lateAttemptNs = 1_000_000_000;
 /**
- * Near a change of leader, a lost write is the likelier cause. A write still counts as repeated there if it began at
+ * Near a change of leader, a lost write is the likelier cause. There, a write counts as repeated only if it began at
  * most this long before the operation that saw its value again.
  */
 const shortlyBeforeNs = 800_000_000;
@@ -69,7 +69,8 @@ const changeAfterNs = 500_000_000;
 /**
  * Finds the write that probably took effect a second time, and so restored the old `value` that `observer` saw. Returns
  * null if it is more likely that the newer write was lost. Only a write that is indeterminate, or was sent several
- * times, can repeat. It can do so at any time, whereas writes typically get lost when the leader changes.
+ * times, can repeat. A repetition can happen at any time, whereas writes typically get lost when the leader changes. So
+ * a repetition is assumed, unless the leader changed near `observer` and the write had begun long before.
  */
 export function repeatedWrite(observer: RegisterOperation, value: number, evidence: Evidence): Operation | null {
   const { facts, operations, leaderChangesNs, attemptsOf } = evidence;

@@ -1,7 +1,7 @@
 // A system may show Minos its "decided log": the commands that its consensus protocol has committed, in order.
 // This file uses that log to find the cause of a violation on one key:
 // - An acknowledged write that is missing from the log was lost.
-// - If the answers fit only when a repeated request applies again, then it did.
+// - If the answers fit only when a request that is logged twice also takes effect twice, then it took effect twice.
 // - If the log explains the answer of every put and cas, the reads are at fault.
 //
 // A missing write is a violation by itself. Otherwise the log only classifies a violation that the
@@ -104,8 +104,8 @@ export function missingWrites(
  * the log certainly contains. A write that was acknowledged later may be missing without being lost, because the only
  * leader that knew of its commit may have died.
  *
- * Equal requests cannot be told apart. But if the log has n of them, then one of those was called no earlier than the
- * n-th such request of the history.
+ * Equal requests cannot be told apart. But if the log has n equal requests, then the latest of them was called no
+ * earlier than the n-th such request of the history, so the time of that call is used.
  */
 export function completeUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
   const sent = groupBy(operations, requestOf);

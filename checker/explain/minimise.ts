@@ -19,7 +19,10 @@ export interface Core {
   readonly minimal: boolean;
 }
 
-/** A self-contained core up to this size is preferred, if it is nearly as small as the smallest. */
+/**
+ * A self-contained core is preferred to the smallest core if it has at most this many operations, and at most two more
+ * than the smallest.
+ */
 const readableSize = 8;
 const configurationsPerTest = 60_000;
 

@@ -1,8 +1,9 @@
 // Builds partial linearizations, which show how far a violated history can be explained.
 //
-// Each of them omits one operation of the core, orders all others up to the time of the violation, and says why the
-// omitted one fits nowhere. The first omits the culprit, the operation whose answer is blamed. For a register, the
-// later ones reuse the beginning of that first order and search only its tail, which saves time in a long history.
+// The "core" of a violation is the few operations that contradict each other. Each partial linearization omits one
+// operation of the core, orders all others up to the time of the violation, and says why the omitted one fits nowhere.
+// The first omits the culprit, the operation whose answer is blamed. For a register, the later ones reuse the beginning
+// of that first order and search only its tail, which saves time in a long history.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -14,7 +15,7 @@ import { subject } from "./describe-claims.js";
 export interface ViolatedKey {
   readonly model: AnyModel;
   readonly initial: JsonValue;
-  /** All operations on the key, as they were judged. */
+  /** All operations on the key, as they were judged, which may be after a translation into register operations. */
   readonly operations: readonly Operation[];
   /** The same operations as the clients sent them. */
   readonly asked: readonly Operation[];

@@ -20,8 +20,8 @@ export interface Inconsistency {
 }
 
 /**
- * The history as it was at a given time. A write that had not returned by then becomes indeterminate, and such a read
- * is dropped. So is a cas that was refused later, because it cannot have written.
+ * The history as it was at a given time. A write that had not returned by then becomes indeterminate. A read that had
+ * not returned is dropped, and so is a cas that was refused later, because it cannot have written.
  */
 function knownAt(operations: readonly RegisterOperation[], time: number): RegisterOperation[] {
   const known: RegisterOperation[] = [];
@@ -96,8 +96,9 @@ export function firstContradiction(
   known: Inconsistency,
   newBudget: () => Budget,
 ): { readonly operation: RegisterOperation; readonly inconsistency: Inconsistency } | null {
-  // If the engine names a conflict, the history is inconsistent once the last of its operations has returned. If it is
-  // consistent just before that, this return is the one sought. Otherwise go on with the earlier inconsistency.
+  // If the engine names a conflict, the history is inconsistent once the last operation of the conflict has returned.
+  // If the history is consistent just before that return, it is the one sought. Otherwise the loop goes on with the
+  // inconsistency of that earlier history.
   let inconsistency = known;
   while (inconsistency.conflict.length > 0) {
     const stuck = normal.operations.find(({ position }) => position === inconsistency.stuck);

@@ -23,7 +23,10 @@ export interface Effect {
   readonly shownBy: RegisterOperation;
 }
 
-/** The register's value just after an operation: the one that it wrote or read. Null for the kind `not`. */
+/**
+ * The register's value just after an operation: the one that it wrote or read. Null for the kind `not`, a refused cas
+ * that does not report what it found.
+ */
 export const valueAfter = (operation: RegisterOperation): number | null =>
   isWrite(operation) ? operation.value : observedValue(operation);
 
@@ -102,7 +105,7 @@ export class RegisterFacts {
 
     let effect: Effect | null = operation.required ? { byNs: operation.return, shownBy: operation } : null;
     if (depth > maxChainDepth) return effect;
-    // This provisional result ends the recursion in a cycle.
+    // Operations may have seen each other's values in a cycle. This provisional result then ends the recursion.
     this.#effects.set(operation, effect);
 
     const { writers, observers } = this.#usesOf(operation.value);

@@ -23,7 +23,7 @@ interface Part {
   size: number;
   /** The indices of the operations after the cut, which the next check judges. */
   rest: number[];
-  /** The indeterminate operations that took effect before the cut. */
+  /** The indeterminate operations that the linearization has placed before the cut. */
   spent: number[];
   /** The model's state at the cut. Null before the first cut. */
   cut: { readonly state: unknown } | null;
@@ -32,18 +32,20 @@ interface Part {
    */
   stuck: { readonly reason: UnknownReason; readonly untilSize: number } | null;
   /**
-   * A long set or queue gets no cut, so each check of it is slow. It is judged again only when it reaches this `size`.
+   * A set or a queue gets no cut, so each check of a long one is slow. Such a part is therefore not judged again until
+   * its `size` has reached this number.
    */
   restsUntilSize: number;
   /** Whether the last check saw an open operation. */
   hasOpen: boolean;
 }
 
-/** A search gets this many configurations, and some more for each operation. */
+/** A search may visit `minConfigurations` configurations, plus `configurationsPerOperation` for each operation. */
 const minConfigurations = 10_000;
 const configurationsPerOperation = 20;
 /**
- * A search gets the caller's time limit, and as much again for every so many operations, up to `maxTimeFactor` times.
+ * The time limit of a search is the caller's limit times a factor. The factor is 1, plus 1 for every
+ * `operationsPerTimeLimit` operations, and at most `maxTimeFactor`.
  */
 const operationsPerTimeLimit = 2_000;
 const maxTimeFactor = 12;
@@ -61,8 +63,8 @@ export class GrowingHistory {
   #taken = 0;
 
   /**
-   * The last `margin` operations of a linearization are never cut off, because later reads may still decide their
-   * order.
+   * `initial` is the initial value of every key. The last `margin` operations of a linearization are never cut off,
+   * because later reads may still decide their order.
    */
   constructor(
     private readonly model: AnyModel,
@@ -72,7 +74,7 @@ export class GrowingHistory {
 
   /**
    * Judges all operations so far, which must be in order of call. Since the last check, open operations may have ended
-   * and new ones may have come. `limits` gives the time and memory for one short search.
+   * and new ones may have come. `limits` gives the time and memory for the search of one short key.
    * A violation only names its key, because the check of the finished history explains and verifies it.
    */
   check(operations: Sequence<Operation>, limits: BudgetLimits = {}): CheckerResult {
@@ -135,7 +137,8 @@ export class GrowingHistory {
     const translated = this.model.asRegister?.(operations) ?? null;
     const judged = translated === null ? this.model : casRegister;
     const model = cut === null ? judged : startingAt(judged, cut.state);
-    // The engines of registers and strings start from a value, which is also their model's state.
+    // The engines of registers and strings ignore the model's `initial` and start from the value that they are given.
+    // For these models the state is just that value, so the state at the cut is passed as the initial value.
     const initial = cut === null ? this.initial : (cut.state as JsonValue);
 
     const timeFactor = Math.min(maxTimeFactor, 1 + operations.length / operationsPerTimeLimit);
@@ -146,7 +149,8 @@ export class GrowingHistory {
 
   /** Moves the cut along the linearization `order`, as far as open operations and the margin allow. */
   #moveCut<State>(part: Part, model: Model<State>, operations: readonly Operation[], order: readonly number[]): void {
-    // An open operation may still return any state since its call, so the cut must stay before the first such call.
+    // An open read may still answer with any value that the key has had since its call. So only operations that ended
+    // before the first open operation was called may be cut off.
     const untilNs = operations.find(isOpen)?.callNs ?? Infinity;
     const ordered = pick(operations, order);
     const firstLate = ordered.findIndex(({ callNs, returnNs }) => (returnNs ?? callNs) >= untilNs);

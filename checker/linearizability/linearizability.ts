@@ -110,7 +110,7 @@ export function* judgeKeyByKey(
   return unknownUnlessObserved(whole, operations, model, options.initial, keys);
 }
 
-/** The result of several keys. */
+/** Combines the results of several keys into one. */
 export function joined(results: readonly LinearizabilityResult[]): LinearizabilityResult {
   return {
     checker: "linearizability",
@@ -166,8 +166,9 @@ export const malformedResult = ({ message }: Error) => unknownResult({ code: "ma
 const maxUnpackedOperations = 30_000;
 
 /**
- * Judges one key, and has the answer verified. Without `explain`, a violation gets only a short time for its
- * explanation. `prepared` holds the key's columns if one-key.ts has already built them.
+ * Judges one key, and has the answer verified. `packed` holds the key's operations as the history stores them, which
+ * may be in columns and not as objects. Without `explain`, a violation gets only a short time for its explanation.
+ * `prepared` holds the register engines' form of the key, if one-key.ts has already built it.
  */
 function judgeKey(
   packed: KeySequence,
@@ -177,8 +178,8 @@ function judgeKey(
   explain: boolean,
   prepared: OneKey | null = null,
 ): LinearizabilityResult {
-  // Engines read each operation several times, which is fastest from objects. But those take much memory, and the
-  // engines of registers and collections can do without them.
+  // Engines read each operation several times, which is fastest from objects. But objects take much memory, so a long
+  // key stays packed if its engine can read it that way, as those of registers, sets, counters and queues can.
   const staysPacked =
     (originalModel.register || originalModel.collection !== undefined) &&
     packed.operations.length > maxUnpackedOperations;
@@ -219,7 +220,10 @@ function judgeKey(
   }
 }
 
-/** Translates positions in the list `operations` into the `Operation.index` of the operations there. */
+/**
+ * Translates positions in the list `operations` into the `Operation.index` of the operations there. `prepared`, if it
+ * is not null, already knows the index at each position.
+ */
 export function indicesOf(
   positions: readonly number[] | Int32Array,
   operations: Sequence<Operation>,
@@ -239,8 +243,9 @@ export function indicesOf(
 }
 
 /**
- * Tries to explain a key as a register, which gives a more precise class. The translation drops some information, so
- * this returns null if the translated key is linearizable.
+ * Tries to explain a key of another model as a register, which gives a more precise class of violation. The translation
+ * is "loose": it drops the parts of answers that a register cannot express. Returns null if the translated key is
+ * therefore linearizable, if the model has no translation, or if the time runs out.
  */
 function explainLoosely(
   { key, operations: originals }: KeySequence,
@@ -312,7 +317,10 @@ function specificationOf<State>(model: Model<State>, initial: JsonValue) {
   };
 }
 
-/** Explains a violation and verifies its core. `original` holds the operations before a translation. */
+/**
+ * Explains a violation and verifies its core. `found` is the engine's answer. If the operations were translated into
+ * those of a register, `original` holds them as they were before, and otherwise it is null.
+ */
 function explainKey(
   { key, operations }: KeySequence,
   original: readonly Operation[] | null,

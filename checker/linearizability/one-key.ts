@@ -9,14 +9,18 @@ import { bytesPerOperation, ColumnFiller } from "../engines/register/columns.js"
 import { withScratch, type Scratch } from "../common/scratch.js";
 
 export interface OneKey extends Prepared {
-  /** The `Operation.index` at each position. Null if the two are always equal, as in recorded histories. */
+  /**
+   * For each position in the list of operations, the `Operation.index` of the operation there. Null if each index
+   * equals its position, as in recorded histories.
+   */
   readonly indices: Float64Array | null;
 }
 
 /**
- * Calls `judge` with the columns of a register's history that has only one key. They are in scratch memory, so `judge`
- * must not keep them. Returns null if the history has another model or several keys, is not in order of call, or is
- * malformed. The caller then takes the ordinary path, which also reports what is malformed.
+ * Calls `judge` with the columns of a register's history that has only one key, and returns its result. The columns are
+ * in scratch memory, which is reused afterwards, so `judge` must not keep them. Returns null if the history has another
+ * model or several keys, is not in order of call, or is malformed. The caller then takes the ordinary path, which also
+ * reports what is malformed.
  */
 export function withOneKey<Result>(
   operations: Sequence<Operation>,

@@ -50,7 +50,10 @@ export interface ModelDefinition<State, Functions extends FunctionTable<Function
   equal?(left: State, right: State): boolean;
   /** A hash for `equal`. Without it, every state is compared with every other. */
   hash?(state: State): number | string;
-  /** Returns what is wrong with an operation's shape, or null. Files may violate your types. */
+  /**
+   * Returns what is wrong with an operation's shape, or null. An operation from a history file may not have the types
+   * that you declared.
+   */
   validate?(operation: Operation): string | null;
   /**
    * Whether an operation cannot change any state. Default: false, which is always safe.
@@ -113,7 +116,8 @@ export function defineModel<State, Functions extends FunctionTable<Functions> = 
   const partitioned = partition && { partition: (operation: Operation) => partition(typed<Functions>(operation)) };
   return {
     ...anyModel(modelOf(definition), partitioned),
-    // Each search gets its own table of states, which is freed with it.
+    // `equal` and `hash` need a table of all states seen so far. So each search builds the model anew, and the table is
+    // freed when the search ends.
     open: (use) => (definition.nondeterministic === true ? use(powersetOf(definition)) : use(modelOf(definition))),
     definition,
   };
@@ -170,8 +174,9 @@ function powersetOf<State, Functions extends FunctionTable<Functions>>(
         .map((state) => JSON.stringify(identify(state)))
         .sort()
         .join(" "),
-    // The search takes a read as soon as it is legal. But a read with an answer narrows the set of possible states, so
-    // its place in the order matters. Only an indeterminate read is therefore declared as one.
+    // The search linearizes a read as soon as it is legal, and tries no other place for it. Here that would be wrong
+    // for a read with an answer: it narrows the set of possible states, so its place in the order matters. Only an
+    // indeterminate read is therefore declared as a read.
     isRead: (operation) => operation.outcome === "info" && (definition.isRead?.(typed<Functions>(operation)) ?? false),
     describe: (states) => states.map((state) => describe(definition, state)).join(" or "),
   };

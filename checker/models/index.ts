@@ -10,7 +10,7 @@ import { queue, unorderedQueue } from "./queue.js";
 import { casRegister, register } from "./register.js";
 import { set } from "./set.js";
 
-/** What a model accepts, so that a history can be checked against it before it is judged. */
+/** The initial values and functions that a model accepts. A history can be compared with them before it is judged. */
 interface Declaration {
   /** The values with which the model can begin. */
   readonly initial: InitialValues;

@@ -1,6 +1,7 @@
 // A key-value store with get, put, cas and delete on independent keys. An absent value is null.
 //
-// To a register a delete is a put of null, so almost every key is judged by the register engines:
+// To a register a delete is a put of null, so almost every key is judged by the register engines. This table shows, for
+// each answer of a delete (after the arrow), the equivalent operation on a register:
 //   delete → null                      put null
 //   delete → {previous}                put null → {previous}
 //   delete → {status: "not-found"}     get → null: nothing was there, nothing changed
@@ -54,8 +55,8 @@ const model: Model<JsonValue> = {
 
 /**
  * Translates the operations into those of a register, by the table above. Returns null if one has no equivalent.
- * With `loosely`, such a delete loses the part of its answer that has no equivalent. The result may then be
- * linearizable although the original is not, so it serves only to explain a violation.
+ * With `loosely`, a delete without an equivalent is translated too, and loses a part of its answer. The result may then
+ * be linearizable although the original is not, so it serves only to explain a violation.
  */
 function asRegister(operations: readonly Operation[], loosely = false): readonly Operation[] | null {
   const translated: Operation[] = [];

@@ -3,7 +3,8 @@
 // have taken any of them.
 //
 // A "drain" is one request that empties the queue. The history has it as several dequeues with the input
-// `{drain, place}`, and they must take effect in the order of their places.
+// `{drain, place}`, where `drain` identifies the request and `place` numbers its dequeues. They must take effect in the
+// order of their places.
 import { drainPlaceOf, refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { defineModel } from "./define-model.js";
 import { anyModel, type AnyModel } from "../common/model.js";

@@ -49,7 +49,7 @@ function typicalRead(reads: Sequence<Operation>, transferNs: number): Operation 
 
 /**
  * Finds out how a bank began: from the input of `first` if that is a `balances`, else from the initial value, else from
- * the balances that `first` returned. `first` is the result of `typicalRead`.
+ * the balances that `first` returned. `first` is the first read with the most frequent total (`typicalRead`).
  */
 function openingOf(first: Operation, initial: JsonValue): Opening {
   const { function: name, input, output } = first;
@@ -124,7 +124,10 @@ function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded
   return { violations, reads: reads.length, wrong, total: opening.total, isGuessed, isObserved };
 }
 
-/** Whether some read could have revealed a broken transfer, which a valid result needs. `first` is the typical read. */
+/**
+ * Whether some read could have revealed a broken transfer. Without such a read the result must not be "valid". `first`
+ * is the result of `typicalRead`, and `transferNs` is the call of the first transfer that did not fail.
+ */
 function showsTransfer(
   operations: Sequence<Operation>,
   reads: Sequence<Operation>,
@@ -147,13 +150,13 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const reads = count("reads");
   const wrong = count("wrong");
 
-  const guess = banks.find(({ isGuessed }) => isGuessed)?.total;
+  const guessedTotal = banks.find(({ isGuessed }) => isGuessed)?.total;
   const unobserved = keys.length - banks.filter((bank) => bank.isObserved).length;
   const isObserved = unobserved < keys.length;
   const warning = `in ${unobserved} of ${keys.length} banks no read shows a transfer, so a mistake there cannot show`;
   const unknown = unknownUnless(isObserved, "no read shows balances after a successful transfer that moves money");
-  const guessed = `each read adds up to ${guess}; if the bank began with that, say --initial ${guess}`;
-  if (guess !== undefined) unknown.push({ code: "not-applicable", message: guessed });
+  const guessText = `each read adds up to ${guessedTotal}; if the bank began with that, say --initial ${guessedTotal}`;
+  if (guessedTotal !== undefined) unknown.push({ code: "not-applicable", message: guessText });
 
   const violations = banks.flatMap((bank) => [...bank.violations.values()]);
   const andNoDebt = mayOverdraw ? "" : " and no negative balance";

@@ -1,7 +1,7 @@
 // Judges the sets and counters that a system offers as data types of its own ("native"), as opposed to those that a
-// workload builds from registers. One client may offer both of them and registers too, so their functions carry the
-// name of their model: `set-add`, `counter-get`. This file strips that prefix, and hands the history to the ordinary
-// checkers.
+// workload builds from registers. One client may offer sets, counters and registers at once, so the functions of sets
+// and counters carry the name of their model: `set-add`, `counter-get`. This file strips that prefix, and hands the
+// history to the ordinary checkers.
 import { History, emptyValueOf, type JsonValue } from "../../history/index.js";
 import { linearizable } from "../built-in.js";
 import { checkSet } from "../checkers/set.js";
@@ -24,8 +24,8 @@ function nativeModel(
     return { ...named, function: "get", output: named.output ?? emptyValueOf(model) };
   };
 
-  // The run's initial value and its replicated logs describe its registers, and not these objects, so they are left
-  // out.
+  // The run's initial value and the replicated logs of its nodes describe the system's registers, and not its sets or
+  // counters. So both are replaced by null.
   const check: Checker["check"] = (run) => {
     const { operations } = sequencesOf(run);
     if (!(operations instanceof History))

@@ -22,8 +22,8 @@ export const clientOf = ({ process, node }: Operation): string =>
   `process ${process}${node === null ? "" : ` (${node})`}`;
 
 /**
- * Builds a sentence that names moments. `write` gets a function `at`, which formats an operation's return (or its call)
- * as `at 1.203 s`, or as `on line 7` if the history has no times.
+ * Builds a sentence that names moments. `write` returns the sentence. It gets a function `at`, which formats an
+ * operation's return (or its call) as `at 1.203 s`, or as `on line 7` if `clock` says that the history has no times.
  */
 export const describeWith = (
   clock: Clock | undefined,

@@ -22,7 +22,8 @@ import { endNs, maxShown, unknownUnless, clientOf, describeWith } from "./common
 const name = "lease";
 
 /**
- * A lease certainly lasts this share of its time to live, because a server's clock may run faster than that of Minos.
+ * The checker relies on a lease only for this share of its time to live. The share is below 1 because a server's clock
+ * may run faster than that of Minos.
  */
 const certainShareOfTtl = 0.9;
 
@@ -41,17 +42,17 @@ const ttlMsOf = ({ input }: Operation): number => numberIn(input, "ttl_ms") ?? 0
 
 /**
  * Finds the uses for which a greater token was answered before their `untilNs`. Returns each as a pair with that use of
- * the greater token. Only uses for which `counts` is true can be the greater one.
+ * the greater token. Only uses for which `canBeGreater` is true can be the greater one.
  */
-function afterGreaterToken(uses: readonly TokenUse[], counts: (greater: TokenUse) => boolean = () => true) {
+function afterGreaterToken(uses: readonly TokenUse[], canBeGreater: (greater: TokenUse) => boolean = () => true) {
   const pairs: (readonly [greater: TokenUse, smaller: TokenUse])[] = [];
-  const falling = uses.toSorted((one, other) => other.token - one.token);
+  const byFallingToken = uses.toSorted((one, other) => other.token - one.token);
   let earliestGreater: TokenUse | null = null;
-  for (const same of groupBy(falling, ({ token }) => token).values()) {
-    for (const use of same)
+  for (const usesOfToken of groupBy(byFallingToken, ({ token }) => token).values()) {
+    for (const use of usesOfToken)
       if (earliestGreater !== null && endNs(earliestGreater.operation) < use.untilNs)
         pairs.push([earliestGreater, use]);
-    for (const use of same.filter(counts))
+    for (const use of usesOfToken.filter(canBeGreater))
       if (earliestGreater === null || endNs(use.operation) < endNs(earliestGreater.operation)) earliestGreater = use;
   }
   return pairs.reverse();
@@ -60,6 +61,7 @@ function afterGreaterToken(uses: readonly TokenUse[], counts: (greater: TokenUse
 /** Finds the grants whose leases certainly overlap that of an earlier grant, and returns each with that earlier one. */
 function overlapping(grants: readonly TokenUse[]) {
   const pairs: (readonly [earlier: TokenUse, later: TokenUse])[] = [];
+  // Of the grants so far, the one whose lease certainly lasts until the latest time.
   let longest: TokenUse | undefined;
   for (const grant of grants.toSorted((one, other) => endNs(one.operation) - endNs(other.operation))) {
     if (longest !== undefined && leasesOverlap([longest, grant])) pairs.push([longest, grant]);
@@ -117,12 +119,12 @@ function endedEarly(operations: Sequence<Operation>, renewals: readonly TokenUse
   const endsLease = (token: number, { function: called, input, output }: Operation): boolean =>
     called === "lease-renew" ? output === false && numberIn(input, "token") === token : Number(output ?? token) > token;
   // The grants, which answer a token, and the refused renewals, which answer false.
-  const changes = toArray(successfulOperations(operations, "lease-acquire", "lease-renew"))
+  const grantsAndRefusals = toArray(successfulOperations(operations, "lease-acquire", "lease-renew"))
     .filter(({ output }) => output !== null && output !== true)
     .sort((one, other) => endNs(one) - endNs(other));
 
   return [...groupBy(renewals, ({ token }) => token)].flatMap(([token, ofToken]) => {
-    const end = changes.find((change) => endsLease(token, change));
+    const end = grantsAndRefusals.find((change) => endsLease(token, change));
     const renewal = end === undefined ? undefined : ofToken.findLast(({ untilNs }) => endNs(end) < untilNs)?.operation;
     if (end === undefined || renewal === undefined) return [];
 
@@ -147,7 +149,7 @@ interface Leases {
   readonly renewals: readonly TokenUse[];
   /** How many acquires did not get the lock. */
   readonly refused: number;
-  /** How many grants were followed by the next one before any release of their token had begun. */
+  /** How many leases expired: the grant of the next token was answered before any release of theirs had begun. */
   readonly expired: number;
 }
 
@@ -156,7 +158,8 @@ const neighboursIn = (grants: readonly TokenUse[]) =>
   grants.slice(1).map((next, index) => [grants[index] ?? next, next] as const);
 
 /**
- * Works out how long each lease certainly lasted. From `steadyUntilNs` on, a clock may be wrong, so none is certain.
+ * Works out how long each lease certainly lasted. From `steadyUntilNs` on, a clock may be wrong, so no lease is certain
+ * to last beyond that time.
  */
 function leasesOf(operations: Sequence<Operation>, steadyUntilNs: number): Leases {
   const released = selectOperations(operations, (called, outcome) => called === "lease-release" && outcome !== "fail");
@@ -181,8 +184,8 @@ function leasesOf(operations: Sequence<Operation>, steadyUntilNs: number): Lease
   const renewals = toArray(successfulOperations(operations, "lease-renew"))
     .filter(({ output }) => output === true)
     .map((operation) => leaseOf(operation, numberIn(operation.input, "token") ?? 0))
-    // After a clock fault, a lease may seem to end and then be renewed. Such a renewal promises nothing, and is left
-    // out.
+    // A renewal that began after a clock fault is not certain to last for any time: the lease may seem to have ended
+    // and still be renewed. Such a renewal promises nothing, and is left out.
     .filter(({ operation, untilNs }) => untilNs > operation.callNs);
 
   const expired = neighboursIn(grants).filter(([grant, next]) => endNs(next.operation) < releasedNs(grant)).length;
@@ -202,7 +205,10 @@ function judgeGrants(grants: readonly TokenUse[], clock?: Clock): Violation[] {
   return shown.map((pair) => grantViolation(pair, clock));
 }
 
-/** Judges the writes that began after a greater token had been accepted. `fenced` counts those that were refused. */
+/**
+ * Judges the writes that began after a write with a greater token had been accepted. All of them must be refused, and
+ * `fenced` in the result counts those that were.
+ */
 function judgeFencing(operations: Sequence<Operation>, clock?: Clock) {
   const writes = toArray(successfulOperations(operations, "fenced-write")).map((operation): TokenUse => ({
     operation,
@@ -238,12 +244,15 @@ const assumedSteady =
 /** Matches the name of a fault of Jepsen that is known to leave the clocks alone, unless it also says "clock". */
 const faultWithoutClock = /partition|kill|pause|resume|crash/;
 
-/** No request over a network is answered faster, so a shorter duration shows that the times are not in nanoseconds. */
+/**
+ * No request over a network is answered faster than this. So a shorter duration in a history shows that its times are
+ * not in nanoseconds.
+ */
 const minLatencyNs = 20_000;
 
 /**
- * When clocks may first have been wrong, and what the user can do about it. Null if they never were.
- * `isForeign` says that the history was not recorded by Minos.
+ * Returns the time from which clocks may have been wrong, with advice on what the user can do about it. Returns null if
+ * they never were. `isForeign` says that the history was not recorded by Minos.
  */
 function firstClockFault(run: Recorded, isForeign: boolean) {
   const { faults, clock = "times" } = run;
@@ -252,17 +261,17 @@ function firstClockFault(run: Recorded, isForeign: boolean) {
   if (clock !== "times" || (isForeign && some(operations, isImpossiblyFast)))
     return { fromNs: -Infinity, advice: "the length of a lease needs a :time in nanoseconds on each event" };
 
-  const movedNs = faults
+  const clockFaultsNs = faults
     .filter(({ kind, isTolerated = false }) => kind.includes("clock") && !isTolerated)
     .map(({ requested }) => requested ?? -Infinity);
-  if (movedNs.length > 0)
+  if (clockFaultsNs.length > 0)
     return {
-      fromNs: Math.min(...movedNs),
+      fromNs: Math.min(...clockFaultsNs),
       advice: "the history must show a refused client before the first clock fault, or the system must tolerate it",
     };
 
-  // Jepsen calls many faults just `start`. So every fault counts as a clock fault, unless its name shows that it is
-  // none.
+  // A Jepsen history names many faults just `start`, which does not tell what they did. So every fault counts as a
+  // clock fault, unless its name shows that it leaves the clocks alone.
   for (const event of isForeign ? others : []) {
     if (event.type !== "runner" || event.what !== "nemesis") continue;
     const fault = event.detail.function;
@@ -274,11 +283,13 @@ function firstClockFault(run: Recorded, isForeign: boolean) {
 
 function check(run: Recorded): CheckerResult {
   const { operations, others } = sequencesOf(run);
+  // A history that Minos has recorded begins with a header event. `others` are the events that belong to no operation.
   const isForeign = run.mode === "history" && others[0]?.type !== "header";
   const clockFault = firstClockFault(run, isForeign);
   const steadyUntilNs = clockFault?.fromNs ?? Infinity;
   const locks = keysIn(operations).map((key) => judgeLock(key.operations, steadyUntilNs, run.clock));
 
+  // Whether a client was refused a lock while the clocks were still right.
   const isContested = some(
     successfulOperations(operations, "lease-acquire"),
     (attempt) => attempt.output === null && endNs(attempt) < steadyUntilNs,

@@ -21,7 +21,8 @@ import { endNs, maxShown, unknownUnless } from "./common.js";
 const name = "set-full";
 
 /**
- * Jepsen orders events by their places in the history, so no two are simultaneous. Using those as times does the same.
+ * Replaces an operation's times with the indices of its events in the history. Jepsen orders events that way, so that
+ * no two are simultaneous, and this checker should give the same results.
  */
 const withEventIndicesAsTimes = (operation: Operation): Operation => ({
   ...operation,
@@ -31,7 +32,10 @@ const withEventIndicesAsTimes = (operation: Operation): Operation => ({
 
 /** What became of one element. */
 interface Fate {
-  /** Whether no read shows the element, but that proves nothing, because the last read got no answer. */
+  /**
+   * Whether no read shows the element, although it is not proved lost. The key's last read got no answer, and the reads
+   * before it are allowed to be stale.
+   */
   readonly mayBeLate: boolean;
   /** The finding that the element is lost or was read stale, if it is. */
   readonly mistake: Found | null;
@@ -63,10 +67,10 @@ function check(run: Recorded): CheckerResult {
     // If the last read got no answer, an element that no read has shown may only be late, and not lost.
     const isCutShort = findLast(ofKey, (operation) => operation.function === "get")?.outcome !== "ok";
     const lost: Found[] = [];
-    let unshown: Element | undefined;
+    let unshownInitial: Element | undefined;
     const found = trackElements(retimed, run.initial, (element, reads) => {
       // Remember the first element of the initial value that no read shows, because `missed` cannot report it.
-      if (isUnshown(element)) unshown ??= element;
+      if (isUnshown(element)) unshownInitial ??= element;
       const add = element.begun ?? element.denied;
       if (add === null && !element.isInitial) return;
 
@@ -94,12 +98,12 @@ function check(run: Recorded): CheckerResult {
     }));
     violations.push(
       ...violationsOf(name, withTimes, ofKey),
-      ...(isCutShort ? [] : lostFromStart(name, unshown, ofKey)),
+      ...(isCutShort ? [] : lostFromStart(name, unshownInitial, ofKey)),
     );
   }
 
   /** A warning about mistakes that this checker only counts. */
-  const allowed = (count: number, description: string): string[] =>
+  const warningAbout = (count: number, description: string): string[] =>
     count === 0 ? [] : [`elements that ${description}: ${count}; set-full allows that, and --model set does not`];
   const unknown = unknownUnless(
     addedAndStable + violations.length > 0,
@@ -111,8 +115,8 @@ function check(run: Recorded): CheckerResult {
     ...resultOf(name, violations, counts, unknown),
     message: `Elements: ${counts.stable} stable, ${counts.stale} of them after a stale read; ${counts.lost} lost; ${counts.never_read} never read.`,
     warnings: [
-      ...allowed(counts.stale, "a stale read lacks"),
-      ...allowed(counts.phantom, "a read shows though no add can have happened"),
+      ...warningAbout(counts.stale, "a stale read lacks"),
+      ...warningAbout(counts.phantom, "a read shows though no add can have happened"),
     ],
   };
 }

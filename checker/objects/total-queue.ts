@@ -39,6 +39,7 @@ function* messagesIn(operations: Sequence<Operation>): Generator<Message> {
 
   for (const [number, value] of mentions.values.entries()) {
     const ofMessage = value === null ? [] : mentions.mentionsOf(number).map((position) => itemAt(operations, position));
+    /** The message's operations with this function and the outcome `ok`. */
     const ok = (called: string) =>
       ofMessage.filter((operation) => operation.outcome === "ok" && operation.function === called);
     yield { attempts: ofMessage.filter(isEnqueue).length, acknowledged: ok("enqueue"), taken: ok("dequeue") };

@@ -13,6 +13,7 @@ import { maxShown, unknownUnless, describeWith } from "./common.js";
 const name = "unique-ids";
 
 function check(run: Recorded): CheckerResult {
+  // For each key that gave an id, its successful `generate` operations. The keys are sorted by their first such one.
   const keys = keysIn(sequencesOf(run).operations)
     .map(({ operations }) => successfulOperations(operations, "generate"))
     .filter(({ length }) => length > 0)

@@ -13,8 +13,8 @@ import { probedRoles, type Role } from "./probe.js";
 
 /**
  * Turns a valid result into unknown, unless an answer could have contradicted the model. If the result stays valid, it
- * gets a warning that names the keys which were written but never read afterwards. `keys` must be in the order of
- * `result.keys`.
+ * gets a warning that names the keys which were written but never read afterwards. `keys` holds the operations of each
+ * key, and must be in the order of `result.keys`.
  */
 export function unknownUnlessObserved<Judged extends CheckerResult>(
   result: Judged,
@@ -38,7 +38,7 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   // There are reads, but no operation that shows that a write took effect.
   if (isRead && !evidence.some(({ isProved }) => isProved))
     return unobserved(result, some(operations, isAcknowledgedPut) ? onlyInitial(initial) : noWriteReason);
-  // There is no read, or none after a write on a model that starts without data.
+  // There is no read at all. Or no key was read after a write, and the model starts without data that could get lost.
   if (!isRead || (unread.length === written.length && model.open((opened) => beginsEmpty(opened, initial))))
     return unobserved(result, describeMissingObservation(operations, isRead, model));
 
@@ -68,8 +68,8 @@ function provesWriteIn<State>(model: Model<State>, initial: JsonValue): (operati
   return (operation) => {
     try {
       const after = model.step(first, operation);
-      // A dequeue that finds nothing proves no write, although it changes the state if it ends a drain
-      // (models/queue.ts).
+      // A dequeue that finds nothing proves no write. It needs this exception because it may change the model's state,
+      // which also tracks the progress of a request that empties the queue (a "drain", models/queue.ts).
       const tookNothing = operation.function === "dequeue" && operation.output === null;
       return after === "illegal" || (!tookNothing && model.identify(after.state) !== initialIdentity);
     } catch {

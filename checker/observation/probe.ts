@@ -1,4 +1,4 @@
-// Finds out which operations of a user's model observe its state, because such a model need not say so.
+// Finds out which operations of a model that a user has defined observe its state. The definition need not say so.
 //
 // An operation observes if the model could have rejected its answer. So this file replays a linearization, and tries
 // each answered operation with other answers and in other states, to see whether the model ever calls it illegal.
@@ -13,9 +13,12 @@ export interface Role {
   readonly observes: boolean;
 }
 
-/** Each operation is also tried in the first states of the linearization, up to this many. */
+/** Each operation is also tried in the earliest states that the linearization passes through, up to this many. */
 const statesKept = 8;
-/** An operation is also applied this many times in a row, because a semaphore refuses only after some acquires. */
+/**
+ * Each operation is also applied this many times in a row, because a model may reject only a repetition. For example, a
+ * semaphore rejects a successful acquire only after several others.
+ */
 const repeats = 16;
 /** The number and the string from which wrong answers are built. No real answer is likely to contain them. */
 const hugeOffset = 2 ** 40;
@@ -30,7 +33,7 @@ export function* probedRoles<State>(
 ): Generator<Role> {
   const byIndex = new Map(operations.map((operation) => [operation.index, operation]));
   let state = model.initial(initial);
-  const earlier = [state];
+  const earliestStates = [state];
 
   for (const index of linearization) {
     const operation = byIndex.get(index);
@@ -45,12 +48,12 @@ export function* probedRoles<State>(
     const observes =
       operation.outcome === "ok" &&
       (answers.some((output) => isRejected(model, before, { ...operation, output }, 1)) ||
-        earlier.some((earlierState) => isRejected(model, earlierState, operation, 1)) ||
+        earliestStates.some((earlierState) => isRejected(model, earlierState, operation, 1)) ||
         isRejected(model, after.state, operation, repeats));
 
     yield { operation, writes, observes };
     state = after.state;
-    if (writes && earlier.length < statesKept) earlier.push(state);
+    if (writes && earliestStates.length < statesKept) earliestStates.push(state);
   }
 }
 
@@ -75,8 +78,8 @@ function isRejected<State>(model: Model<State>, from: State, operation: Operatio
 /** Answers that differ from this one, but mostly have its shape. */
 function otherAnswers(output: JsonValue): readonly JsonValue[] {
   if (output === null) return [unlikelyAnswer, hugeOffset];
-  const emptied = Array.isArray(output) ? [[], [...output, ...output, unlikelyAnswer]] : [];
-  return [shifted(output, hugeOffset), shifted(output, -hugeOffset), ...emptied];
+  const otherLengths = Array.isArray(output) ? [[], [...output, ...output, unlikelyAnswer]] : [];
+  return [shifted(output, hugeOffset), shifted(output, -hugeOffset), ...otherLengths];
 }
 
 /** A value of the same shape, in which every part differs. */

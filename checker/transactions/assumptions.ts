@@ -4,8 +4,8 @@
 // history must also be able to show an anomaly: if no read could have seen any write, every level would hold whatever
 // the database does. In both cases the verdict is unknown instead of valid.
 //
-// A step is one read or write of a transaction. common/facts.ts explains the columns of `Facts`, and flaws.ts the
-// flaws: anomalies that show without a cycle of dependencies.
+// A step is one read or write of a transaction. common/facts.ts explains the columns of `Facts`, and common/flaws.ts
+// the flaws: anomalies that show without a cycle of dependencies.
 import { outcomeCodes } from "../../history/index.js";
 import type { IsolationLevel } from "../common/isolation.js";
 import { canonical, show } from "../common/values.js";
@@ -105,7 +105,10 @@ function ordersTwoWriters({ history, role, committed, transactionOf }: Facts): b
   });
 }
 
-/** Finds a step that writes the initial value to a register from which some read also returns that value. */
+/**
+ * Finds a step that writes the initial value to a register, if some read of that register returns the initial value.
+ * Such a read may show either that write or no write at all.
+ */
 function writeOfInitial({ history, writeOf, role }: Facts): number | undefined {
   const { initial, key } = history;
   const isReadAsInitial = new Uint8Array(history.keyCount);

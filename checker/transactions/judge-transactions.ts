@@ -26,7 +26,7 @@ import { isolationChecker, type TransactionOptions, type TransactionResult } fro
 import { versionEngine } from "./versions/engine.js";
 import { versionsOf } from "./versions/versions.js";
 
-/** The share of the time that the first, short try of all levels may use. */
+/** The share of the time that the first round, a short try of all levels, may use. */
 const shortShare = 0.75;
 /** The work that the short try may spend on each level: a fixed amount, and some for each step of the history. */
 const shortWork = { min: 100_000, perStep: 20 };
@@ -60,9 +60,9 @@ export function* judgeLevelByLevel(
   const requestedFirst = [...new Set([requestedLevel, ...strongestFirst])];
   const levelsWithoutSearch = strongestFirst.filter((level) => !needsSearch(levelRules[level])).reverse();
 
-  // A strong level that holds decides all weaker ones, and mostly does so with little work. So each level first gets a
-  // short try. The second round decides the levels that need no search. Only then may a search use up the rest of the
-  // budget, so that it cannot leave those levels undecided.
+  // There are three rounds. A strong level that holds decides all weaker ones, and mostly does so with little work. So
+  // the first round gives each level a short try. The second round decides the levels that need no search. Only in the
+  // third may a search use up the rest of the budget, so it cannot leave the levels of the second round undecided.
   const shortBudget = budget.part({
     timeMs: shortShare * budget.leftMs,
     configurations: shortWork.min + shortWork.perStep * facts.role.length,
@@ -136,7 +136,7 @@ class Judgement {
   readonly #engines = new Map<Facts, Engine>();
   /** The budget of the latest call of `judge`. */
   #budget: Budget | undefined;
-  /** The facts for the levels that allow dirty reads. */
+  /** The facts for the levels that allow dirty reads. There, every indeterminate transaction counts as failed. */
   #dirtyFacts: Facts | undefined;
 
   constructor(
@@ -172,8 +172,9 @@ class Judgement {
   }
 
   /**
-   * If a flaw broke the requested level, no engine was asked about it, so its cycles are unknown. If read committed
-   * still holds and the keys are lists, this asks the engine anyway. That costs little, and may show further anomalies.
+   * If a flaw broke the requested level, no engine was asked about that level, so its cycles are unknown. If read
+   * committed still holds and the keys are lists, this asks the engine anyway. That costs little, and may show further
+   * anomalies.
    */
   searchBehindFlaws(budget: Budget): void {
     const holdsReadCommitted = this.levels["read-committed"] === true;

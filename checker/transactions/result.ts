@@ -9,7 +9,7 @@ export const isolationChecker = "isolation";
 export interface TransactionOptions {
   /** The level that `valid` is about. Default: strict-serializable. */
   readonly level?: IsolationLevel;
-  /** Judge only `level`. The other levels are unknown, unless its answer decides them. */
+  /** Judge only `level`. The other levels are unknown, unless their verdicts follow from what was found on the way. */
   readonly onlyLevel?: boolean;
   /**
    * Limits time and memory for the whole check, and the steps of a search for each level.

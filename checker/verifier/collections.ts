@@ -8,7 +8,10 @@ import { part, text, type Specification } from "./verifier.js";
 const keyOf = (value: JsonValue): string | number => (typeof value === "number" ? value : text(value));
 const items = (value: JsonValue): readonly JsonValue[] => (Array.isArray(value) ? (value as readonly JsonValue[]) : []);
 
-/** Wraps a function that applies an operation to its own state. The visible state is always `true`. */
+/**
+ * Builds a specification from `isLegal`, which applies an operation to a state that it keeps itself. The state that the
+ * verifier sees is always `true`. `text` stands for it in the verifier's message, after the words "in state".
+ */
 const specificationFrom = (isLegal: (operation: Operation) => boolean): Specification<true> => ({
   initial: true,
   step: (_, operation) => isLegal(operation) || undefined,
@@ -17,8 +20,9 @@ const specificationFrom = (isLegal: (operation: Operation) => boolean): Specific
 
 export function setSpecification(initial: JsonValue): Specification<true> {
   // The operations are numbered as "steps", from 2 on, and 1 stands for the initial value. Each element is stored with
-  // 0 if it is absent, or else with the last step that added or showed it. That lets a get notice an element that it
-  // lists twice. Non-negative integers are kept in an array, which is much faster than a Map.
+  // 0 if it is absent, or else with the last step that added or showed it. So if a get finds an element stored with its
+  // own step, it has listed that element twice. Non-negative integers are kept in an array, which is much faster than a
+  // Map.
   const byInteger = [] as number[];
   const byKey = new Map<string | number, number>();
   let size = 0;

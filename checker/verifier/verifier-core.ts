@@ -1,5 +1,6 @@
 // Verifies the "core" of a violation: the few operations that are claimed to contradict each other, whatever the other
-// operations did. It tries all orders of the core, and lets the others help as far as the claim's context allows.
+// operations did. It tries all orders of the core. The other operations may be inserted wherever that helps, within the
+// limits that `CoreClaim.context` sets.
 //
 // An order respects real time exactly if no operation returns before the latest call among those placed so far. So a
 // branch of the search needs only the operations that it has used, the model's state, and that latest call.
@@ -60,14 +61,14 @@ interface Move {
   readonly id: number;
   /** Whether the move can be used only once. */
   readonly isOnce: boolean;
-  /** Moves of one kind have the same effect, so each branch tries only the earliest. */
+  /** Moves of one kind have the same effect, so each branch tries only the earliest of them. */
   readonly kind: string | number;
 }
 
 /** The operations of the core, and the others as the context allows them, in order of call. */
 function movesOf(core: readonly Operation[], others: readonly Operation[], context: CoreClaim["context"]): Move[] {
-  const helpers = context === "open-ended" ? others : observableWrites(others, core);
-  const operations = [...core, ...helpers.map((operation) => asContextMove(operation, context))];
+  const usefulOthers = context === "open-ended" ? others : observableWrites(others, core);
+  const operations = [...core, ...usefulOthers.map((operation) => asContextMove(operation, context))];
 
   const moves = operations.map((move, id): Move => {
     const isOnce = id < core.length || context === "open-ended";
@@ -98,7 +99,7 @@ export function verifyCore<State>(
   const moves = movesOf(core, others, context);
 
   // For each combination of used moves and state, the least `latestCall` with which a branch has reached it. A branch
-  // with a later one allows nothing more, and is dropped.
+  // that reaches it with a later `latestCall` allows nothing more, and is dropped.
   const earliestCall = new Map<string, number>();
   const waiting: { key: string; state: State; used: readonly number[]; latestCall: number }[] = [];
   const visit = (state: State, used: readonly number[], latestCall: number) => {
@@ -117,7 +118,8 @@ export function verifyCore<State>(
 
     const isUsed = new Set(used);
     const tried = new Set<string | number>();
-    // The next move must not be later than the first return of the core that is not placed yet.
+    // The next move must not be later than the earliest return among the core's operations that are not placed yet. If
+    // there is no such return, every answer of the core is explained.
     const ends = core.map(({ returnNs }, index) => (isUsed.has(index) ? Infinity : (returnNs ?? Infinity)));
     const deadline = ends.reduce((min, end) => Math.min(min, end), Infinity);
     if (deadline === Infinity) return "consistent";

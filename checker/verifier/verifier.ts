@@ -61,6 +61,7 @@ export function verifyLinearization<State>(
   order: readonly number[] | Int32Array | Float64Array,
 ): string | null {
   const indices = new Float64Array(operations.length);
+  // For each position, `stillRequired`, `placed`, or 0 for an operation that the order may leave out.
   const marks = new Uint8Array(operations.length);
   for (let position = 0; position < operations.length; position++) {
     const operation = operations.at(position);
@@ -100,7 +101,8 @@ const maxNeighbours = 32;
 
 /**
  * Returns a function that finds the position of a value in `indices`, or -1. The indices nearly always ascend, and each
- * lookup is close to the one before. So it walks from the last result, then bisects, and only then builds a map.
+ * lookup is close to the one before. So the function first walks from its last result, then tries a binary search, and
+ * builds a map only if both fail.
  */
 function finderIn(indices: Float64Array): (index: number) => number {
   let positions: Map<number, number> | null = null;

@@ -13,13 +13,13 @@ export interface Found {
   readonly name: ViolationClass;
   /** A few operations that show the violation. The last one gave the answer that is wrong. */
   readonly operations: readonly Operation[];
-  /** The facts from which the message is written. */
+  /** The facts from which the message is written, as data (see ../../explain/claims.ts). */
   readonly claims: readonly Claim[];
 }
 
 /** What a direct check says about one key. */
 export type DirectAnswer =
-  /** `order` holds positions in the input. */
+  /** `order` is a linearization, as the positions of its operations. */
   | { readonly kind: "linearizable"; readonly order: readonly number[] | Int32Array }
   /** `found` has at least one finding. */
   | { readonly kind: "violation"; readonly found: readonly Found[] }
@@ -101,7 +101,8 @@ export function violationFrom(findings: readonly Found[]): DirectAnswer | null {
 
 /**
  * The finding that the operation `seen` returned `value` before any write that can have put it there began.
- * `denied` is a write of that value with the outcome `fail`, and `lateWrite` is one that began too late.
+ * `denied` is a write of that value with the outcome `fail`, and `lateWrite` is one that began after `seen` returned.
+ * Each is null if there is no such write.
  */
 export function phantom(
   value: JsonValue,

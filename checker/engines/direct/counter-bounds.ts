@@ -52,8 +52,9 @@ class Bounds {
   /** The range of legal answers. Intervals are closed, so touching operations are concurrent. */
   around({ function: name, input, callNs, returnNs }: Operation): { readonly min: number; readonly max: number } {
     const end = returnNs ?? Infinity;
-    // The total that an add returns certainly includes its own amount. So far only one bound counts that amount,
-    // because the add may have happened by its end but had not returned before its call. The other bound gets it below.
+    // The total that an add returns certainly includes its own amount, so both bounds must count that amount. The sums
+    // count it only as an addition that may have happened: in `max` if it is positive, and in `min` if it is negative.
+    // The `return` statement adds it to the other bound.
     const ownAmount = name === "add" && typeof input === "number" ? input : 0;
     const min = this.start + this.#sureGains.before(callNs) + this.#losses.upTo(end);
     const max = this.start + this.#gains.upTo(end) + this.#sureLosses.before(callNs);

@@ -3,8 +3,9 @@
 // prefers the acknowledged additions that return first. An indeterminate ("unknown") addition is the last resort,
 // because it stays available for ever and may be needed later.
 //
-// If all amounts are equal, this choice is never wrong: any other choice can be exchanged for it. With different
-// amounts it can be, so at a dead end the search takes back some of its last choices, for a limited amount of work.
+// If all amounts are equal, this choice is never wrong: an order that chose other additions stays valid if they are
+// exchanged for these. With different amounts the choice can be wrong, so at a dead end the search takes back some of
+// its last choices, for a limited amount of work.
 import { pickWhere, itemAt, lazySequence, filter, type Sequence } from "../../../history/index.js";
 import { addTo, groupBy } from "../../common/values.js";
 import { byCall, byEnd, type Step } from "./answer.js";
@@ -21,9 +22,9 @@ interface Point {
   readonly total: number;
   /** The answers that have been called but are not placed in the order yet. */
   readonly answers: readonly Step[];
-  /** The same for the acknowledged additions that show no total. They are in order of return. */
+  /** The acknowledged additions that show no total, and have been called but not placed yet, in order of return. */
   readonly adds: readonly Step[];
-  /** The indices of the first answer and the first addition that these lists have not taken in yet. */
+  /** The indices in `Moves.#answers` and `Moves.#adds` of the first operations that the two lists have not taken in. */
   readonly nextAnswer: number;
   readonly nextAdd: number;
   /** How many unknown additions of each amount are used up. The amounts are in the order of `Moves.#unknown`. */
@@ -49,7 +50,10 @@ interface Choice {
   readonly missing: number;
   /** An addition that is called after this time cannot come before the answer. */
   readonly untilNs: number;
-  /** The amounts of the additions that were left out. One of the same amount that returns later would be no better. */
+  /**
+   * The amounts of the additions that were left out. No further addition of such an amount is taken: it returns later,
+   * so taking it would be no better than taking the one that was left out.
+   */
   readonly passed: readonly number[];
   /** The additions taken so far, as a linked list. */
   readonly taken: { readonly add: Step; readonly rest: Choice["taken"] } | null;
@@ -67,9 +71,9 @@ const workPerOperation = 60;
 const maxAmounts = 200;
 
 /**
- * Returns a linearization as positions, or the operations at which the attempt got stuck. `steps` are in order of call,
- * and `start` is the initial total. `sign` is 1 if all amounts are positive, -1 if all are negative, and 0 otherwise.
- * `areEqual` says that all amounts are the same.
+ * Returns a linearization as indices into the key's list of operations, or else the operations at which the attempt
+ * got stuck. `steps` are in order of call, and `start` is the initial total. `sign` is 1 if all amounts are positive,
+ * -1 if all are negative, and 0 otherwise. `areEqual` says that all amounts are the same.
  */
 export function orderOfCounter(
   steps: Sequence<Step>,
@@ -82,6 +86,7 @@ export function orderOfCounter(
   const path: Visit[] = [];
   const deadEnds = new DeadEnds();
   let point: Point | null = { total: start, answers: [], adds: [], nextAnswer: 0, nextAdd: 0, used: [], placed: [] };
+  // The point with the longest order so far, the length of that order, and the work that was done when it was reached.
   let furthest = { point, length: -1, work: 0 };
 
   const maxWork = 4 * workPerDeadEnd + workPerOperation * steps.length;
@@ -247,14 +252,14 @@ class Moves {
   }
 
   /**
-   * Yields subsets of `mayPrecede` whose sum is `gap`, or leaves a rest for unknown additions to fill. `mayPrecede` is
-   * in order of return, and taking an addition is tried before leaving it out.
+   * Yields subsets of `mayPrecede` whose sum either is `gap`, or leaves a remainder for unknown additions to fill.
+   * `mayPrecede` is in order of return, and taking an addition is tried before leaving it out.
    */
   *#choices(mayPrecede: readonly Step[], gap: number, untilNs: number): Generator<Choice> {
     const waiting: Choice[] = this.sign * gap < 0 ? [] : [{ next: 0, missing: gap, untilNs, passed: [], taken: null }];
-    const lastWork = this.work + workPerChoiceList + mayPrecede.length;
+    const workLimit = this.work + workPerChoiceList + mayPrecede.length;
     for (let choice = waiting.pop(); choice !== undefined; choice = waiting.pop()) {
-      if (this.work++ >= lastWork) return;
+      if (this.work++ >= workLimit) return;
       const { missing, untilNs: limitNs, passed, taken } = choice;
       const add = mayPrecede[choice.next];
       const next = choice.next + 1;
@@ -265,12 +270,12 @@ class Moves {
 
       // Leave the addition out. It then comes after the answer, and so does everything that is called after its return.
       const amount = amountOf(add);
-      const isOffered = add.callNs <= limitNs && !passed.includes(amount);
-      const without = isOffered ? [...passed, amount] : passed;
-      waiting.push({ next, missing, untilNs: Math.min(limitNs, add.endNs), passed: without, taken });
+      const canTake = add.callNs <= limitNs && !passed.includes(amount);
+      const passedIfLeftOut = canTake ? [...passed, amount] : passed;
+      waiting.push({ next, missing, untilNs: Math.min(limitNs, add.endNs), passed: passedIfLeftOut, taken });
 
       // Or take it, unless a counter that moves one way would then overshoot.
-      if (isOffered && this.sign * (missing - amount) >= 0)
+      if (canTake && this.sign * (missing - amount) >= 0)
         waiting.push({ next, missing: missing - amount, untilNs: limitNs, passed, taken: { add, rest: taken } });
     }
   }
@@ -280,12 +285,12 @@ class Moves {
    */
   #fill({ missing, untilNs, passed }: Choice, before: readonly number[]): readonly number[] | null {
     const used = this.#unknown.map((_, index) => before[index] ?? 0);
-    const lastWork = this.work + workPerChoiceList;
+    const workLimit = this.work + workPerChoiceList;
 
     /** Whether the amounts from this index on can make up the sum `rest`. If so, `used` holds the counts. */
     const fits = (index: number, rest: number): boolean => {
       const [amount, adds] = this.#unknown[index] ?? [0, []];
-      if (rest === 0 || amount === 0 || this.work++ > lastWork) return rest === 0;
+      if (rest === 0 || amount === 0 || this.work++ > workLimit) return rest === 0;
 
       // Count how many additions of this amount could help and were called in time.
       const first = used[index] ?? 0;
@@ -294,10 +299,10 @@ class Moves {
       while (maxCount < usefulCount && (adds[first + maxCount]?.callNs ?? Infinity) <= untilNs) maxCount += 1;
 
       // Try the greatest count first. If even one addition overshoots or has the wrong sign, begin with none.
-      const isAway = rest / amount < 1;
+      const beginsWithNone = rest / amount < 1;
 
       for (let tried = 0; tried <= maxCount; tried++) {
-        const count = isAway ? tried : maxCount - tried;
+        const count = beginsWithNone ? tried : maxCount - tried;
         used[index] = first + count;
         if (fits(index + 1, rest - count * amount)) return true;
       }

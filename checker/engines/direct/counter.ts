@@ -30,18 +30,20 @@ export function judgeCounter(operations: Sequence<Operation>, initial: JsonValue
   // The direction in which the counter moves: 1, -1, or 0 for both.
   const [commonSign = 1] = signs;
   const sign = signs.size > 1 ? 0 : commonSign;
+  // With equal amounts, `orderOfCounter` finds an order whenever one exists, so its failure proves a violation.
   const isExact = amounts.size <= 1;
 
   const attempt = orderOfCounter(steps, start, sign, isExact);
   if ("order" in attempt) return { kind: "linearizable", order: attempt.order };
 
+  // `outside` is the finding for the first answer that is out of its bounds.
   const [outside] = outOfBounds(operations, start);
   if (outside !== undefined) return { kind: "violation", found: [reclassify(outside, operations, start)] };
 
   const all = toArray(steps);
   const answers = all.filter(({ operation }) => showsTotal(operation));
-  const ofOneWayCounter = sign === 0 ? null : (fellBehind(all, answers, sign) ?? jumpedOver(answers, sign));
-  const explained = ofOneWayCounter ?? unreachableTotal(answers, start, amounts);
+  const oneWayFinding = sign === 0 ? null : (fellBehind(all, answers, sign) ?? jumpedOver(answers, sign));
+  const explained = oneWayFinding ?? unreachableTotal(answers, start, amounts);
   const found = explained ?? (isExact ? findingWithoutReason(attempt.stuck) : null);
   const proved = sign === 0 ? withinBounds : `${withinBounds}, and none falls behind an earlier answer`;
   return violationFrom(found === null ? [] : [found]) ?? { kind: "undecided", proved };
@@ -79,10 +81,13 @@ function reclassify(found: Found, operations: Sequence<Operation>, start: number
   return { ...found, name: hasLaterAnswer && isLastRight ? "stale read" : "lost write" };
 }
 
-/** An answer that has returned. Its total, plus the additions called after it, is a lower bound for later answers. */
+/**
+ * A "floor" is an answer that has returned. Its total, plus the additions that were called after its return and have
+ * returned too, is a lower bound for later answers.
+ */
 interface Floor {
   readonly step: Step;
-  /** By how much its bound exceeds that of the floor before it. */
+  /** The floor's "lead": by how much its bound exceeds the bound of the floor before it. */
   above: number;
 }
 
@@ -177,8 +182,8 @@ function jumpedOver(answers: readonly Step[], sign: number): Found | null {
   const sorted = answers.toSorted(
     (one, other) => sign * (totalBefore(one) - totalBefore(other) || amountOf(one) - amountOf(other)),
   );
-  const found = sorted.findIndex(
+  const jumpedIndex = sorted.findIndex(
     (step, index) => index > 0 && sign * totalBefore(step) < sign * Number(sorted[index - 1]?.operation.output),
   );
-  return found === -1 ? null : findingWithoutReason([sorted[found - 1], sorted[found]]);
+  return jumpedIndex === -1 ? null : findingWithoutReason([sorted[jumpedIndex - 1], sorted[jumpedIndex]]);
 }

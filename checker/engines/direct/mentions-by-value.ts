@@ -1,5 +1,5 @@
-// An index from each element or message to the operations that mention it. All lists are linked lists in one typed
-// array, so a mention takes 8 bytes and no object.
+// An index from each element of a set, or message of a queue, to the operations that mention it. The lists of all
+// values are linked lists in one typed array, so a mention takes 8 bytes and no object.
 import { withMoreCapacity, type JsonValue } from "../../../history/index.js";
 import { ValueNumbers } from "../register/value-numbers.js";
 

@@ -58,7 +58,7 @@ export function messagesOf(operations: Sequence<Operation>, initial: JsonValue):
 export function* wronglyTaken(messages: Iterable<Message>, operations: Sequence<Operation>): Generator<Found> {
   const failed = [...selectOperations(operations, (name, outcome) => name === "enqueue" && outcome === "fail")];
   // The first failed enqueue of each value. The list is reversed, because a later entry of a Map replaces an earlier.
-  const denied = new Map(failed.toReversed().map((enqueue) => [canonical(enqueue.input), enqueue]));
+  const firstFailedByValue = new Map(failed.toReversed().map((enqueue) => [canonical(enqueue.input), enqueue]));
 
   for (const message of messages) {
     const { value, initially, puts, takes } = message;
@@ -72,7 +72,7 @@ export function* wronglyTaken(messages: Iterable<Message>, operations: Sequence<
     const last = itemAt(takes, takes.length - 1).operation;
     const taken = takes.length;
     const put = copiesOf(message);
-    if (firstTooEarly === 0) yield phantom(value, first, denied.get(canonical(value)) ?? null, null);
+    if (firstTooEarly === 0) yield phantom(value, first, firstFailedByValue.get(canonical(value)) ?? null, null);
     else if (taken <= put) yield findingWithoutReason(takes.slice(0, firstTooEarly + 1));
     else {
       const claim: Claim = { says: "taken again", value, operation: last.index, other: first.index, taken, put };

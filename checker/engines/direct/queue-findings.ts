@@ -1,5 +1,6 @@
-// Turns the two ways in which queue.ts can fail into findings that a user can read: a dequeue found a queue empty that
-// cannot have been, or a value overtook an older one. queue-order.ts defines a `Stay`.
+// Turns the two violations of order that queue.ts can detect into findings that a user can read: a dequeue found the
+// queue empty although it cannot have been, or a value overtook an older one. A "stay" is one value's time in the
+// queue, from its enqueue to its dequeue (queue-order.ts).
 import { drainPlaceOf, type Operation } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
 import { byEnd, maxShown, findingWithoutReason, type Found, type Step } from "./answer.js";
@@ -32,20 +33,20 @@ const unknownBy = (timeNs: number, { unknown }: Queue): number =>
 
 /**
  * Explains why a dequeue cannot have found the queue empty: some value was inside throughout its interval.
- * `moment` is the `Stay` that stands for that dequeue (see `Stay.isEmpty`).
+ * `emptyStay` is the `Stay` that stands for that dequeue (see `Stay.isEmpty`).
  */
-export function explainEmptyDequeue(moment: Stay | undefined, queue: Queue): readonly Found[] {
-  if (moment?.take == null) return [];
-  const { operation: empty, callNs, endNs } = moment.take;
+export function explainEmptyDequeue(emptyStay: Stay | undefined, queue: Queue): readonly Found[] {
+  if (emptyStay?.take == null) return [];
+  const { operation: empty, callNs, endNs } = emptyStay.take;
   const operation = empty.index;
 
   // The values are lost if more are missing than indeterminate dequeues can have taken.
   const missing = missingBefore(callNs, queue);
-  const [since] = missing;
+  const [oldest] = missing;
   const count = missing.length;
   const unknown = unknownBy(endNs, queue);
-  if (since !== undefined && count > unknown) {
-    const claims: readonly Claim[] = [{ says: "never delivered", operation, since: since.index, count, unknown }];
+  if (oldest !== undefined && count > unknown) {
+    const claims: readonly Claim[] = [{ says: "never delivered", operation, since: oldest.index, count, unknown }];
     return [{ kind: "lost", name: "lost write", operations: [...missing.slice(0, maxShown - 1), empty], claims }];
   }
 
@@ -91,6 +92,8 @@ export function explainOvertaking(ahead: Stay, behind: Stay, queue: Queue): Foun
     return count > unknown ? { ...found, claims: [overtook, neverOut] } : fallback;
   }
 
+  // The older value did come out. That is wrong if it certainly came out after the newer one: its dequeue began later,
+  // or one drain (a request that empties the queue, see queue.ts) returned both values, and the older one second.
   const isLaterInDrain = (ahead.turn ?? -1) > (behind.turn ?? Infinity) && sameDrain(later, wrong);
   const isLater = later.callNs > endNs || isLaterInDrain;
   return isLater

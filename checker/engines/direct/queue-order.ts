@@ -13,6 +13,7 @@ export interface Stay {
   readonly put: Step | null;
   /** The dequeue, or null if the value never leaves. */
   take: Step | null;
+  /** The ends of the two intervals, as drawn at the top of this file. */
   inFromNs: number;
   inByNs: number;
   outFromNs: number;
@@ -40,6 +41,7 @@ export function linearizeFifo(
   const order: number[] = [];
   /** The stays in the order in which they enter. Those before the index `oldest` have left again. */
   const inside: Stay[] = [];
+  // The current indices into `entering`, `leaving` and `inside`.
   let nextIn = 0;
   let nextOut = 0;
   let oldest = 0;

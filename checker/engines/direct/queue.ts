@@ -4,9 +4,10 @@
 // - no value overtakes another, unless the queue is unordered (queue-order.ts);
 // - each dequeue that finds nothing has a moment at which no value must be inside.
 //
-// An indeterminate ("unknown") dequeue can only have taken a value that no other dequeue returned. The first such
-// dequeue is given the value whose enqueue returned first, and so on, because no other choice empties the queue sooner.
-// Each value thus gets a "stay", the pair of its enqueue and its dequeue (see queue-order.ts).
+// An indeterminate ("unknown") dequeue can only have taken a value that no other dequeue returned. Of these values, the
+// unknown dequeue that was called first is given the one whose enqueue returned first, and so on, because no other
+// choice empties the queue sooner. Each value thus gets a "stay", the pair of its enqueue and its dequeue (see
+// queue-order.ts).
 //
 // If values repeat, it is a guess which enqueue a dequeue belongs to. A guess can prove linearizability, but it cannot
 // refute it, so a violation is then looked for only among the values that are enqueued once.
@@ -41,10 +42,10 @@ export function judgeQueue(operations: Sequence<Operation>, initial: JsonValue, 
   }
   unknown.sort(byCall);
 
-  const wrong = [...wronglyTaken(messages, operations)];
+  const wrongDequeues = [...wronglyTaken(messages, operations)];
   const judge = (subset: Iterable<Message>) => judgeStays(staysOf(subset, unknown), empties, unknown, isOrdered);
-  const ofAllMessages = wrong.length === 0 ? judge(messages) : null;
-  if (ofAllMessages !== null && "order" in ofAllMessages) return { kind: "linearizable", order: ofAllMessages.order };
+  const resultForAll = wrongDequeues.length === 0 ? judge(messages) : null;
+  if (resultForAll !== null && "order" in resultForAll) return { kind: "linearizable", order: resultForAll.order };
 
   // A linearizable history stays linearizable if all operations on some values are removed. So a violation among the
   // values that need no guess is a violation of the whole history.
@@ -52,9 +53,9 @@ export function judgeQueue(operations: Sequence<Operation>, initial: JsonValue, 
     messages,
     (message) => copiesOf(message) === 1 && message.takes.length <= 1 && !isTakenEarly(message),
   );
-  const ofUnambiguous =
-    ofAllMessages !== null && unambiguous.length === messages.length ? ofAllMessages : judge(unambiguous);
-  const found = [...wrong, ...("found" in ofUnambiguous ? ofUnambiguous.found : [])];
+  const resultForUnambiguous =
+    resultForAll !== null && unambiguous.length === messages.length ? resultForAll : judge(unambiguous);
+  const found = [...wrongDequeues, ...("found" in resultForUnambiguous ? resultForUnambiguous.found : [])];
   const lastEmpty = empties.toSorted(byCall).at(-1);
   if (found.length === 0 && lastEmpty !== undefined) found.push(...missingAt(lastEmpty, toArray(messages), unknown));
   return violationFrom(found) ?? { kind: "undecided", proved: weakerProperty };
@@ -65,6 +66,7 @@ const isTakenEarly = ({ puts: [put], takes: [take] }: Message): boolean =>
 
 /** Returns a finding if more values were inside when `empty` found nothing than unknown dequeues can have taken. */
 function missingAt(empty: Step, messages: readonly Message[], unknown: readonly Step[]): readonly Found[] {
+  // The enqueues that were acknowledged before `empty` began, and whose values no answered dequeue can have taken yet.
   const left = messages.flatMap(({ puts, takes }) =>
     puts.filter(({ endNs }) => endNs < empty.callNs).slice(takes.filter(({ callNs }) => callNs <= empty.endNs).length),
   );
@@ -89,10 +91,11 @@ const maxTried = 32;
 /** Pairs enqueues with dequeues. An unknown enqueue that no dequeue needs is taken not to have happened. */
 function staysOf(messages: Iterable<Message>, unknown: readonly Step[]): readonly Stay[] {
   const stays: Stay[] = [];
-  const add = (put: Step | null, take: Step | undefined, sinceNs = 0): void => {
-    const inFromNs = put?.callNs ?? sinceNs;
+  /** Adds a stay. A value of the initial list has no enqueue, and enters at `initialTimeNs`. */
+  const add = (put: Step | null, take: Step | undefined, initialTimeNs = 0): void => {
+    const inFromNs = put?.callNs ?? initialTimeNs;
     const outByNs = take?.endNs ?? Infinity;
-    const inByNs = put?.endNs ?? sinceNs;
+    const inByNs = put?.endNs ?? initialTimeNs;
     const outFromNs = take?.callNs ?? Infinity;
     stays.push({ put, take: take ?? null, inFromNs, inByNs, outFromNs, outByNs });
   };
@@ -153,7 +156,8 @@ function judgeStays(
 
   const blocked = placeEmptyDequeues(emptyStays, stays);
   if (blocked.length > 0) {
-    // The last dequeue without a moment tells best how many values are lost. If none is lost, the first is reported.
+    // The `blocked` dequeues found nothing although the queue was never empty during them. The last of them comes after
+    // the most enqueues, so it tells best how many values are lost. If no value is lost, the first one is reported.
     const last = explainEmptyDequeue(blocked.at(-1), context);
     return { found: last[0]?.kind === "lost" ? last : explainEmptyDequeue(blocked[0], context) };
   }
@@ -199,7 +203,10 @@ function findSwap(turns: Turns): readonly [older: Stay, newer: Stay] | null {
   return null;
 }
 
-/** Narrows the intervals, so that no bound of a turn is earlier than that of the turn before. */
+/**
+ * Makes the intervals of a drain's stays agree with the order of its turns. A stay's interval is narrowed so that it
+ * neither begins before the intervals of earlier turns begin, nor ends after those of later turns end.
+ */
 function followTurns(turns: Turns, isOrdered: boolean): void {
   /** Goes through the turns of `list`, and limits each stay's `field` by the maximum or minimum of the turns before. */
   const propagate = (field: "inFromNs" | "inByNs" | "outFromNs" | "outByNs", pick: Math["max"], list: Turns): void => {
@@ -227,6 +234,7 @@ function placeEmptyDequeues(emptyStays: readonly Stay[], stays: readonly Stay[])
 
   const blocked: Stay[] = [];
   let next = 0;
+  // The first moment, from the call of the current dequeue on, at which no value must be inside.
   let freeNs = -Infinity;
   for (const empty of emptyStays.toSorted((one, other) => one.outFromNs - other.outFromNs)) {
     freeNs = Math.max(freeNs, empty.outFromNs);

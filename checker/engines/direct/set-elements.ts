@@ -14,6 +14,7 @@ import { MentionsByValue } from "./mentions-by-value.js";
 /** What the history says about one element. */
 export interface Element {
   readonly value: JsonValue;
+  /** Whether the element is in the set before the first operation. */
   readonly isInitial: boolean;
   /** The first add to be called, among those that did not fail. */
   begun: Operation | null;
@@ -87,6 +88,7 @@ function recordOperation(element: Element, operation: Operation): void {
   if (outcome === "ok" && endOf(operation) < endOf(element.known)) element.known = operation;
   if (name === "get") return;
 
+  // The operation is an add. `first` names the field that keeps the earliest add with its kind of outcome.
   const first = outcome === "fail" ? "denied" : "begun";
   if (callNs < (element[first]?.callNs ?? Infinity)) element[first] = operation;
   element.isAcknowledged ||= outcome === "ok";

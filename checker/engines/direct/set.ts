@@ -8,8 +8,9 @@
 // Each element enters, and each read happens, as early as its interval and the layers before it allow. If that is too
 // late for one of them, no order exists. The reads also tell which indeterminate adds happened.
 //
-// An element that a client removes is judged by itself, as a register that holds true or false. That is exact if the
-// whole set is never read, because linearizability is local. Otherwise it proves only a weaker property.
+// An element that a client removes is judged by itself, as a register that holds true or false. If the whole set is
+// never read, every operation concerns one element, and the set is linearizable exactly if each element is. Otherwise
+// judging the elements separately proves only a weaker property.
 //
 // The elements ("members") are numbered from 0, the initial ones first. A "position" is an index into the key's list of
 // operations.
@@ -71,6 +72,7 @@ export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, ju
   const isNeverRemoved = (value: JsonValue): boolean => !removed.has(members.numberOf(value));
   const sizeOf = ({ operation: { output } }: Step) =>
     (removed.size === 0 ? arrayOrEmpty(output) : arrayOrEmpty(output).filter(isNeverRemoved)).length;
+  // The reads from the smallest to the largest. Each must include the one before it.
   const chain = gets.map((get) => ({ ...get, size: sizeOf(get) })).sort((one, other) => one.size - other.size);
   const memberOf = (number: number): Member => ({
     steps: members.mentionsOf(number).map((position) => stepAt(operations, position)),
@@ -111,6 +113,7 @@ function layersOf(chain: readonly Read[], members: MentionsByValue, removed: Rem
   for (const [rank, read] of chain.entries()) {
     const before = chain[rank - 1];
     let keptCount = 0;
+    // An element that this read shows and no read before it does. `keptCount` counts those that an earlier read shows.
     let gained: JsonValue | undefined;
     for (const value of arrayOrEmpty(read.operation.output)) {
       const number = members.numberOf(value);
@@ -158,12 +161,14 @@ function placeLayers(
   memberOf: (number: number) => Member,
   schedule: Schedule,
 ): Found | null {
-  // Every read must show the initial members, which have the lowest numbers.
+  // Every read must show the initial members, so none may be in a layer after the first. They have the lowest numbers,
+  // so it is enough to look at the first member of each layer.
   if (layers.slice(1).some(([lowest]) => lowest !== undefined && memberOf(lowest).isInitial))
     return findingWithoutReason([chain[0]]);
 
+  // What the current layer must wait for.
   let wait: Wait | null = null;
-  // Of the reads and the entries of elements that are placed so far, this is the one with the latest call.
+  // The operation with the latest call among the reads placed so far and the operations that `placeMember` returned.
   let lastCalledSoFar: Wait | null = null;
   for (const [rank, layer] of layers.entries()) {
     const read = chain[rank];
@@ -189,8 +194,8 @@ function placeLayers(
 /**
  * Schedules the operations on one element, so that it enters the set as early as possible. `read` is the first read
  * that shows it. Returns the operation before whose call the element cannot enter: the add that inserts it, or the last
- * `contains` that missed it, whichever was called later. Returns a finding if the element cannot enter in time, and null
- * if it is initial or need not enter.
+ * `contains` that missed it, whichever was called later. Returns a finding if the element cannot enter in time, and
+ * null if it is initial or need not enter.
  */
 function placeMember(
   member: Member,
@@ -254,7 +259,10 @@ const mayPutIn = ({ operation: { function: name, outcome, output } }: Step): boo
 const reportsInsertion = (add: Step | undefined): boolean =>
   add?.operation.outcome === "ok" && add.operation.output === true;
 
-/** The finding that a read shows an element, but not another one that was in the set before it. */
+/**
+ * The finding that `read` shows the element of `step`, but lacks the element of `firstProof`, although `firstProof`
+ * returned before `step` was called.
+ */
 function skipped({ step, read }: Wait, firstProof: Step): Found {
   const later = step.operation;
   const since = firstProof.operation;
@@ -285,8 +293,8 @@ function placeRemoved(
   const countBefore = (isBefore: (callNs: number) => boolean): number =>
     countWhile(gets.length, (index) => isBefore(gets[index]?.callNs ?? Infinity));
   // To keep the register's history short, leave out the gets that lack the element but add no constraint. A get that
-  // began before the element's first operation fits at the start. Of the gets that began after its last operation, only
-  // those that began before the first of them ended are kept, because all later ones can follow them.
+  // began before the element's first operation fits at the start. Among the gets that began after the element's last
+  // operation, take the one that ended first. A get that began after that one ended can simply follow it.
   const from = member.isInitial ? 0 : countBefore((callNs) => callNs < firstNs);
   let to = countBefore((callNs) => callNs <= lastNs);
   for (let endNs = Infinity; (gets[to]?.callNs ?? Infinity) < endNs; to++)

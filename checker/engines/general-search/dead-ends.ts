@@ -4,8 +4,8 @@
 //
 // A set is found by a 64-bit Zobrist hash, in two halves of 32 bits, and is then compared exactly. A bit set would grow
 // with the history. Instead a set is stored as the greatest rank of a completed operation in it, and a list of ranks:
-// first the smaller ranks that it lacks, then those that describe its indeterminate operations. The lacking operations
-// are all open at one moment, so their number depends only on the concurrency.
+// first the smaller ranks that the set lacks, then the ranks that `unknown` has noted for its indeterminate operations.
+// The lacking operations are all in progress at one moment, so their number depends only on the concurrency.
 //
 // The entries follow each other in one array of integers ("cells"). An entry's offset points at its third cell:
 //
@@ -30,6 +30,7 @@ export class DeadEnds {
   /** The list of the "described set", the one being looked up or added. Only the first `#length` ranks count. */
   readonly #list: number[] = [];
   #length = 0;
+  /** How many ranks at the start of `#list` are ranks that the described set lacks. */
   #missingCount = 0;
 
   /** The memory in use, without the states. */

@@ -4,7 +4,7 @@ import type { Operation } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { DeadEnds } from "./dead-ends.js";
 
-/** Memory for more operations than this is not reused. */
+/** An instance whose capacity is more than this many operations is not kept for the next search. */
 const keptOperations = 2 ** 15;
 
 /**

@@ -8,8 +8,8 @@
 //   state. Those with equal function, key and input are interchangeable, so only the earliest is tried.
 // - A read that the state allows is taken at once. This loses nothing: it changes no state, and no
 //   remaining operation returned before its call.
-// - Only dead ends are remembered (dead-ends.ts), and not all visited configurations. The others lie on the current
-//   path, and cannot recur because each step enlarges the set. So a search that never backtracks remembers nothing.
+// - Only dead ends are remembered (dead-ends.ts). Every other visited configuration lies on the current path, and
+//   cannot recur because each step enlarges the set. So a search that never backtracks remembers nothing.
 import type { Operation } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import type { DeadEnds } from "./dead-ends.js";
@@ -126,6 +126,8 @@ class Search<State> {
   }
 
   run(): EngineAnswer {
+    // `deepest` is the length of the longest partial linearization so far, and `stuck` is the position in the input of
+    // the operation whose return blocked it.
     let stuck: number | null = null;
     let deepest = -1;
     // The progress of the search is the length of its deepest attempt.
@@ -268,7 +270,10 @@ class Search<State> {
     return operation;
   }
 
-  /** The kind of an unknown operation, or undefined for a completed one. A negative array index would be slow in V8. */
+  /**
+   * The kind of an unknown operation, or undefined for a completed one. A completed one would give a negative index
+   * into `#kindOf`, which is slow in V8, so the rank is compared first.
+   */
   #kindOfRank(rank: number): UnknownKind | undefined {
     return rank < this.#completed ? undefined : this.#kindOf[rank - this.#completed];
   }
@@ -346,6 +351,8 @@ class Search<State> {
     sortByTime(ends, returnTimes, 0, completed);
 
     const count = this.operations.length;
+    // `eventIndex` is the next free index of `events`. `end` is the next index into `ends`, the ranks in order of
+    // return. `unknown` is the rank of the next unknown operation that needs its entry in `#callAt`.
     let eventIndex = 0;
     let end = 0;
     let unknown = completed;

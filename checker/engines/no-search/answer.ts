@@ -7,8 +7,8 @@ import type { RegisterColumns } from "../register/columns.js";
  * - `nowhere`: a value was seen but never written.
  * - `fork`: two cas replaced the same value.
  * - `cycle`: each cas needs the value that the next one wrote.
- * - `order`: real time contradicts the order of the values.
- * - `zones`: each of two chains of values (chains.ts) must come before the other.
+ * - `order`: within one chain of values (chains.ts), an operation returned before one that must precede it began.
+ * - `zones`: each of two chains must come before the other.
  * - `not`: a cas was refused although its expected value was current throughout.
  */
 export type ConflictReason = "nowhere" | "fork" | "cycle" | "order" | "zones" | "not";
@@ -20,7 +20,7 @@ export interface Conflict {
    * if every other write may happen anywhere in its own interval, or not at all.
    */
   readonly operations: readonly number[];
-  /** Positions of the indeterminate operations involved. `operations` prove that they happened. */
+  /** Positions of the indeterminate writes involved. They happened, because one of `operations` depends on each. */
   readonly unknown: readonly number[];
 }
 

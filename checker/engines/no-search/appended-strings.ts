@@ -103,6 +103,7 @@ const maxTries = 8;
  * The write in row r gets the register value r + 1, and the empty string is the value 0.
  */
 class AppendReader {
+  /** How many rows of `#rows` are filled. */
   #count = 0;
   readonly #rows: RegisterColumns;
   /**
@@ -137,7 +138,7 @@ class AppendReader {
   read(): number | null {
     const { operations } = this;
     const columns = this.#rows;
-    let last = operations.length;
+    let lastWriteRow = operations.length;
     for (let position = 0; position < operations.length; position++) {
       const operation = operations[position];
       if (operation === undefined || operation.outcome === "fail") continue;
@@ -151,10 +152,10 @@ class AppendReader {
       columns.call[row] = operation.callNs;
       columns.return[row] = operation.returnNs ?? Infinity;
       if (isGet) continue;
-      this.#next[last] = row;
-      last = row;
+      this.#next[lastWriteRow] = row;
+      lastWriteRow = row;
     }
-    this.#next[last] = -1;
+    this.#next[lastWriteRow] = -1;
 
     for (let row = 0; row < this.#count; row++) {
       if (columns.kind[row] !== readKind) continue;

@@ -4,9 +4,10 @@
 //   put 1, get 1, get 1, cas 1→2, get 2
 //
 // This engine takes only histories in which each value that an operation observes is written once (writers.ts). Such a
-// value is current for one interval, which the cas from it ends. A chain is therefore contiguous in every
-// linearization, and only reads of the same value can change places. This file checks that real time allows the order
-// within each chain, and zones.ts orders the chains. Rows and value numbers are those of ../register/columns.ts.
+// value is current for one interval, which ends with the next write or with the cas that expects the value. A chain is
+// therefore contiguous in every linearization, and only reads of the same value can change places. This file checks
+// that real time allows the order within each chain, and zones.ts orders the chains. A "row" is one operation, and
+// values are numbered, with 0 for the initial value (../register/columns.ts).
 import { casKind, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";
@@ -114,8 +115,8 @@ class ChainBuilder {
   #placeChainFrom(first: number): number {
     const { columns, writers } = this;
     let value = first;
-    // The loop ends, because a chain never comes back to a value: that would take a second write of it, and a value
-    // with several writes has no cas from it.
+    // The loop ends, because a chain never comes back to a value. That would take a second write of the value, and
+    // writers.ts lets no history through in which a cas expects a value that is written twice.
     for (;;) {
       const lateRow = this.#placeReads(value);
       if (lateRow !== -1) return lateRow;

@@ -87,16 +87,16 @@ function findCovered(
     // value `first` is -1, and the chain is 0.
     const first = placeOf[writerRow] ?? -1;
     const chain = chainOf[first] ?? 0;
-    const leaving = next[value] ?? -1;
-    const last = leaving === -1 ? (chains.start[chain + 1] ?? 0) - 1 : (placeOf[leaving] ?? -1);
+    const replacingCas = next[value] ?? -1;
+    const last = replacingCas === -1 ? (chains.start[chain + 1] ?? 0) - 1 : (placeOf[replacingCas] ?? -1);
     // If chain 0 is empty, nothing shows that the initial value lasted for any time.
     if (last < 0) continue;
-    // The value is certainly current from the return of `begun` to the call of `ended`.
-    const begun = returnsFrom[first] ?? -1;
-    const ended = callsUpTo[last] ?? -1;
-    const isBegun = begun === -1 || (columns.return[begun] ?? 0) < (columns.call[failedCas] ?? 0);
-    if (isBegun && (columns.return[failedCas] ?? 0) < (columns.call[ended] ?? 0))
-      return violation(columns, evidence, "not", [begun, ended, failedCas]);
+    // The value is certainly current from the return of `firstReturning` to the call of `lastCalled`.
+    const firstReturning = returnsFrom[first] ?? -1;
+    const lastCalled = callsUpTo[last] ?? -1;
+    const isBegun = firstReturning === -1 || (columns.return[firstReturning] ?? 0) < (columns.call[failedCas] ?? 0);
+    if (isBegun && (columns.return[failedCas] ?? 0) < (columns.call[lastCalled] ?? 0))
+      return violation(columns, evidence, "not", [firstReturning, lastCalled, failedCas]);
   }
   return null;
 }
@@ -116,21 +116,21 @@ function chooseGaps(
   const returns = Float64Array.from(failed, (row) => columns.return[row] ?? 0);
   const byReturn = orderOf(returns, scratch);
   const chosen = scratch.int32(failed.length);
-  let returned = 0;
-  let earliest = 0;
+  let returnedCount = 0;
+  let earliestGap = 0;
 
   for (let index = 0; index < failed.length; index++) {
     const row = failed[index] ?? 0;
     const call = columns.call[row] ?? 0;
-    for (; returned < failed.length; returned++) {
+    for (; returnedCount < failed.length; returnedCount++) {
       // An F that returned before this one was called has been handled already, and this one must not precede it.
-      const earlier = byReturn[returned] ?? 0;
+      const earlier = byReturn[returnedCount] ?? 0;
       if ((returns[earlier] ?? 0) >= call) break;
-      earliest = Math.max(earliest, chosen[earlier] ?? 0);
+      earliestGap = Math.max(earliestGap, chosen[earlier] ?? 0);
     }
 
-    const first = countWhile(rows.length, (index) => (gaps.minReturn[index] ?? 0) < call);
-    let gap = Math.max(earliest, first);
+    const firstGapInInterval = countWhile(rows.length, (index) => (gaps.minReturn[index] ?? 0) < call);
+    let gap = Math.max(earliestGap, firstGapInInterval);
     if (gaps.value[gap] === columns.value[row]) gap = gaps.nextValue[gap] ?? 0;
     if (gap > rows.length || (gaps.greatestCall[gap] ?? 0) > (columns.return[row] ?? 0)) return null;
     chosen[index] = gap;
@@ -138,6 +138,7 @@ function chooseGaps(
   return chosen;
 }
 
+/** Builds lookup tables over the gaps of the linearization `rows`. Gap `g` is before `rows[g]`. */
 function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scratch) {
   const count = rows.length;
   /** For each gap, the latest call before it. */

@@ -5,7 +5,7 @@
 // are contiguous in every linearization. This engine extends the idea to indeterminate operations, and to cas:
 //
 // 1. writers.ts finds the write of each value, and the indeterminate writes that must have happened.
-// 2. chains.ts joins a write, its reads and the cas from it into a chain.
+// 2. chains.ts joins a write, its reads, the cas that replaced its value, and so on, into a "chain".
 // 3. zones.ts orders the chains by real time.
 // 4. failed-comparisons.ts inserts the refused cas that do not report the value that they found.
 //
@@ -30,6 +30,7 @@ export function judgeWithoutSearch(unsorted: RegisterColumns, scratch: Scratch, 
   const columns = inOrderOfCall(unsorted, scratch);
   budget?.poll();
   const writers = findWriters(columns, scratch);
+  // Each step returns either its result, or the engine's final answer, which has the field `kind`.
   if ("kind" in writers) return writers;
 
   budget?.poll();

@@ -1,6 +1,6 @@
 // The first step of the engine without a search: finds the write of each value, the cas that replaced it, and the
 // indeterminate writes that must have happened because their value was seen.
-// Rows and value numbers are those of ../register/columns.ts, where the value 0 is the initial one.
+// A "row" is one operation, and values are numbered, with 0 for the initial value (../register/columns.ts).
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";

@@ -1,5 +1,6 @@
-// Orders the chains (chains.ts) by real time. Chain X must come before chain Y if an operation of X returned before an
-// operation of Y was called. If this relation has any cycle, it has one of just two chains.
+// Orders the chains by real time. A chain is a run of operations that is contiguous in every linearization (chains.ts).
+// Chain X must come before chain Y if an operation of X returned before an operation of Y was called. If this relation
+// has any cycle, it has one of just two chains.
 //
 // The "zone" of a chain is the interval between its first return and its last call (Gibbons and Korach, "Testing Shared
 // Memories", 1997). If the return comes first, the zone is "forward", and the chain must span all of it. Otherwise it
@@ -11,7 +12,10 @@ import { violation, type NoSearchAnswer } from "./answer.js";
 import { callOf, returnOf, type Chains } from "./chains.js";
 import { orderOf } from "./order.js";
 
-/** Returns the chains in an order that real time allows, or the conflict of two chains. */
+/**
+ * Returns the chains in an order that real time allows, or the conflict of two chains. `evidence` is
+ * `Writers.evidence` (writers.ts).
+ */
 export function orderChains(
   columns: RegisterColumns,
   chains: Chains,
@@ -20,6 +24,7 @@ export function orderChains(
 ): Int32Array | NoSearchAnswer {
   const order = byZone(columns, chains, scratch);
   const { minReturnRow, greatestCallRow } = chains;
+  // The latest call in the chains that were passed so far, and the chain that has it.
   let latestCall = -Infinity;
   let latestChain = 0;
   for (let rank = 0; rank < order.length; rank++) {
@@ -60,8 +65,8 @@ function byZone(
   for (let chain = 1; chain < count; chain++) {
     const firstReturn = returnOf(columns, minReturnRow[chain] ?? -1);
     const lastCall = callOf(columns, greatestCallRow[chain] ?? -1);
-    // Backward zones fill the list from the front, and forward zones from the back. The stable sort keeps that for
-    // ties.
+    // Backward zones fill the list from the front, and forward zones from the back. The sort is stable, so a backward
+    // zone stays before a forward zone with the same key.
     const index = firstReturn >= lastCall ? front++ : --back;
     keys[index] = Math.min(firstReturn, lastCall);
     chains[index] = chain;

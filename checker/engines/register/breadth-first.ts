@@ -1,6 +1,8 @@
-// The breadth-first strategy of the sweep (sweep.ts). It advances all configurations together, one return at a time. If
-// none survives a return, there is no linearization. Only the current configurations are kept, so the memory depends on
-// the moment with the most of them. This is Lowe's just-in-time linearization ("Testing for Linearizability", 2017).
+// The breadth-first strategy of the search for a register's linearization (the "sweep", sweep.ts). A configuration is
+// one way in which the history so far can have been linearized. This strategy advances all configurations together, one
+// return at a time. If none survives a return, there is no linearization. Only the current configurations are kept, so
+// the memory depends on the moment with the most of them. This is Lowe's just-in-time linearization ("Testing for
+// Linearizability", 2017).
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { logCell, type ConfigurationSet } from "./configurations.js";

@@ -60,7 +60,7 @@ export function emptyColumns(count: number, values: RegisterColumns["values"], s
 
 /** A view of the first `count` rows. */
 export function firstRows(columns: RegisterColumns, count: number): RegisterColumns {
-  // Most keys use all of their rows, and for a short key the six views would be a noticeable cost.
+  // Most keys use all of their rows and need no view. For a short key, six subarrays would be a noticeable cost.
   if (count === columns.count) return columns;
   return {
     count,

@@ -4,7 +4,7 @@
 //
 // A configuration is a row of integers ("cells") in one typed array:
 //
-//   0  2 · the register's value, + 1 when the next operation must be a cas from it
+//   0  2 · the register's value, + 1 when the next operation must be a cas that expects this value
 //   1  how many unknown plain writes were called before the last plain write, and so fit into the gap
 //   2  the newest entry of its log of writes (write-log.ts)
 //   3  its level, the number of returns that it has passed; only rows of one level are compared
@@ -48,6 +48,7 @@ export function wordsFor(slots: number): number {
 
 /** The offsets of the cells 0 to 3 that are described at the top of this file, and of the first bit set. */
 export const valueCell = 0;
+/** Cell 1. Its count marks the edge of the gap: unknown plain writes that were called later do not fit into it. */
 export const edgeCell = 1;
 export const logCell = 2;
 export const levelCell = 3;
@@ -83,6 +84,7 @@ export class ConfigurationSet {
   #stamps = new Int32Array(minBuckets);
   #stamp = 1;
   #next: Int32Array = new Int32Array(minBuckets);
+  /** For each row, its hash. */
   #hashes: Int32Array = new Int32Array(minBuckets);
 
   /** Empties the set, and prepares it for rows of another layout. */
@@ -248,6 +250,7 @@ export class ConfigurationSet {
     for (let target = 0; target < targets.length; target += 3) {
       const plain = targets[target] ?? -1;
       const end = targets[target + 2] ?? 0;
+      // How many fewer plain writes of this value the better row has used. Each can make up for one more cas.
       let saved = plain === -1 ? 0 : (rows[worse + plain] ?? 0) - (rows[better + plain] ?? 0);
       if (saved < 0) return false;
       for (let cell = targets[target + 1] ?? 0; cell < end; cell++) {

@@ -1,12 +1,15 @@
-// The depth-first strategy of the sweep (sweep.ts). It expands only the deepest and most promising configurations,
-// while the others wait at their level (the number of returns that they have passed). At a dead end it backtracks to
-// the waiting ones. So it finds a linearization early even among very many configurations, and never restarts. The
-// "width" is how many configurations are expanded together. It grows at each dead end, and each time that the search
-// resumes after the breadth-first strategy has had its turn. A "row" is one configuration (see configurations.ts).
+// The depth-first strategy of the search for a register's linearization (the "sweep", sweep.ts). A configuration is one
+// way in which the history so far can have been linearized, and is stored as a "row" (configurations.ts).
+//
+// This strategy expands only the deepest and most promising configurations, while the others wait at their level (the
+// number of returns that they have passed). At a dead end it backtracks to the waiting ones. So it finds a
+// linearization early even among very many configurations, and never restarts. The "width" is how many configurations
+// are expanded together. It grows at each dead end, and each time that the search resumes after the breadth-first
+// strategy has had its turn.
 //
 // Each new configuration is compared with all others of its level, and is expanded at most once. So if none is waiting,
-// there is no linearization. If some were dropped to save memory, that does not follow, and the search gives up
-// instead.
+// there is no linearization. That conclusion does not hold if waiting configurations were dropped to save memory, and
+// the search then gives up without an answer.
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { doubled, firstWord, levelCell, logCell, superseded, type ConfigurationSet } from "./configurations.js";
@@ -19,6 +22,7 @@ import { placeReads } from "./write-log.js";
 const turnWidening = 2;
 /** The width grows by this factor at each dead end. */
 const deadEndWidening = 1.5;
+/** The number of rows for which `#next` has room at first. */
 const minRows = 256;
 /** If the rows take more integers than this, the search drops some of them. */
 const defaultMaxCells = 2 ** 24;
@@ -136,9 +140,9 @@ export class DepthFirst {
   }
 
   /**
-   * Scores how much a configuration has used up. A lower score leaves more options.
-   * Used unknown operations and open writes raise it. Writes that fit the gap and linearized reads
-   * lower it.
+   * Scores how much the configuration at this offset has used up. A lower score leaves more options. Each used unknown
+   * operation and each linearized open write adds 1. Each linearized open read, and each open write that still fits
+   * into the gap before the last plain write, subtracts 1. configurations.ts defines these terms.
    */
   #usedUp(offset: number): number {
     const { rows } = this.#rows;

@@ -1,5 +1,6 @@
-// The step of the sweep: advances a configuration past a return. The configuration is extended in every relevant way
-// until the returning operation is linearized. configurations.ts gives the layout of a configuration, called a "row".
+// One step of the search for a register's linearization (the "sweep", sweep.ts): advances a configuration past a
+// return. A configuration is one way in which the history so far can have been linearized. It is extended in every
+// relevant way until the returning operation is linearized. configurations.ts gives its layout, called a "row".
 // An "open" operation is called and has not returned, an "unknown" one is indeterminate, and a "plain" write is one
 // that is no cas. Writes of one "kind" have the same effect. An operation's "deadline" is its return.
 //
@@ -7,7 +8,7 @@
 // - A read that the value satisfies is linearized at once.
 // - Unknown operations of one kind are interchangeable, so only their number counts.
 // - Among open operations of one kind the earliest deadline goes first, and unknown ones go last.
-// - A dominated configuration is dropped (configurations.ts).
+// - A configuration is dropped if it is "dominated": another one allows every future that it allows.
 // - The current value is not replaced if an operation must still see it, and no operation can write it again.
 // - Decisions about the gap are deferred.
 //
@@ -63,7 +64,7 @@ export class Extension {
   #level = 0;
   /** The index of the returning operation. */
   #returning = -1;
-  /** The cell and the bit that mark it as linearized. */
+  /** The cell and the bit of a row that mark the returning operation as linearized. */
   #word = 0;
   #bit = 0;
   /** The cell in which the same bit says that it fits into the gap. */
@@ -192,8 +193,9 @@ export class Extension {
   }
 
   /**
-   * Whether some open plain write or read is still waiting, so that the new gap before another plain write could take
-   * it. If not, a plain write is useless unless something depends on its value.
+   * Whether some open plain write is neither linearized nor fits into the present gap, or some open read is not
+   * linearized. Appending a plain write makes a new gap, which could take such an operation. If there is none, a plain
+   * write is useless unless something depends on its value.
    */
   #gapHelps(): boolean {
     const { writeWords, readWords } = this.plan.layout;

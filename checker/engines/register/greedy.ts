@@ -4,21 +4,23 @@
 // The pass walks through the calls and returns in order of time. An operation that is called but not placed is
 // "pending". A pending read is placed as soon as the value matches, which is always safe. A write is placed as late as
 // possible: when it returns, or when a returning operation needs its value. If several pending writes would do, the one
-// that returns first is used. Rows and value numbers are those of columns.ts.
+// that returns first is used. A "row" is one operation, and values are numbered, with 0 for the initial value
+// (columns.ts).
 //
 // An operation that was called before the last plain write (a put, not a cas) may also go into the "gap" just before
-// that write, where nothing later sees it. If both places work, the next operation that sees either value decides.
+// that write, where nothing later sees it. If a write could go either into the gap or to the end, the pass looks ahead:
+// it uses the gap if the current value is seen again before the value of that write is.
 import type { Budget } from "../../common/budget.js";
 import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
 
-/** The pass gives up once it has looked at this many pending operations for each row, plus `baseScans`. */
+/** The pass gives up after it has looked at `baseScans` pending operations, plus `scansPerOperation` for each row. */
 const scansPerOperation = 48;
 const baseScans = 512;
 /** How many returns ahead the pass looks for an operation that sees a value. */
 const lookAheadReturns = 24;
-/** To produce a value that an operation needs, at most this many pending writes are placed in a row. */
+/** To produce a value that an operation needs, at most this many pending writes are placed one after the other. */
 const maxChainLength = 3;
 
 /** Returns a linearization as positions, in scratch memory, or null if the pass gets stuck. Throws BudgetExhausted. */
@@ -48,12 +50,13 @@ class Greedy {
   #pendingReads = 0;
   /** The writes that `#findChain` has found. */
   readonly #chain: Int32Array;
+  /** How many more pending operations the pass may look at before it gives up. */
   #scansLeft: number;
 
   /** The register's value at the end of the order, and the last row of the order. */
   #value = 0;
   #last: number;
-  /** The time of the latest call. */
+  /** The time of the latest call that the pass has reached. */
   #now = -Infinity;
   /** The gap: the row before it, the value there, and the latest time of call with which an operation fits into it. */
   #gapAfter: number;
@@ -80,6 +83,7 @@ class Greedy {
   run(): Int32Array | null {
     const { count, kind, call, return: returns } = this.#columns;
     const { calls, ends, answered } = this.#timeline;
+    // The index into `ends` of the next return.
     let end = 0;
     for (let index = 0; index <= count; index++) {
       const row = index < count ? (calls[index] ?? 0) : -1;
@@ -119,33 +123,33 @@ class Greedy {
     if (rowKind === notKind) return this.#changeValue();
 
     // The value that the row needs to find, or -1 for any.
-    let sees = -1;
-    if (rowKind === readKind) sees = value[row] ?? 0;
-    else if (rowKind === casKind) sees = expected[row] ?? 0;
+    let neededValue = -1;
+    if (rowKind === readKind) neededValue = value[row] ?? 0;
+    else if (rowKind === casKind) neededValue = expected[row] ?? 0;
     this.#placed[row] = 1;
 
     // Prefer the gap if the row does not fit at the end, or if it would replace a value there that is about to be seen.
     if ((call[row] ?? 0) <= this.#gapCall) {
-      const length = this.#findChain(this.#gapValue, sees, this.#gapCall, 0);
-      if (length !== -1 && (!this.#isReachable(sees) || this.#isCurrentValueSeenFirst(value[row] ?? 0, end))) {
+      const length = this.#findChain(this.#gapValue, neededValue, this.#gapCall, 0);
+      if (length !== -1 && (!this.#isReachable(neededValue) || this.#isCurrentValueSeenFirst(value[row] ?? 0, end))) {
         // Search again, because `#isReachable` overwrote the chain.
-        const chainLength = this.#findChain(this.#gapValue, sees, this.#gapCall, 0);
+        const chainLength = this.#findChain(this.#gapValue, neededValue, this.#gapCall, 0);
         for (let index = 0; index < chainLength; index++) this.#placeInGap(this.#chain[index] ?? 0);
         this.#placeInGap(row);
         return true;
       }
     }
 
-    const length = this.#findChain(this.#value, sees, this.#now, 0);
+    const length = this.#findChain(this.#value, neededValue, this.#now, 0);
     if (length === -1) return false;
     for (let index = 0; index < length; index++) this.#placeAtEnd(this.#chain[index] ?? 0);
     this.#placeAtEnd(row);
     return true;
   }
 
-  /** Whether pending writes can lead from the current value to the value `sees`. */
-  #isReachable(sees: number): boolean {
-    return this.#findChain(this.#value, sees, this.#now, 0) !== -1;
+  /** Whether pending writes can lead from the current value to `neededValue`. */
+  #isReachable(neededValue: number): boolean {
+    return this.#findChain(this.#value, neededValue, this.#now, 0) !== -1;
   }
 
   /**
@@ -164,14 +168,18 @@ class Greedy {
       const rowKind = kind[row];
       if (rowKind === writeKind && (call[row] ?? 0) > this.#now) return false;
       if (rowKind !== readKind && rowKind !== casKind) continue;
-      const sees = rowKind === readKind ? value[row] : expected[row];
-      if (sees === this.#value) return true;
-      if (sees === otherValue) return false;
+      const seenValue = rowKind === readKind ? value[row] : expected[row];
+      if (seenValue === this.#value) return true;
+      if (seenValue === otherValue) return false;
     }
     return false;
   }
 
-  /** Places a pending write that changes the current value, which a returning `not` needs. False if there is none. */
+  /**
+   * Places a pending write that changes the current value. A returning row of the kind `not` (a refused cas, see
+   * columns.ts) needs that, because it says that the register held another value. Returns false if there is no such
+   * write.
+   */
   #changeValue(): boolean {
     const { kind, value, expected, return: returns } = this.#columns;
     let best = -1;
@@ -220,11 +228,11 @@ class Greedy {
       if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > calledBy) continue;
       // Mark the cas for the moment, so that the chain before it cannot use it again.
       this.#placed[row] = 1;
-      const before = this.#findChain(from, expected[row] ?? 0, calledBy, depth + 1);
+      const lengthBefore = this.#findChain(from, expected[row] ?? 0, calledBy, depth + 1);
       this.#placed[row] = 0;
-      if (before === -1) continue;
-      this.#chain[before] = row;
-      return before + 1;
+      if (lengthBefore === -1) continue;
+      this.#chain[lengthBefore] = row;
+      return lengthBefore + 1;
     }
     return -1;
   }

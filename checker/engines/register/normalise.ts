@@ -1,5 +1,6 @@
-// A register's operations as objects, for the search and for the explanation of a violation. They have the four kinds
-// and the value numbers of columns.ts.
+// A register's operations as objects, for the search (sweep.ts) and for the explanation of a violation. As in
+// columns.ts, each operation has one of four kinds (read, not, write, cas), and values are numbered, with 0 for the
+// initial value.
 //
 // `tighten` simplifies them before a search. An indeterminate write whose value was seen must have happened, so it
 // becomes `required`. One whose effect nothing can observe is dropped.
@@ -84,8 +85,9 @@ export function objectsOf(columns: RegisterColumns): RegisterOperation[] {
 
 /**
  * Simplifies a register before a search. If a required operation observed a value that has only one writer, then that
- * write happened before the observer returned. So it becomes required, and its return moves up. This is repeated until
- * nothing changes. Returns a contradiction if an observed value, other than the initial one, has no writer in time.
+ * write happened before the observer returned. So the write becomes required, and its return is moved to the observer's
+ * return if that is earlier. This is repeated until nothing changes. Returns a contradiction if an observed value,
+ * other than the initial one, has no writer in time.
  */
 export function tighten({ operations: loose, values }: NumberedRegister): NumberedRegister | Contradiction {
   const operations = [...loose];
@@ -133,6 +135,7 @@ class ValueFacts {
   readonly #observerReturn: Float64Array;
   /** 1 if some operation, required or not, reads or expects the value. */
   readonly #isObserved: Uint8Array;
+  /** Whether any operation has the kind `not`: a refused cas that does not report the value that it found. */
   #hasNot = false;
 
   constructor(values: number) {
@@ -162,8 +165,9 @@ class ValueFacts {
   }
 
   /**
-   * Whether an optional operation can make an observable difference. A cas from a value that nothing writes cannot.
-   * Nor can a write of a value that nothing reads or expects, unless an operation of the kind `not` needs some change.
+   * Whether an operation that is not required can make an observable difference. A cas that expects a value which the
+   * register never holds cannot. Nor can a write of a value that nothing reads or expects, unless there is an operation
+   * of the kind `not`, which any change of the value may explain.
    */
   canMatter({ kind, expected, value }: RegisterOperation): boolean {
     if (kind === "read" || kind === "not") return true;

@@ -1,7 +1,8 @@
-// Tracks the operations that are open (called, but not yet returned) at the current moment of a sweep. This is the part
-// of the search's state that all configurations ("rows") share. An "unknown" operation is indeterminate, a "plain"
-// write is one that is no cas, and a "failed comparison" is a refused cas that reports no value (the kind `not` of
-// columns.ts).
+// Tracks the operations that are open (called, but not yet returned) at the current moment of the search for a
+// register's linearization (sweep.ts). The search keeps many configurations ("rows"), each one way to linearize the
+// history so far, and this is the part of its state that they all share. An "unknown" operation is indeterminate, a
+// "plain" write is one that is no cas, and writes of one "kind" have the same effect. A "failed comparison" is a
+// refused cas that reports no value (`not` in columns.ts).
 //
 // Each open operation has a slot, which is its bit in the bit sets here and in each configuration. An event is encoded
 // as 2 · the index of its operation, plus 1 for a return.
@@ -155,7 +156,7 @@ export class OpenOperations {
     return kind.cell !== -1 && (row[kind.cell] ?? 0) < kind.called;
   }
 
-  /** The kind's open operation with the earliest deadline that the row has not used, or -1. */
+  /** The index of the kind's open operation that returns first among those that the row has not linearized, or -1. */
   firstOpen(row: Int32Array, kind: WriteKind): number {
     for (const index of kind.open) {
       const slot = this.#slotOf[index] ?? 0;

@@ -4,9 +4,10 @@
 //   |- put 1 -|   |- put 2 -|   |- get → 1 -|
 //
 // A reader needs a writer that was called before the reader returned. No operation that shows (writes or reads) another
-// value may lie strictly between the two. So take the operations that show another value and returned before the
-// reader's call, and find their latest call. If all writers of the value had returned before that, the value was gone.
-// Rows and value numbers are those of columns.ts.
+// value may lie strictly between that writer and the reader. So take the operations that show another value and
+// returned before the reader's call, and find their latest call. If all writers of the reader's value had returned
+// before that call, the value was gone. A "row" is one operation, and values are numbered, with 0 for the initial value
+// (columns.ts).
 import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
@@ -18,9 +19,11 @@ export function findOverwritten(columns: RegisterColumns, timeline: Timeline, sc
   const latest = new LatestShown();
   /** For each value, the latest return among its writers that have been called so far. */
   const written = scratch.float64(columns.values.size).fill(-Infinity);
-  /** For each row, the time until which a writer of the value that it sees must have been open. */
+  /** For each row, a time. Some writer of the value that the row sees must not have returned before it. */
   const needed = scratch.float64(count);
 
+  // Go through the calls in order of time, and before each, through the returns that precede it. `end` is the index of
+  // the next return in `ends`. After the last call, `row` is -1 and all remaining returns follow.
   let end = 0;
   for (let index = 0; index <= count; index++) {
     const row = index < count ? (calls[index] ?? 0) : -1;

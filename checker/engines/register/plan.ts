@@ -1,7 +1,7 @@
-// Precomputes what the sweep needs for one key: the order of events, the kinds of writes, the slot of each operation,
-// and the last write and read of each value. An operation is "open" between its call and its return, an "unknown" one
-// is indeterminate, and a "plain" write is one that is no cas. A "slot" is the bit that an operation has in the bit
-// sets of a configuration (configurations.ts) while it is open.
+// Precomputes what the search for a register's linearization (the "sweep", sweep.ts) needs for one key: the order of
+// events, the kinds of writes, the slot of each operation, and the last write and read of each value. An operation is
+// "open" between its call and its return, an "unknown" one is indeterminate, and a "plain" write is one that is no cas.
+// A "slot" is the bit that an operation has in the bit sets of a configuration (configurations.ts) while it is open.
 import type { Scratch } from "../../common/scratch.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { firstWord, wordsFor, type Layout } from "./configurations.js";
@@ -15,9 +15,9 @@ export interface WriteKind {
   readonly value: number;
   /** Unknown operations in order of call. They are interchangeable, so the earliest goes first. */
   readonly unknown: number[];
-  /** The offset of the cell in a configuration that counts the unknown ones used, or -1 if there are none. */
+  /** The offset of the cell in a configuration that counts how many of `unknown` it has used. -1 if there are none. */
   cell: number;
-  /** How many of the unknown ones have been called. The search changes this. */
+  /** How many operations of `unknown` have been called. The search changes this. */
   called: number;
   /** The completed operations of this kind that are open, earliest return first. The search changes this. */
   readonly open: number[];
@@ -64,7 +64,7 @@ export function planSweep({ operations, values }: NumberedRegister, scratch: Scr
   const lastObserver = scratch.int32(valueCount).fill(-1);
   const lastPossibleObserver = scratch.int32(valueCount).fill(-1);
   const returns = scratch.int32(events.length - operations.length);
-  let returned = 0;
+  let returnCount = 0;
   const slotOf = scratch.int32(operations.length);
   const writes = new Slots();
   const reads = new Slots();
@@ -81,7 +81,7 @@ export function planSweep({ operations, values }: NumberedRegister, scratch: Scr
     if ((event & 1) === 1) {
       slots.release(slotOf[index] ?? 0);
       deadline[index] = eventIndex;
-      returns[returned++] = eventIndex;
+      returns[returnCount++] = eventIndex;
       continue;
     }
 
@@ -169,7 +169,7 @@ function orderEvents(operations: readonly RegisterOperation[], scratch: Scratch)
   const returns = scratch.int32(count);
   const callTimes = scratch.float64(count);
   const returnTimes = scratch.float64(count);
-  let returned = 0;
+  let returnCount = 0;
   for (let index = 0; index < count; index++) {
     const operation = operations[index];
     if (operation === undefined) throw new Error(`invariant: no operation ${index}`);
@@ -178,23 +178,23 @@ function orderEvents(operations: readonly RegisterOperation[], scratch: Scratch)
     callTimes[index] = operation.call;
     returnTimes[index] = operation.return;
     calls[index] = index;
-    if (operation.return !== Infinity) returns[returned++] = index;
+    if (operation.return !== Infinity) returns[returnCount++] = index;
   }
 
   sortByTime(calls, callTimes);
-  sortByTime(returns, returnTimes, 0, returned);
+  sortByTime(returns, returnTimes, 0, returnCount);
 
-  const events = scratch.int32(count + returned);
+  const events = scratch.int32(count + returnCount);
   let eventIndex = 0;
-  let end = 0;
+  let nextReturn = 0;
   for (let rank = 0; rank < count; rank++) {
     const index = calls[rank] ?? 0;
     const call = callTimes[index] ?? 0;
-    for (; end < returned && (returnTimes[returns[end] ?? 0] ?? 0) < call; end++)
-      events[eventIndex++] = 2 * (returns[end] ?? 0) + 1;
+    for (; nextReturn < returnCount && (returnTimes[returns[nextReturn] ?? 0] ?? 0) < call; nextReturn++)
+      events[eventIndex++] = 2 * (returns[nextReturn] ?? 0) + 1;
     events[eventIndex++] = 2 * index;
   }
-  for (; end < returned; end++) events[eventIndex++] = 2 * (returns[end] ?? 0) + 1;
+  for (; nextReturn < returnCount; nextReturn++) events[eventIndex++] = 2 * (returns[nextReturn] ?? 0) + 1;
   return events;
 }
 

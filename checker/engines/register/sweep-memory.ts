@@ -1,5 +1,6 @@
-// The working memory of a sweep (sweep.ts). Allocating it costs more than judging a small history, so one instance is
-// kept and lent to each sweep in turn.
+// The working memory of a "sweep", the search for a register's linearization (sweep.ts). It mostly holds
+// configurations, the ways to linearize the history so far. Allocating this memory costs more than judging a small
+// history, so one instance is kept and lent to each sweep in turn.
 import { Scratch } from "../../common/scratch.js";
 import { ConfigurationSet } from "./configurations.js";
 import { WriteLog } from "./write-log.js";
@@ -11,6 +12,7 @@ export interface SweepMemory {
   readonly survivors: ConfigurationSet;
   /** The configurations in between, in which the returning operation is not linearized yet. */
   readonly entered: ConfigurationSet;
+  /** The order of the writes in each configuration. */
   readonly log: WriteLog;
   /** Holds the arrays of the plan and of the search. */
   readonly scratch: Scratch;
@@ -18,6 +20,7 @@ export interface SweepMemory {
 
 /** Memory that has grown beyond this size is not kept for the next sweep. */
 const keptBytes = 2 ** 21;
+/** The instance that waits for the next sweep, or null if there is none. */
 let pooled: SweepMemory | null = null;
 
 export function borrowMemory(): SweepMemory {

@@ -1,4 +1,4 @@
-// The search for registers that the engine without a search cannot judge, because their values repeat.
+// The search for a linearization of a register that ../no-search/ cannot judge, usually because its values repeat.
 //
 // The search "sweeps" through the calls and returns in order of time. It keeps a set of configurations, each of which
 // is one way to linearize the history so far (configurations.ts). At each return, a configuration is extended until the
@@ -7,8 +7,8 @@
 // - A "plain" write is one that is not a cas.
 // - Writes of one "kind" have the same effect: they write the same value, and expect the same value.
 //
-// Two strategies take turns. Depth first finds a linearization quickly, and breadth first ends soonest if there is
-// none. Each resumes where it stopped, so together they cost only a few times as much as the better one.
+// Two strategies take turns. depth-first.ts finds a linearization quickly, and breadth-first.ts ends soonest if there
+// is none. Each resumes where it stopped, so together they cost only a few times as much as the better one.
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { BreadthFirst } from "./breadth-first.js";
@@ -26,39 +26,39 @@ const baseTurn = 1024;
 
 /** Searches for a linearization. Throws BudgetExhausted. Tests may set the first turn's length. */
 export function searchRegister(
-  normal: NumberedRegister,
+  register: NumberedRegister,
   budget: Budget,
-  firstTurnLength: number = baseTurn + firstTurnPerOperation * normal.operations.length,
+  firstTurnLength: number = baseTurn + firstTurnPerOperation * register.operations.length,
 ): EngineAnswer {
   const memory = borrowMemory();
   try {
-    const depth = new DepthFirst(planOf(normal, memory), budget, memory);
+    const depth = new DepthFirst(planOf(register, memory), budget, memory);
     budget.measuredBy(() => depth.reached);
-    return depth.run(firstTurnLength) ?? searchInTurns(normal, budget, depth, firstTurnLength);
+    return depth.run(firstTurnLength) ?? searchInTurns(register, budget, depth, firstTurnLength);
   } finally {
     giveBack(memory);
   }
 }
 
-function planOf(normal: NumberedRegister, { scratch }: SweepMemory): SweepPlan {
+function planOf(register: NumberedRegister, { scratch }: SweepMemory): SweepPlan {
   scratch.clear();
-  return planSweep(normal, scratch);
+  return planSweep(register, scratch);
 }
 
 /** Lets the two strategies take turns until one has an answer. `depth` has already had the first turn. */
 function searchInTurns(
-  normal: NumberedRegister,
+  register: NumberedRegister,
   budget: Budget,
   depth: DepthFirst,
   firstTurnLength: number,
 ): EngineAnswer {
   const memory = borrowMemory();
   try {
-    const breadth = new BreadthFirst(planOf(normal, memory), budget, memory);
+    const breadth = new BreadthFirst(planOf(register, memory), budget, memory);
     budget.measuredBy(() => Math.max(depth.reached, breadth.reached));
-    for (let turn = 2 * firstTurnLength; ; turn *= 2) {
+    for (let turnLength = 2 * firstTurnLength; ; turnLength *= 2) {
       depth.widen();
-      const answer = breadth.run(depth.gaveUp ? Infinity : turn) ?? depth.run(turn);
+      const answer = breadth.run(depth.gaveUp ? Infinity : turnLength) ?? depth.run(turnLength);
       if (answer !== null) return answer;
     }
   } finally {

@@ -1,4 +1,5 @@
 // Sorts the calls and returns of one key, for the two passes that run before a search: overwritten.ts and greedy.ts.
+// A "row" is one operation, given by its index in the columns (columns.ts).
 import type { Scratch } from "../../common/scratch.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import type { RegisterColumns } from "./columns.js";

@@ -7,14 +7,17 @@ import { canonical } from "../../common/values.js";
 /** A Map of V8 holds at most 2^24 entries, so a further map is begun at this size. */
 const maxMapSize = 2 ** 23;
 
-/** How many entries of the array are zeroed at once. */
+/** How many entries of `#smallIntegers` are zeroed at once. */
 const clearAhead = 1024;
 
 export class ValueNumbers {
   #size = 0;
   /** Indexed by a small non-negative integer: the number of that value + 1, or 0 if it has none yet. */
   readonly #smallIntegers: Int32Array;
-  /** How much of that array is zeroed. Scratch memory is dirty, and zeroing it on demand saves a pass over it. */
+  /**
+   * How many entries at the start of `#smallIntegers` are zeroed. The array lies in reused memory that may hold old
+   * data. Zeroing only as far as needed saves a pass over all of it.
+   */
   #cleared = 0;
   /** Strings, booleans, null and the other numbers. New values go into the last map. */
   readonly #primitives: Map<JsonValue, number>[] = [];

@@ -1,6 +1,7 @@
-// Remembers the order of the writes in each configuration of a sweep (sweep.ts), so that a linearization can be given
-// in the end. Configurations share most of their past, so the writes form one tree: each entry points to the one before
-// it, and a configuration stores only its newest entry. Reads are not logged, because `placeReads` can add them later.
+// Remembers the order of the writes in each configuration of the search (sweep.ts), so that a linearization can be
+// given in the end. A configuration is one way to linearize the history so far. Configurations share most of their
+// past, so the writes form one tree: each entry points to the one before it, and a configuration stores only its newest
+// entry. Reads are not logged, because `placeReads` can add them later.
 import { doubled } from "./configurations.js";
 import type { SweepPlan } from "./plan.js";
 
@@ -51,8 +52,8 @@ export class WriteLog {
 
   /**
    * Frees the entries that no configuration leads to, and renumbers the rest.
-   * `rows` holds `count` configurations of `stride` integers each. The one at the offset `cell` is the newest entry of
-   * the configuration, and is updated.
+   * `rows` holds `count` configurations of `stride` integers each. In each configuration, the integer at the offset
+   * `cell` is its newest entry, and is updated to that entry's new number.
    */
   compact(rows: Int32Array, stride: number, cell: number, count: number): void {
     // This array first marks the live entries with 1, and then holds their new numbers.
@@ -134,6 +135,8 @@ export function placeReads({ operations, events, kindOf }: SweepPlan, writes: In
   const first = new Int32Array(writes.length + 1).fill(-1);
   const last = new Int32Array(writes.length + 1).fill(-1);
   const next = new Int32Array(operations.length).fill(-1);
+  // The first gap after which no write returned before the current read's call, and the latest gap that was given to a
+  // read that has returned.
   let firstAllowedGap = 0;
   let gapOfReturnedReads = 0;
   for (const event of events) {

@@ -23,13 +23,13 @@ import { PathFinder, type Hop, type PathRule } from "./paths.js";
 
 /** The search collects this many cycles of any length. After that, it looks only for one shorter than all so far. */
 const cyclesOfAnyLength = 12;
-/** The number of vertices that the search may visit after it has found its first cycle. */
+/** The number of vertices that the search may still visit after it has found its first cycle. */
 const furtherWork = 100_000;
 
 /** Where cycles may begin, and which vertices a cycle from `start` may pass. */
 interface Region {
   readonly isStart: (transaction: number) => boolean;
-  /** `isAfterRw` says that the path may take no rw edge next; see paths.ts. */
+  /** `isAfterRw` says that the shape forbids an rw edge as the path's next edge; see paths.ts. */
   readonly admits: (start: number, vertex: number, isAfterRw: boolean) => boolean;
 }
 
@@ -43,13 +43,16 @@ export function workBudget(configurations: number): Budget {
 
 /** Finds the cycles of one graph, and caches them. */
 export class CycleFinder {
-  /** By the mask of the kinds of edges (see `kinds`). */
+  /** The cached components, by the mask of the kinds of edges that count (see `kinds`). */
   readonly #components = new Map<number, Components>();
-  /** By shape and precedence. */
+  /** The cached cycles, by shape and precedence. */
   readonly #found = new Map<string, readonly Hop[][]>();
   #paths: PathFinder | null = null;
 
-  /** The vertices from `firstRwHelper` on are the helpers (see graph.ts) to which rw edges lead. */
+  /**
+   * The vertices from `firstRwHelper` on are the "helpers" to which rw edges lead. A helper stands for no transaction,
+   * and only saves edges (see graph.ts).
+   */
   constructor(
     private readonly graph: Graph,
     private readonly firstRwHelper: number,
@@ -118,7 +121,8 @@ export class CycleFinder {
     if (shape === "G-single") return regionOfSingles(this.graph, mask);
     if (shape !== "G-nonadjacent") return { isStart: () => true, admits: () => true };
 
-    // A transaction lies on a G-nonadjacent cycle only if its snapshot lies on a cycle of the split graph.
+    // The split graph has two vertices for each transaction t: its snapshot 2t, and its commit. A transaction lies on a
+    // G-nonadjacent cycle only if its snapshot lies on a cycle of that graph.
     const { componentOf } = componentsOf(splitGraph(this.graph, mask, this.firstRwHelper));
     return { isStart: (transaction) => componentOf[2 * transaction] !== -1, admits: () => true };
   }

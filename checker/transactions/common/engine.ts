@@ -1,6 +1,6 @@
 // An engine decides whether a history satisfies an isolation level. There are two: versions/engine.ts for histories
-// that show the order of each key's writes, and registers/engine.ts for those that do not. This file has the types of
-// their answers. Transactions and steps (micro-operations) are named by their numbers in the `TransactionHistory`.
+// that show the order of each key's writes, and registers/engine.ts for histories that do not. This file has the types
+// of their answers. Transactions and steps (micro-operations) are named by their numbers in the `TransactionHistory`.
 import type { Budget } from "../../common/budget.js";
 import type { Dependency, IsolationLevel } from "../../common/isolation.js";
 import type { Facts } from "./facts.js";
@@ -11,7 +11,7 @@ export interface Edge {
   readonly from: number;
   readonly to: number;
   readonly kind: Dependency["kind"];
-  /** The two steps that conflict. They are -1 for `process` and `realtime`. */
+  /** The two steps that conflict. Both are -1 in an edge of the kind `process` or `realtime`. */
   readonly fromStep: number;
   readonly toStep: number;
 }
@@ -49,8 +49,8 @@ export type Answer =
   /** The level is broken. `cycles` returns at least one cycle, limits its own work, and does not throw. */
   | { readonly holds: false; readonly cycles: () => readonly Cycle[] }
   /**
-   * The engine cannot tell. `reason` is a clause, such as "the order of 12 pairs of writes stayed open". With the
-   * `code`, the history lacks what the level needs. Without it, the budget ran out.
+   * The engine cannot tell. `reason` is a clause, such as "the order of 12 pairs of writes stayed open". If `code` is
+   * set, the history lacks what the level needs. Otherwise the budget ran out.
    */
   | { readonly holds: "unknown"; readonly reason: string; readonly code?: "not-applicable" };
 

@@ -75,12 +75,12 @@ class FactFinder {
   readonly writeOf: Int32Array;
   /** By value: the first read that shows it. */
   readonly firstReadOf: Int32Array;
-  /** By transaction: 1 for `ok`, and for an `info` of which a read shows a write. */
+  /** By transaction: 1 if its outcome is `ok`, or if it is `info` and a read shows one of its writes. */
   readonly committed: Uint8Array;
   /**
-   * By committed transaction: the latest earlier transaction of the same client whose outcome is `ok`. An `info` is no
-   * predecessor, because it may take effect after the client's later transactions. So an `info` and the transaction
-   * after it have the same predecessor.
+   * By committed transaction: its predecessor, the latest earlier transaction of the same client whose outcome is `ok`.
+   * An indeterminate transaction is no predecessor, because it may take effect after the client's later transactions.
+   * So an indeterminate transaction and the one after it have the same predecessor.
    */
   readonly previousInSession: Int32Array;
   /** By key of a list: the step of the read that returned the most elements. */
@@ -166,7 +166,7 @@ class FactFinder {
   #checkRead(read: number, firstStep: number): void {
     const key = this.history.key[read] ?? 0;
     const finalWrite = this.#lastWrite[key] ?? -1;
-    const earlier = this.#lastRead[key] ?? -1;
+    const previousRead = this.#lastRead[key] ?? -1;
     const hasWritten = (this.#ownWriteBefore[read] ?? -1) >= 0;
 
     let seen = lastValueOf(this.history, read);
@@ -178,19 +178,19 @@ class FactFinder {
       seen = this.#checkOwnWrites(read);
       if (!this.#isList) return;
     } else {
-      this.role[read] = earlier < firstStep ? roles.externalRead : roles.repeatedRead;
+      this.role[read] = previousRead < firstStep ? roles.externalRead : roles.repeatedRead;
       const write = seen < 0 ? -1 : (this.writeOf[seen] ?? -1);
       if (write >= 0 && this.role[write] === roles.intermediateWrite)
         this.#addFlaw("intermediate read", read, write, this.#nextWrite(write));
-      if (earlier < firstStep && finalWrite > read)
+      if (previousRead < firstStep && finalWrite > read)
         this.#checkUpdate(read, seen < 0 ? this.history.valueCount + key : seen);
     }
 
     // Two reads of a key in one transaction must show the same writes of other transactions.
-    const before = this.#lastSeen[key] ?? -1;
-    if (earlier >= firstStep && before !== seen) {
-      const hasShrunk = seen < 0 || (this.#position[seen] ?? 0) < (this.#position[before] ?? 0);
-      this.#addFlaw("non-repeatable read", earlier, read, this.writeOf[hasShrunk ? before : seen] ?? -1);
+    const seenBefore = this.#lastSeen[key] ?? -1;
+    if (previousRead >= firstStep && seenBefore !== seen) {
+      const hasShrunk = seen < 0 || (this.#position[seen] ?? 0) < (this.#position[seenBefore] ?? 0);
+      this.#addFlaw("non-repeatable read", previousRead, read, this.writeOf[hasShrunk ? seenBefore : seen] ?? -1);
     }
 
     this.#lastRead[key] = read;

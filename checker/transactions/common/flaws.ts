@@ -26,7 +26,8 @@ export const flawRules = {
   /** The read, and the write of a failed transaction that it shows. */
   "aborted read": { class: "G1a", breaks: ["read-committed"] },
   /**
-   * As for "appends out of order". The writer's outcome is indeterminate, so the read may be an aborted read instead.
+   * The same steps as for "appends out of order". Here the writer's outcome is indeterminate, so the anomaly may also
+   * be an aborted read.
    */
   "appends out of order or aborted": { class: "internal", breaks: ["read-committed"] },
   /** The read, the write that it shows, and the writer's next write of the key, which it does not show. */

@@ -141,6 +141,7 @@ export function splitGraph(graph: Graph, mask: number, firstRwHelper: number): G
       if ((bit & mask) === 0) continue;
       const to = target[edge] ?? 0;
       // An rw edge leads from a snapshot to a commit, and any other edge from a commit to a snapshot.
+      // `rw` is 1 for an rw edge, and for an edge that continues one from a helper.
       const rw = bit === kinds.rw || from >= firstRwHelper ? 1 : 0;
       const splitFrom = from < count ? 2 * from + 1 - rw : count + from;
       const splitTo = to < count ? 2 * to + rw : count + to;
@@ -229,8 +230,8 @@ export interface Components {
   /** By component: the number of its vertices. */
   readonly sizes: readonly number[];
   /**
-   * By visited vertex: a number that all vertices of one component share. An edge between two components leads to a
-   * smaller number, so descending ranks are a topological order of the components.
+   * By visited vertex: its "rank", a number that all vertices of one component share. An edge between two components
+   * leads to a smaller rank, so descending ranks are a topological order of the components.
    */
   readonly rank: Int32Array;
 }

@@ -15,8 +15,8 @@ export const cycleShapes = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item"]
 export type CycleShape = (typeof cycleShapes)[number];
 
 /**
- * What orders transactions besides their reads and writes: nothing, the order of each client's own transactions
- * (`process`), or real time. Each includes those before it.
+ * A "precedence" says what orders transactions besides their reads and writes: nothing, the order of each client's own
+ * transactions (`process`), or real time. Each precedence includes those before it.
  */
 export const precedences = ["none", "process", "realtime"] as const;
 export type Precedence = (typeof precedences)[number];
@@ -30,6 +30,7 @@ export interface LevelRule {
    * - `earlier sources`: the sources of the reads before this one in its transaction.
    * - `sources`: the sources of all reads of its transaction.
    * - `past`: its whole causal past, which follows sources and session order transitively.
+   * A level without `mustSee` is defined by its forbidden cycles alone, or is a session guarantee.
    */
   readonly mustSee?: "earlier sources" | "sources" | "past";
   /** The next weaker levels. */
@@ -71,7 +72,7 @@ export const levelRules: Readonly<Record<IsolationLevel, LevelRule>> = {
     implies: ["read-atomic", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"],
   },
   "read-atomic": { forbids: "G1c", precedence: "none", mustSee: "sources", implies: ["monotonic-atomic-view"] },
-  // Bailis and others, "Highly Available Transactions" (2014).
+  // Monotonic atomic view is defined by Bailis and others, "Highly Available Transactions" (2014).
   "monotonic-atomic-view": {
     forbids: "G1c",
     precedence: "none",

@@ -68,8 +68,8 @@ export class PathFinder {
           if (bit === 0 || (bit === kinds.rw && state % 2 === 1)) continue;
           const to = target[edge] ?? 0;
           const isAfterRw = bit === forbiddingKind || (state % 2 === 1 && (bit & keepingKinds) !== 0);
-          // The goal ends a cycle. For G-nonadjacent it must not be entered by an rw edge, since the first may be one
-          // too.
+          // If the path is a cycle, its last edge is followed by its first, which may be an rw edge. So for
+          // G-nonadjacent, the goal must not be entered by an rw edge.
           if (to === goal && !(isAfterRw && shape === "G-nonadjacent")) return this.#trace(start, state, edge);
 
           const next = 2 * to + Number(isAfterRw);

@@ -28,7 +28,8 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const operations = [...new Set([...edges.map(({ from }) => from), ...finding.named, ...steps.keys()])];
   const kept = new Map(operations.map((transaction) => [transaction, steps.get(transaction) ?? []]));
 
-  // The verifier cannot be interrupted, but its work is bounded. So it is skipped only if the deadline has passed.
+  // The verifier cannot be interrupted, but its work is bounded, so it can overrun the deadline only by a little. It
+  // is therefore skipped only if the deadline has already passed.
   const verdict = timeLeftMs() > 0 ? verifyCounterexample(history, finding.level, kept) : "not checked";
   if (verdict === "refuted")
     throw new CertificateMismatch(`transactions ${operations.join(", ")} do not break ${finding.level}: ${message}`);

@@ -269,7 +269,7 @@ const patterns: Readonly<Record<string, Pattern>> = {
   "wr realtime": seenTooEarly,
 };
 
-/** A sentence spells out a cycle up to this length. */
+/** A sentence lists all dependencies of a cycle only if the cycle has at most this many edges. */
 const maxClauses = 4;
 
 export function describeCycle(
@@ -303,7 +303,10 @@ export function describeCycle(
   };
 }
 
-/** A proof with more steps is more than a simple disagreement, which has two writes, and two reads by each client. */
+/**
+ * The most steps that the proof of a simple disagreement (see `disagreementOf`) has: two writes, and two reads by each
+ * of two clients.
+ */
 const maxStepsOfDisagreement = 6;
 
 /**
@@ -322,7 +325,7 @@ function disagreementOf(describer: Describer, edges: readonly Edge[], steps: rea
   const actionText = (step: number): string =>
     `${history.isWrite[step] === 1 ? "wrote" : "read"} ${describer.value(step)}${describer.locationOfStep(step)}`;
 
-  // All pairs of steps in which one client meets one value and then another.
+  // All pairs of steps in which one client reads or writes one value and then another.
   const pairs = steps.flatMap((first) =>
     steps
       .filter((next) => first < next && client(first) === client(next) && !isSame(first, next))

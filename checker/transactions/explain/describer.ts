@@ -47,7 +47,10 @@ export class Describer {
     return this.client(transaction) + this.location(transaction);
   }
 
-  /** `client 3 (line 12)`. Without a file: `client 3's transaction 17` if the text has several of that client. */
+  /**
+   * `client 3 (line 12)`. If the history has no file, and `named` holds another transaction of the same client, the
+   * text is `client 3's transaction 17`.
+   */
   transaction(transaction: number): string {
     const { process, placeOf } = this.facts.history;
     const isAlone = this.named.every((named) => named === transaction || process[named] !== process[transaction]);

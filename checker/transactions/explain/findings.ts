@@ -57,9 +57,9 @@ export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
   const edges = joinSessions(cycle.edges, "process");
   const shape = shapeOf(edges);
 
-  // A cycle that assumes an order of writes stands for several cycles, one for each possible order. The others may need
-  // session order or real time even if this one does not. Unless the engine says, assume that they need all of the
-  // level's.
+  // A cycle that assumes an order of writes stands for several cycles, one for each possible order. Those other cycles
+  // may need session order or real time even if this one does not. Unless the engine says what they need
+  // (`cycle.precedence`), they are taken to need every order that the level counts.
   const assumed = cycle.precedence ?? (cycle.assumesOrder === true ? levelRules[level].precedence : "none");
   const isNeeded = (candidate: string): boolean =>
     candidate === assumed || edges.some(({ kind }) => kind === candidate);

@@ -127,7 +127,7 @@ function oneVertexEach({ history: { count } }: Facts): Vertices {
 /**
  * The graph of the dependencies that the history shows directly: wr edges, session order, real time and version
  * numbers, as far as the requirement counts them. The graph has `helpers` spare vertices after those of the
- * transactions, which the caller may use as helpers (see common/graph.ts).
+ * transactions. They stand for no transaction, and the caller may use them to save edges (see common/graph.ts).
  */
 export function knownGraph(
   accesses: Accesses,
@@ -143,7 +143,8 @@ export function knownGraph(
   const graph = new ProofGraph(vertices.count, firstMoment + moments, 2 * (reads.length + count));
   const linkSteps = (from: number, to: number): void =>
     graph.link(commit[transactionOf[from] ?? 0] ?? 0, snapshot[transactionOf[to] ?? 0] ?? 0, from, to);
-  // `addSessions` and `addRealTime` name transactions by their numbers, and their own helpers by larger ones.
+  // `addSessions` and `addRealTime` give transactions by their numbers, which are translated into vertices here. The
+  // numbers from `count` on are the helper vertices for real time, and stay as they are.
   const add = (from: number, to: number): void =>
     graph.link(from < count ? (commit[from] ?? 0) : from, to < count ? (snapshot[to] ?? 0) : to);
 
@@ -167,6 +168,7 @@ export function knownGraph(
  */
 export function sessionsFrom(previous: Int32Array): Int32Array {
   const sessions = indicesBelow(previous.length);
+  // By transaction: the last transaction that has it as its predecessor, or 0 if there is none.
   const next = new Int32Array(previous.length);
   for (let transaction = 0; transaction < previous.length; transaction++)
     if (previous[transaction] !== -1) next[previous[transaction] ?? 0] = transaction;

@@ -83,24 +83,24 @@ export class Chains {
     this.next = emptyColumn(versionCount);
     this.#updatingRead = emptyColumn(versionCount);
 
-    const heads = this.#joinUpdates(reads);
-    this.count = heads.length;
-    for (let initial = shownWrite.length; initial < versionCount; initial++) heads.push(initial);
-    this.#head = new Int32Array(heads);
+    const firstVersions = this.#joinUpdates(reads);
+    this.count = firstVersions.length;
+    for (let initial = shownWrite.length; initial < versionCount; initial++) firstVersions.push(initial);
+    this.#head = new Int32Array(firstVersions);
     this.key = this.#head.map((head, chain) => (chain < this.count ? (key[head] ?? 0) : chain - this.count));
-    const tails = this.#head.map((head, chain) => this.#markChain(head, chain));
+    const lastVersions = this.#head.map((head, chain) => this.#markChain(head, chain));
 
     this.vertices = likelyOrder(accesses, requirement.forbids === "G-nonadjacent");
     const { snapshot, commit } = this.vertices;
-    const helpers = tails.filter((tail) => this.#readCount(tail) > 1).length;
+    const helpers = lastVersions.filter((tail) => this.#readCount(tail) > 1).length;
     this.graph = knownGraph(accesses, requirement, this.vertices, helpers);
     const verticesOf = (column: Int32Array, versions: Int32Array) =>
       versions.map((version) => this.vertexOf(column, version));
-    this.ww = { from: verticesOf(commit, tails), to: verticesOf(snapshot, this.#head) };
-    this.rw = { from: this.#gatherReaders(tails), to: verticesOf(commit, this.#head) };
+    this.ww = { from: verticesOf(commit, lastVersions), to: verticesOf(snapshot, this.#head) };
+    this.rw = { from: this.#gatherReaders(lastVersions), to: verticesOf(commit, this.#head) };
 
-    // For serializability, the rw edge suffices, because it implies the ww edge. Parallel snapshot isolation has no rw
-    // edges in its graph (see `ParallelSchedule`). Snapshot isolation needs both.
+    // For serializability (G2-item), the rw edge suffices, because it implies the ww edge. Parallel snapshot isolation
+    // (G-single) has no rw edges in its graph (see `ParallelSchedule`). Snapshot isolation needs both.
     const { forbids } = requirement;
     if (forbids === "G2-item") this.links = [this.rw];
     else if (forbids === "G-single") this.links = [this.ww];
@@ -118,7 +118,8 @@ export class Chains {
   }
 
   /**
-   * The steps that an explanation needs to show this chain: its reads and writes, and a sole read of its last version.
+   * The steps that an explanation needs to show this chain: its writes, the reads by which each update follows the
+   * version before it, and the read of its last version if there is exactly one.
    */
   stepsOf(chain: number): number[] {
     let version = this.#head[chain] ?? 0;
@@ -166,8 +167,8 @@ export class Chains {
 
   /**
    * For each of these versions, a vertex that comes after its writer and all its readers. That is the writer's commit
-   * if nobody reads it, and the reader's snapshot if there is one reader. For several readers, a helper vertex is
-   * linked.
+   * if nobody reads it, and the reader's snapshot if there is one reader. For several readers it is a helper vertex,
+   * which stands for no transaction and gets an edge from each reader.
    */
   #gatherReaders(versions: Int32Array): Int32Array {
     const { snapshot, commit } = this.vertices;

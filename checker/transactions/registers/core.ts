@@ -1,9 +1,9 @@
 // Explains a broken level of registers by one cycle.
 //
 // The search only returns a core: a set of steps (reads and writes) that no order of the writes can satisfy. To show a
-// cycle, this file drops the steps that are not needed, chooses an order of versions for the rest, and lets the engine
-// for known orders find the cycle. It chooses the order with the mildest anomaly, so the reported class never
-// overstates the bug.
+// cycle, this file drops the steps that are not needed, chooses an order for the writes that remain, and lets the
+// engine for known orders (../versions/engine.ts) find the cycle. It chooses the order with the mildest anomaly, so the
+// reported class never overstates the bug.
 import { TransactionHistoryBuilder } from "../../../history/index.js";
 import { withinBudget, type Budget } from "../../common/budget.js";
 import type { IsolationLevel } from "../../common/isolation.js";
@@ -57,9 +57,9 @@ export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readon
 }
 
 /**
- * Makes a core smaller. First finds the weakest precedence (see `precedences`) with which the core still breaks the
- * level. Then tries to drop a quarter of the steps at a time, then an eighth, and so on down to single steps. A read is
- * dropped together with the write that it shows.
+ * Makes a core smaller. First finds the weakest precedence (none, session order or real time) with which the core still
+ * breaks the level. Then tries to drop a quarter of the steps at a time, then an eighth, and so on down to single
+ * steps. If a write is dropped, so are the reads that show it.
  */
 function shrinkCore(
   whole: Accesses,
@@ -115,7 +115,8 @@ function partOf(whole: Accesses, steps: readonly number[]): Accesses {
 
 /**
  * Gives the writes version numbers, in the order with the mildest anomaly. No order avoids all cycles that break the
- * level. So this looks for one that at least avoids the next narrower of `cycleShapes`, then the one before, and so on.
+ * level, but some order may avoid the worse ones among them. So this goes through the narrower `cycleShapes`, from the
+ * widest to the narrowest, and takes the first order that has no cycle of that shape.
  */
 function withMildestOrder(part: Accesses, requirement: Requirement): Accesses {
   const { history, writes, transactionOf } = part;

@@ -1,8 +1,9 @@
 // Decides whether the writes of each register (its versions) have some order that meets the requirement of a level.
 //
 // The levels up to causal consistency need no search (weak-levels.ts). The stronger ones do: serializability is
-// NP-complete (Papadimitriou, 1979). To keep that search small, the versions are grouped into chains (chains.ts), and
-// the orders of chains that have no alternative are derived first (forced-orders.ts). search.ts tries the rest.
+// NP-complete (Papadimitriou, 1979). To keep that search small, the versions are grouped into "chains", runs whose
+// order is known (chains.ts). The orders of chains that have no alternative are derived first (forced-orders.ts), and
+// search.ts tries the rest.
 import { plural } from "../../../common/index.js";
 import { BudgetExhausted, type Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";
@@ -16,8 +17,8 @@ import { Search } from "./search.js";
 import { decideWeakLevel } from "./weak-levels.js";
 
 /**
- * The requirement must not be a session guarantee. If the budget ends during a search, the decision is unknown.
- * A requirement that needs no search throws BudgetExhausted instead.
+ * Decides whether some order of the writes meets the requirement, which must not be a session guarantee. If the budget
+ * ends during a search, the decision is unknown. A requirement that needs no search throws BudgetExhausted instead.
  */
 export function decide(accesses: Accesses, requirement: Requirement, budget: Budget): Decision {
   if (!needsSearch(requirement)) return decideWeakLevel(accesses, requirement, budget);

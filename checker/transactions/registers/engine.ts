@@ -17,9 +17,10 @@ export function registerEngine(facts: Facts): Engine {
   const searched = new Map<string, Decision>();
 
   /**
-   * Decides a requirement that needs a search. A stricter one is tried first, because an order that meets it meets this
-   * one too. For parallel snapshot isolation, that is snapshot isolation. Otherwise it is the same requirement with
-   * session order or real time added. Those leave fewer orders to try, and most databases respect them anyway.
+   * Decides a requirement that needs a search. A stricter requirement is tried first, because an order that meets the
+   * stricter one meets this one too. For parallel snapshot isolation, the stricter one is snapshot isolation. Otherwise
+   * it is the same requirement with session order or real time added. A stricter requirement leaves fewer orders to
+   * try, and most databases respect session order and real time anyway.
    */
   const search = ({ forbids, precedence }: Requirement, budget: Budget): Decision =>
     getOrCreate(searched, `${forbids} ${precedence}`, () => {

@@ -16,7 +16,10 @@ const maxWords = 1 << 22;
 const minWordsEach = 8;
 /** A chain is compared with at most this many chains before it. */
 const maxCompared = 64;
-/** The comparisons for a chain also end once this many earlier chains are known to precede it through nearer ones. */
+/**
+ * The comparisons for a chain also end once this many earlier chains have turned out to need no edge to it, because
+ * they already precede a nearer chain that precedes it.
+ */
 const maxImplied = 6;
 
 /** For each vertex, the set of its ancestors among those shortly before it in an order. */
@@ -77,8 +80,9 @@ export class ForcedOrders {
     const { graph, rw, ww } = chains;
     this.#ancestors = new Ancestors(graph);
     graph.explainNext((earlier, later, before) => {
-      // The order was forced by one of two paths, as in `#mustPrecede`. That path is short, but a search for the other
-      // one might visit the whole graph in vain. So both are searched with a limit that grows.
+      // The order of the two chains was forced by a path for the ww edge or by one for the rw edge (see
+      // `#mustPrecede`). The path that exists is short, but a search for the other one might visit the whole graph in
+      // vain. So both are searched with a limit that grows.
       for (let maxVisits = 256; ; maxVisits *= 4) {
         const [wwPath, rwPath] = [ww, rw].map(({ from, to }) =>
           graph.path(to[earlier] ?? 0, from[later] ?? 0, { before, maxVisits }),
@@ -140,6 +144,7 @@ export class ForcedOrders {
   #orderBefore(chain: number, candidates: Int32Array, first: number, last: number): void {
     const { graph, links, rw } = this.chains;
     const ancestors = this.#ancestors;
+    // `found` counts the candidates that were put before `chain`, and `implied` those that were left out.
     for (let index = last, found = 0, implied = 0; index >= first && implied < maxImplied; index--) {
       const candidate = candidates[index] ?? 0;
       if (candidate === chain || !this.#mustPrecede(candidate, chain)) continue;

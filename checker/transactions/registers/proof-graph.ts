@@ -34,17 +34,19 @@ interface PathLimits {
   readonly maxVisits?: number;
 }
 
-/** The search for a shorter cycle tries this many edges, and visits this many vertices for each. */
+/** The search for a short cycle starts from at most `furtherStarts` edges. */
 const furtherStarts = 300;
+/** From each of these edges but the first, it visits at most this many vertices. */
 const furtherVisits = 200;
 
 export class ProofGraph extends Graph {
   /** The vertices that the last search for a path visited. */
   visited: number[] = [];
-  /** By edge: its source and two numbers for its explanation. */
+  /** Three entries for each edge: the vertex at which it begins, and its two notes. */
   #notes = new Int32Array(3 * this.target.length + 3);
   /**
-   * The edges are divided into sections by their numbers. Each has its first edge, and the function that explains it.
+   * The edges are divided into sections by their numbers. Each entry has the first edge of a section, and the function
+   * that explains the section's edges.
    */
   readonly #sections: [firstEdge: number, Explain][] = [
     [0, (fromStep, toStep) => ({ steps: [fromStep, toStep], edges: [] })],
@@ -147,8 +149,8 @@ export class ProofGraph extends Graph {
     for (let edge = this.edgeCount - 1, starts = 0; edge >= 0 && starts < furtherStarts; edge--) {
       const from = this.sourceOf(edge);
       const to = this.target[edge] ?? 0;
-      // Every cycle has an edge that leads to a vertex with a smaller number, so only such edges are tried as its
-      // start.
+      // Every cycle has an edge that leads to a vertex with a smaller number, so only such edges are tried as the start
+      // of a cycle.
       if (from < to || componentOf[from] === -1 || componentOf[from] !== componentOf[to]) continue;
       const back = this.path(to, from, starts++ === 0 ? {} : { maxVisits: furtherVisits });
       if (back !== null && (starts === 1 || back.length < shortest.length)) shortest = [edge, ...back];

@@ -1,9 +1,10 @@
-// A schedule is the search's current candidate for the order in which the transactions took effect.
+// A schedule is the current candidate of the search (search.ts) for the order in which the transactions took effect.
 //
-// The schedule is a topological order of the graph, which is repaired whenever the search adds an edge
-// (Marchetti-Spaccamela, Nanni and Rohnert, 1996). To replay it means to walk along it, and to check that no chain of
-// versions (see chains.ts) begins before the previous chain of its key has ended. The first failure is an obstacle,
-// which the search must remove. After a change, the replay resumes at the first vertex that has moved.
+// The schedule is a topological order of the graph of dependencies, which is repaired whenever the search adds an edge
+// (Marchetti-Spaccamela, Nanni and Rohnert, 1996). A "chain" is a run of writes of one key whose order is known (see
+// chains.ts). To "replay" the schedule means to walk along it, and to check that no chain begins before the previous
+// chain of its key has ended. The first failure is an "obstacle", which the search must remove. After a change, the
+// replay resumes at the first vertex that has moved.
 import { indicesBelow } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";

@@ -24,7 +24,7 @@ interface Clause extends Grounds {
 /** The claim that one chain precedes another. */
 class Literal {
   readonly opposite: Literal;
-  /** The decision level: the number of guesses that had been made when the literal became true. Else -1. */
+  /** The decision level: the number of guesses that had been made when the literal became true. -1 while it is not. */
   depth = -1;
   /** The clause that made the literal true, or null for a guess. */
   cause: Clause | null = null;
@@ -47,7 +47,7 @@ class Literal {
 const none: readonly never[] = [];
 
 export class Search {
-  /** The literals so far, by their pair of chains. Only the one with the smaller chain first is stored. */
+  /** The literals so far, by their pair of chains. Of two opposites, the one whose `earlier` is smaller is stored. */
   readonly #literals = new Map<number, Literal>();
   /** The true literals, in the order of their assignment. The graph has the edges of the first `#applied` of them. */
   readonly #trail: Literal[] = [];
@@ -78,7 +78,7 @@ export class Search {
           this.#assign(guess, null);
           continue;
         }
-        // All remedies are false already, so the obstacle itself is a conflict.
+        // Each order of chains that would remove the obstacle is already ruled out, so the obstacle is a conflict.
         conflict = { literals, parents: none, steps: obstacle.steps, edges: obstacle.edges };
       }
 
@@ -136,7 +136,8 @@ export class Search {
     for (const { from, to } of links) {
       const path = this.schedule.makeRoom(from[earlier] ?? 0, to[later] ?? 0, firstGuessed);
       if (path !== null) {
-        // Each edge that the search has added has the index of its literal in the trail as its first note.
+        // Each edge that the search has added was stored with the index of its literal in the trail (see `graph.link`
+        // below), which `noteOf` returns.
         const literals = path
           .filter((edge) => edge >= this.#edgesBeforeSearch)
           .map((edge) => this.#trail[graph.noteOf(edge, 0)]?.opposite)

@@ -12,7 +12,7 @@ import { componentsOf, topologicalOrder } from "../common/graph.js";
 import { groupsOf, lastBelow, pairsByVersionNumber, sessionsFrom, type Accesses } from "./accesses.js";
 import { ProofGraph, type Decision } from "./proof-graph.js";
 
-/** In `accesses`, no indeterminate transaction may count as committed. */
+/** Decides one session guarantee. In `accesses`, no indeterminate transaction may count as committed. */
 export function decideGuarantee(accesses: Accesses, level: IsolationLevel): Decision {
   const { writes } = accesses;
   const reads = new Int32Array([...accesses.reads, ...accesses.ownReads]).sort();
@@ -56,8 +56,9 @@ function followClients(accesses: Accesses, graph: ProofGraph): void {
 function decideGraph(graph: ProofGraph, mayRepeat: boolean): Decision {
   if (!mayRepeat) return topologicalOrder(graph) === null ? graph.refutedByCycle() : { holds: true, order: null };
 
-  // A client may read the same version twice, which makes a harmless cycle through one version and helper vertices.
-  // So a contradiction needs a strongly connected component with two versions. `member` has the first one of each.
+  // A client may read the same version twice, which makes a harmless cycle through one version and helper vertices (see
+  // `graphOfVersions`). So a contradiction needs a strongly connected component with two versions. For each component,
+  // `member` has the first version that was found in it.
   const { componentOf, sizes } = componentsOf(graph);
   const member = emptyColumn(sizes.length);
   for (let version = 0; version < graph.firstHelper; version++) {

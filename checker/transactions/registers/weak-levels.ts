@@ -2,8 +2,9 @@
 // of Checking Transactional Consistency", 2019).
 //
 // Each level says which writes a reader must see (`LevelRule.mustSee`). If a reader must see one write of a key but
-// returns another, then the returned one is the later, which is an edge between the two writers. The level holds if the
-// graph has no cycle with these edges. A source of a transaction is a transaction from which it reads a value.
+// returns another, then the returned write must be the later one. That gives an edge between the two writers. The level
+// holds if the graph has no cycle with these edges. A source of a transaction is a transaction from which it reads a
+// value.
 import type { Budget } from "../../common/budget.js";
 import { emptyColumn, roles, stepsIn } from "../common/facts.js";
 import { topologicalOrder, positionsIn } from "../common/graph.js";
@@ -206,7 +207,8 @@ class CausalPast {
     for (let read = start; read < end; read++) latest = Math.max(latest, clock[source[read] ?? 0] ?? 0);
     clock[position] ||= latest;
 
-    // A write that is in the past of the read's source needs no edge, because the graph already puts it before that.
+    // A write that is in the past of the read's source needs no edge, because the graph already puts the write before
+    // that source.
     for (let read = start; read < end; read++) {
       const known = clock[source[read] ?? 0] ?? 0;
       if (known === latest) continue;

@@ -12,9 +12,10 @@ import type { Hop } from "../common/paths.js";
 import { writerAt, type Versions } from "./versions.js";
 
 /**
- * The first of the helper vertices (see common/graph.ts) to which rw edges lead. The graph has one vertex for each
- * transaction, then as many helpers for real time, and then one helper for each key. The helper of a key has edges to
- * the key's unseen appends, so a reader that misses them all needs only one edge.
+ * The first of the helper vertices to which rw edges lead. A helper stands for no transaction, and only saves edges
+ * (see common/graph.ts). The graph has one vertex for each transaction, then as many helpers for real time, and then
+ * one helper for each key. The helper of a key has edges to the key's unseen appends, so a reader that misses them all
+ * needs only one edge.
  */
 export function firstRwHelperOf({ facts }: Versions): number {
   return 2 * facts.history.count;
@@ -91,8 +92,9 @@ export function conflictOf(
       (step) => versionIndex[step] !== -1 && history.isWrite[step] === Number(action === "w"),
     );
   const later = groupBy(stepsOf(to, kind[1]), (step) => history.key[step]);
-  // The range for the difference of the two `versionIndex`. A read's index is that of the first write that it misses.
-  // So 0 means that it misses the other step, and 1 that it returns it. A list also shows all earlier appends.
+  // The range in which the `versionIndex` of the step of `to`, minus that of the step of `from`, must lie. A read's
+  // index is that of the first write that it misses. So an rw edge needs a difference of at least 0. A read of a
+  // register returns the write at a difference of exactly 1, and a read of a list also shows all earlier appends.
   const min = kind === "rw" ? 0 : 1;
   const max = kind === "wr" && history.model === "rw-register" ? 1 : Infinity;
 
@@ -107,8 +109,8 @@ export function conflictOf(
 
 /**
  * Finds the steps behind a hop, which is one dependency of a path. If two transactions conflict in several ways, wr is
- * preferred, because it needs no further read as proof. rw comes last, because it would make the class of the anomaly
- * milder. With `isWriteCycle`, wr is not tried, so that a cycle of the class G0 stays one.
+ * preferred, because it needs no further read as proof. rw comes last, because a cycle with more rw edges has a milder
+ * class of anomaly. With `isWriteCycle`, wr is not tried, so that a cycle of the class G0 keeps that class.
  */
 export function edgeOf(versions: Versions, { from, to, kind }: Omit<Hop, "edge">, isWriteCycle = false): Edge {
   if (kind >= kinds.process)

@@ -42,7 +42,8 @@ export function versionEngine(versions: Versions): Engine {
         ),
     };
 
-    // Snapshot isolation. Appends that no read shows have no order yet, so one must be found; see unseen-appends.ts.
+    // G-nonadjacent is what snapshot isolation forbids. Appends that no read shows have no order yet, so one must be
+    // found; see unseen-appends.ts.
     if (forbids === "G-nonadjacent") {
       const split = splitGraph(graph, mask, firstRwHelperOf(versions));
       const order = topologicalOrder(split);
@@ -72,7 +73,10 @@ function upTo<Item>(items: readonly Item[], last: Item): readonly Item[] {
   return items.slice(0, items.indexOf(last) + 1);
 }
 
-/** The committed transactions in an order of vertices, which this overwrites. Each transaction has `width` vertices. */
+/**
+ * The committed transactions in an order of vertices. Each transaction has `width` vertices. The array `order` is
+ * overwritten.
+ */
 function committedIn(order: Int32Array, committed: Uint8Array, width: 1 | 2): Int32Array {
   let length = 0;
   for (let index = 0; index < order.length; index++) {

@@ -13,14 +13,14 @@ import { writerAt, type Versions } from "./versions.js";
 
 /**
  * Searches backwards through the past of each reader. The search stops at the position, in a topological order, of the
- * earliest write that the reader misses, because no transaction before that can be at fault.
+ * earliest write that the reader misses, because the reader misses no write of a transaction before that position.
  */
 export class MissedWrites {
   /** By transaction: its position in the topological order. */
   readonly #position: Int32Array;
   /** By key: the least position of a transaction with an unseen append, which no read shows (see versions.ts). */
   readonly #earliestUnseen: Int32Array;
-  /** By key: the step at which the latest transaction so far that reads the key does so first. */
+  /** By key: the first read of it in the latest transaction so far that reads it. */
   readonly #firstRead: Int32Array;
   /** By step of a read: its transaction's next read of the key. */
   readonly #nextRead: Int32Array;

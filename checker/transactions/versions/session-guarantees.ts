@@ -25,13 +25,14 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
   // The value that `isWrite` must have for the earlier step, and for the later one.
   const earlierWrites = Number(level === "read-your-writes" || level === "monotonic-writes");
   const laterWrites = Number(level === "monotonic-writes" || level === "writes-follow-reads");
-  // A read's `versionIndex` is that of the first write that it misses. To show a write, it must exceed that write's by
-  // 1.
+  // A read's `versionIndex` is that of the first write that it misses. So a read that shows a write has an index that
+  // exceeds the write's by at least 1. For the other guarantees, the two indices may be equal.
   const minDistance = Number(level === "read-your-writes");
   const isDone = new Uint8Array(count);
 
-  // Each session is walked backwards, and is named by its last transaction. By key, `lowest` has the later step with
-  // the oldest version so far, and `sessionOf` has the session to which that step belongs.
+  // A session is the transactions of one client. Each session is walked backwards, and is named by its last
+  // transaction. By key, `lowest` has the step with the oldest version among the later steps that were passed so far,
+  // and `sessionOf` has the session to which that step belongs.
   const lowest = emptyColumn(keyCount);
   const sessionOf = emptyColumn(keyCount);
   const lowestVersionIndex = (session: number, step: number): number =>

@@ -20,7 +20,10 @@ import { PathFinder, type Hop } from "../common/paths.js";
 import { edgeOf, withProof } from "./dependencies.js";
 import type { Versions } from "./versions.js";
 
-/** The part of the search that differs between levels. A pair of appends is a ww edge in the direction to try first. */
+/**
+ * The part of the search that differs between levels. A pair of appends is given as a ww edge, whose direction is the
+ * order to try first.
+ */
 interface Problem {
   readonly graph: Graph;
   /** Returns a pair that still needs an order. `choices` is the number of choices so far. */
@@ -28,6 +31,7 @@ interface Problem {
   /** Adds one edge to the graph, or returns the path that would make it a forbidden cycle. */
   add(pair: Edge): readonly Hop[] | null;
   remove(pair: Edge): void;
+  /** The order of the vertices that results once all pairs are ordered. */
   order(): Int32Array | null;
 }
 
@@ -120,10 +124,10 @@ function unseenAppendsByKey({ writes, firstWrite, firstUnseen }: Versions): numb
 }
 
 /**
- * Solves the problem for snapshot isolation. `graph` is the result of `splitGraph`, in which transaction t has its
- * snapshot at the vertex 2t and its commit at 2t + 1. `order` is a topological order of it, which is changed until no
- * two writers of a key overlap.
- * A new edge moves only vertices between its ends (Marchetti-Spaccamela, Nanni and Rohnert, 1996).
+ * Orders the unseen appends for snapshot isolation. `graph` is the result of `splitGraph`, in which transaction t has
+ * its snapshot at the vertex 2t and its commit at 2t + 1. `order` is a topological order of it, which is changed until
+ * no two writers of a key overlap. To make room for a new edge, only the vertices between its ends are moved
+ * (Marchetti-Spaccamela, Nanni and Rohnert, 1996).
  */
 export function separateWriters(versions: Versions, graph: Graph, order: Int32Array, budget: Budget): Answer {
   const position = positionsIn(order);
@@ -173,9 +177,9 @@ function* overlapsIn(versions: Versions, position: Int32Array, budget: Budget): 
 }
 
 /**
- * Solves the problem for parallel snapshot isolation: orders the writers without making a cycle with at most one rw
- * edge. Writers in different strongly connected components take the order of their components, which makes no cycle. So
- * only the pairs within one component need a search.
+ * Orders the unseen appends for parallel snapshot isolation, without making a cycle with at most one rw edge. Writers
+ * in different strongly connected components take the order of their components, which makes no cycle. So only the
+ * pairs within one component need a search.
  */
 export function orderWriters(versions: Versions, graph: Graph, mask: number, budget: Budget): Answer {
   const { rank } = componentsOf(graph, mask);

@@ -26,7 +26,10 @@ export interface Versions {
   readonly versionIndex: Int32Array;
 }
 
-/** Returns null for registers, unless each committed write has a version number of its own. */
+/**
+ * Finds the order of each key's writes. For registers, returns null unless the database's version numbers order all
+ * committed writes of each key.
+ */
 export function versionsOf(facts: Facts): Versions | null {
   const { model, version, keyCount } = facts.history;
   if (model === "rw-register" && version === null) return null;

@@ -12,7 +12,7 @@ import type { IsolationLevel } from "../../common/isolation.js";
  * - `earlier sources`: like `commits`, and also all writes of each transaction that an earlier read of it showed.
  * - `sources`: like `commits`, and also all writes of each transaction that any of its reads shows.
  * - `past`: like `sources`, and also its client's earlier transactions, and all that a seen transaction saw.
- * - `rivals`: like `past`, and also the earlier writers of the keys that it writes.
+ * - `rivals`: like `past`, and also the earlier writers of the keys that the transaction writes.
  * - `snapshot`: exactly the commits before its snapshot, which must include the earlier writers of its keys.
  * - `everything`: exactly the commits before its own.
  */

@@ -68,6 +68,7 @@ export function excerptOf(history: TransactionHistory, kept: KeptSteps, hasDirty
     for (const keptStep of keptSteps) {
       const answer = [...values.subarray(firstValue[keptStep.step], firstValue[keptStep.step + 1])];
       const [value = 0] = answer;
+      // The steps among which a write must be the last one of its key to be final.
       const rivals = isList ? keptSteps : all;
       const isFinal = keptStep === rivals.findLast(({ step, key }) => isWrite[step] === 1 && key === keptStep.key);
       if (isWrite[keptStep.step] === 0) answers.push({ ...keptStep, answer });

@@ -9,8 +9,8 @@ import type { View } from "./definitions.js";
 import { column, Refusal, type Replay } from "./replay.js";
 
 /**
- * Throws a Refusal if a read misses such a write. The reads must already be known to show earlier commits.
- * `previousInSession` gives the transaction before each one in its session, or -1.
+ * Throws a Refusal if a read is older than a write of its transaction's past. The caller must have checked that the
+ * reads show only earlier commits. `previousInSession` gives the transaction before each one in its session, or -1.
  */
 export function checkPasts(replay: Replay, sees: View, previousInSession: Int32Array): void {
   const { count, outcome } = replay.history;
@@ -47,8 +47,8 @@ function firstMissedBy(replay: Replay, reader: number): number {
 }
 
 /**
- * What the current session has seen. Each entry stores the session that made it, and counts only for that session, so
- * the arrays need no reset between sessions.
+ * What the current session has seen. An entry of the arrays names the session that set it, and counts only for that
+ * session, so the arrays need no reset between sessions.
  */
 class Past {
   /** For each transaction, value and key, the latest session that saw it. */
@@ -77,8 +77,8 @@ class Past {
     const { firstStep, key } = replay.history;
     const isStepwise = this.sees === "earlier sources";
     if (!isStepwise) this.#addSources(session, reader);
-    // The loop below does this too, but it does not run for a transaction without steps, which would then leave entries
-    // in `#pending` for the next session.
+    // The loop below also calls `#seePending`, but it does not run for a transaction without steps. Without this call,
+    // such a transaction would leave entries in `#pending` for the next session.
     this.#seePending(session, reader, horizon);
 
     for (let step = firstStep[reader] ?? 0; step < (firstStep[reader + 1] ?? 0); step++) {
@@ -89,7 +89,10 @@ class Past {
     }
   }
 
-  /** Notes the writes of the pending transactions in `#newest`. If the past is transitive, their sources follow. */
+  /**
+   * Notes the writes of the pending transactions in `#newest`. Under the views `past` and `rivals`, a transaction must
+   * also see all that a seen one saw, so the transactions that a pending one read from become pending too.
+   */
   #seePending(session: number, reader: number, horizon: number): void {
     const { replay } = this;
     const { firstStep, isWrite, key } = replay.history;
@@ -123,7 +126,8 @@ class Past {
   }
 
   /**
-   * Adds to `#pending` the writers of what a read returned. Under `rivals`, a write adds the writer that it follows.
+   * Adds to `#pending` the writers of what a read returned. Under the view `rivals`, a write adds the transaction that
+   * wrote the previous value of its key.
    */
   #addSourcesOfStep(session: number, step: number): void {
     const { history, writer, previous } = this.replay;

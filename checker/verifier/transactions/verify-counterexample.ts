@@ -8,7 +8,10 @@ import { definitions, type Definition, type View } from "./definitions.js";
 import { excerptOf, type Excerpt, type KeptSteps, type Read, type Step, type Write } from "./excerpt.js";
 import { hasOrder, type Before, type Constraint } from "./order-search.js";
 
-/** A larger counterexample is not checked, because the number of constraints grows with the square of its steps. */
+/**
+ * A counterexample with more steps than this is not checked, because the number of constraints grows with the square of
+ * its steps.
+ */
 const maxSteps = 400;
 
 /**
@@ -110,7 +113,8 @@ function* constraintsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): G
   const before = (earlier: number, later: number): Before => [commitOf(earlier), snapshotOf(later, sees)];
   for (const transaction of committed) {
     if (sees === "snapshot") yield anyOf([snapshotOf(transaction, sees), commitOf(transaction)]);
-    // The latest predecessors come first, because they imply most of the others, which saves work in the search.
+    // The latest predecessors come first. Their constraints imply most of those of the earlier predecessors, which the
+    // search then finds met already.
     for (const predecessor of [...committed].reverse())
       if (precedes(history, predecessor, transaction, follows)) yield anyOf(before(predecessor, transaction));
   }
@@ -132,13 +136,13 @@ function* constraintsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): G
 function* constraintsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator<Constraint> {
   const { transaction: reader, key, shows } = read;
   const snapshot = snapshotOf(reader, sees);
-  const source = excerpt.isList ? undefined : shows[0]?.transaction;
-  if (source === reader) return;
+  const registerSource = excerpt.isList ? undefined : shows[0]?.transaction;
+  if (registerSource === reader) return;
 
-  const foreign = shows.filter(({ transaction }) => transaction !== reader);
+  const writesOfOthers = shows.filter(({ transaction }) => transaction !== reader);
   // A read must not return a value that its writer overwrote before it committed.
-  if (foreign.at(-1)?.isFinal === false) yield impossible;
-  for (const { transaction } of foreign)
+  if (writesOfOthers.at(-1)?.isFinal === false) yield impossible;
+  for (const { transaction } of writesOfOthers)
     yield excerpt.committed.has(transaction) ? anyOf([commitOf(transaction), snapshot]) : impossible;
 
   if (sees === "commits") return;
@@ -146,7 +150,7 @@ function* constraintsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator
   for (const { transaction: missed } of committedWrites(excerpt, key)) {
     if (missed === reader || shows.some(({ transaction }) => transaction === missed)) continue;
     // The read does not show this writer. So either the reader does not see it, or the value that was read is newer.
-    const replaced: Before[] = source === undefined ? [] : [[commitOf(missed), commitOf(source)]];
+    const replaced: Before[] = registerSource === undefined ? [] : [[commitOf(missed), commitOf(registerSource)]];
     if (sees === "rivals") yield { options: replaced, when: [commitOf(missed), snapshot] };
     else if (past === null) yield anyOf([snapshot, commitOf(missed)], ...replaced);
     else if (past.has(missed)) yield anyOf(...replaced);

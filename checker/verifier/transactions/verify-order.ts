@@ -64,7 +64,8 @@ function checkRealTime({ history: { callNs, returnNs }, order }: Replay): void {
 
 function checkReads(replay: Replay, sees: View): void {
   const { count, keyCount, valueCount, firstStep, isWrite, key } = replay.history;
-  // For each key, the value that was written last in this loop. It begins as the key's initial state (see `Replay`).
+  // For each key, the value that the loop below has seen written last. Each entry begins as the number
+  // `valueCount + key`, which stands for the key's initial state.
   const latestWrite = column(keyCount).map((_, keyNumber) => valueCount + keyNumber);
   const mistakeOf = sees === "anything" ? dirtyReads(replay) : committedReads(replay, sees);
 
@@ -118,7 +119,8 @@ function committedReads(replay: Replay, sees: View): ReadCheck {
 }
 
 /**
- * The check for read uncommitted. A list may hold appends that do not commit, but each at the same index in all reads.
+ * The check for read uncommitted. A list may hold appends that do not commit, but each element must stand at the same
+ * index in all reads.
  */
 function dirtyReads({ history, next, writer, writtenAt }: Replay): ReadCheck {
   const { model, firstValue, values, valueCount, key } = history;
@@ -126,22 +128,24 @@ function dirtyReads({ history, next, writer, writtenAt }: Replay): ReadCheck {
   const shownAfter = column(next.length);
   const isShown = new Uint8Array(valueCount);
   return (reader, read, hasWritten) => {
+    // The element before the current one, and the last committed element so far. Both begin as the key's initial state.
     let before = valueCount + (key[read] ?? 0);
-    let committed = before;
+    let lastCommitted = before;
     for (let index = firstValue[read] ?? 0; index < (firstValue[read + 1] ?? 0); index++) {
       const value = values[index] ?? 0;
       const hasFailed = writtenAt[value] === -1;
       if (writer[value] === -1) return "a value that is not written";
-      // A transaction's own elements must be ones that it has already appended, and no foreign element may follow them.
+      // A transaction may read its own element only after it has written the key, and no element of another
+      // transaction may follow its own.
       if (writer[value] === reader ? !hasWritten : writer[before] === reader) return "its own write in the wrong place";
 
       if (model !== "list-append") continue;
       if (shownAfter[before] === -1 && isShown[value] === 0) shownAfter[before] = value;
-      if (shownAfter[before] !== value || (!hasFailed && next[committed] !== value))
+      if (shownAfter[before] !== value || (!hasFailed && next[lastCommitted] !== value))
         return "a list that the appends do not build";
       isShown[value] = 1;
       before = value;
-      if (!hasFailed) committed = value;
+      if (!hasFailed) lastCommitted = value;
     }
     return null;
   };
