@@ -54,8 +54,8 @@ export function linearizable(model: string | AnyModel): Checker {
     traits: {
       initial,
       options,
-      // The search itself answers unknown if no operation changed the model's state. So the rule of `withModel`, that
-      // some write must have taken effect, is not needed here, and any successful operation satisfies it.
+      // `withModel` makes a result unknown unless some operation proves that a write took effect. The search has such a
+      // rule of its own: it answers unknown if no operation changed the model's state. So every operation passes here.
       provesWrite: () => true,
     },
     checkPrefix(run) {
@@ -96,7 +96,7 @@ function search(run: Recorded, model: AnyModel): LinearizabilityResult {
     initial,
     attemptsOf: (operation) => attemptsOf(events, operation),
     leaderChangesNs: leaderChanges(others).map(({ time }) => time),
-    // The final reads begin only when the system has recovered from all faults, so their start marks that moment.
+    // The search is told when the system had recovered from all faults. The final reads begin at that moment.
     settledNs: isUnsettled ? null : startOfPhase(others, "final-read"),
     logOnKey: logs === null || isUnsettled ? undefined : (key) => logs.onKey(key),
     budget,
@@ -107,7 +107,7 @@ function search(run: Recorded, model: AnyModel): LinearizabilityResult {
 /** The models whose values `checkFailedButSeen` understands. */
 const failedButSeenModels: readonly AnyModel[] = [models.register, models.casRegister, models.kv];
 
-/** Looks for reads of failed writes. That needs no search, so it works even where the search ran out of budget. */
+/** Looks for reads of failed writes. This needs no search, so it works even where the search ran out of budget. */
 function findFailedButSeen(
   run: Recorded,
   model: AnyModel,
@@ -123,7 +123,10 @@ function findFailedButSeen(
   return resultsOf(checker, run).map((result) => withoutRepeats(result, knownViolations));
 }
 
-/** Makes the checker for reads of failed writes. It skips each key with a linearization, which has no such read. */
+/**
+ * Makes the checker for reads of failed writes. The checker skips each key for which the search found a linearization,
+ * because such a key cannot have a read of a failed write.
+ */
 function failedButSeenChecker(keyResults: readonly KeyResult[]): Checker {
   return {
     name: "failed-but-seen",
@@ -181,7 +184,8 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
       const results = resultsOf({ name, check }, run);
 
       // Durability is checked only for lists, because a list shows all earlier appends and a register only the last
-      // write. If the system had not recovered by the final reads, an append that they miss may still exist.
+      // write. It is not checked if the system had not recovered by the final reads, because an append that those reads
+      // miss may then still exist.
       const mustShowAllAppends = model === "list-append" && run.isUnsettled !== true;
       const isIsolated = results.every(({ valid }) => valid === true);
       const durabilityResults = mustShowAllAppends && isIsolated ? resultsOf(durability, run) : [];

@@ -67,7 +67,7 @@ export interface TransactionProgress {
 }
 
 export interface CheckTransactionsOptions extends TransactionOptions {
-  /** The same as `level`, under the name that runs and `check` have for it. */
+  /** Another name for the option `level`. Runs and `check` call this option `consistency`. */
   readonly consistency?: NonNullable<TransactionOptions["level"]>;
   readonly budget?: BudgetLimits;
   /** Whether the transactions append to lists or write registers. Default: inferred from the steps. */
@@ -150,7 +150,8 @@ function accountForUnjudgedFields(
   transactions: GivenTransactions,
   options: TransactionOptions,
 ): TransactionResult {
-  // `unjudgedIn` knows the fields of operations. `steps` is none of those, but has been judged, so it is hidden here.
+  // `unjudgedIn` reports each field that an operation does not have, and so it would report `steps`. But the steps have
+  // been judged, so that field is hidden from it.
   const records = isRecorded(transactions)
     ? transactions.map((transaction) => ({ ...transaction, function: "txn", steps: undefined }))
     : transactions;
@@ -182,7 +183,8 @@ function toColumns(transactions: GivenTransactions, options: CheckTransactionsOp
   const operations = operationsIn(history);
   const initial = options.initial ?? initialOf(history);
   requireJson(initial, "the initial value");
-  // A file that has a second reading is refused, because this function can return only one history.
+  // Some files can be read in two ways, and `ambiguity.other` then gives the second reading. Such a file is refused,
+  // because this function can return only one history.
   if ("ambiguity" in transactions && transactions.ambiguity.other !== undefined)
     throw new MalformedHistory(transactions.ambiguity.problem);
 
@@ -234,8 +236,8 @@ function toOperations(transactions: readonly RecordedTransaction[], hasTimes: bo
 
 /**
  * Throws MalformedHistory if one of a transaction's other `fields` holds reads or writes that `steps` lacks. Only
- * `steps` is judged, so ignoring them could falsify the verdict. `position` is the transaction's index, for the
- * message.
+ * `steps` is judged, so ignoring those reads and writes could falsify the verdict. `position` is the transaction's
+ * index, for the message.
  */
 function rejectStrayStepsIn(fields: object, steps: readonly MicroOperation[], position: number): void {
   for (const [name, value] of Object.entries(fields) as [string, unknown][]) {

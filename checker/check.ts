@@ -79,7 +79,7 @@ export interface CheckOptions {
   readonly explainMs?: number;
 }
 
-/** After this time, the check yields to the event loop between two keys. */
+/** The length of a slice. Once the check has worked this long, it lets the event loop run before the next key. */
 const sliceMs = 20;
 
 /**
@@ -151,8 +151,8 @@ export function* checkInSlices(
   const otherReading = ambiguity.other?.();
   let readingsAgree: boolean;
   if (otherReading === undefined) {
-    // No model can judge the second reading, so there is no result to compare with. A valid result stands, but a
-    // violation may come from misreading the file, and does not.
+    // The records have a second possible meaning, but no model can judge it, so there is no result to compare with. A
+    // valid result stands. A violation does not, because it may come from misreading the records.
     readingsAgree = result.valid !== false;
   } else if (otherReading instanceof Error) {
     readingsAgree = false;
@@ -166,7 +166,7 @@ export function* checkInSlices(
 
 /** Finds the fields of a user's records that Minos does not judge, although they may change what a record means. */
 function findUnjudgedFields(history: readonly object[], model: string | AnyModel) {
-  // A user's model may judge every field of an input or an output, so those are hidden from the search for fields.
+  // A user's model may judge every field of an input or an output, so inputs and outputs are hidden from `unjudgedIn`.
   const isUserModel = typeof model !== "string" && modelNamed(model.name) !== model;
   return unjudgedIn(isUserModel ? history.map((record) => ({ ...record, input: null, output: null })) : history);
 }
@@ -206,19 +206,23 @@ function* checkOneReading(
     progress.configurations += configurations;
   };
   const initial = asJson(options.initial ?? initialOf(history));
+  // `isChosen` tells the engines whether the user has set the time limit.
   const budget = { ...options.budget, onVisited, isChosen: options.budget?.timeMs !== undefined };
   const events = eventsIn(history);
   const clock = isDocument(history) ? history.reading.clock : "times";
+  // `others` normally holds the events that are neither calls nor completions, but it may hold all events.
   const input = { operations, events, others: events, initial, budget, clock };
 
   const { consistency = promisedConsistencyIn(events) ?? "linearizable" } = options;
   if (consistency !== "linearizable") {
     const result = deadline.during(() => checkWeaker(input, model, consistency));
+    // `byClock` rewords the messages for a history that has only an order of events, and no real times.
     return byClock({ ...result, keys: [] }, operations, clock);
   }
 
   const keyByKey = judgeKeyByKey(operations, model, { ...options, initial, budget });
   const keyResults: LinearizabilityResult[] = [];
+  /** Judges keys until all are done, or until the time of one slice is over. */
   const judgeSlice = (): LinearizabilityResult | "unfinished" => {
     const beganMs = performance.now();
     for (;;) {

@@ -37,9 +37,11 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   const resolvedModel = resolveModel(model);
   const budget = new Budget(options.budget);
 
+  // Checks a linearization with the independent verifier. The function is made when the first key needs it.
   let verify: ReturnType<typeof linearizationCheck> | null = null;
   /**
-   * Judges one key. `prepared` holds the arrays that the fast path for a single key has built, and is otherwise null.
+   * Judges one key. If the history has only this key, `prepared` holds the arrays that `withOneKey` has built for the
+   * engine. Otherwise it is null.
    */
   const decideKey = (key: KeySequence, prepared: OneKey | null): Decision => {
     try {

@@ -14,7 +14,7 @@ import { isStarved } from "./strength/test-strength.js";
 
 interface Circumstances {
   readonly run: PackedRun;
-  /** The run's measures, which include how long Minos itself waited for a processor. */
+  /** The run's measures of test strength, which include how long Minos itself waited for a processor. */
   readonly strength: readonly Measure[];
   /** Whether the client broke its contract, for example by answering with something that is no outcome. */
   readonly isClientBroken: boolean;
@@ -36,10 +36,11 @@ export function downgradeIfExcused(result: CheckerResult, circumstances: Circums
   const outsideCause = outsideCauseIn(run.history.others);
   if (outsideCause !== undefined) return downgrade(result, outsideCause.cause, outsideCause.why);
 
+  // Minos itself waited too long for a processor, so the times that it has measured prove nothing.
   if (isStarved(strength))
     return downgrade(result, "runner-starved", "the machine had too little time to blame a group for taking long");
 
-  // A node *starves* if it waits long for a processor. That is an excuse only if it happened before each violation.
+  // A node *starves* if it waits long for a processor. Starving is an excuse only if it preceded every violation.
   const starvations = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
   const [firstStarvation = null] = starvations;
   if (firstStarvation !== null && !starvations.includes(null))

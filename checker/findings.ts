@@ -20,8 +20,8 @@ const maxKeptPerChecker = 20;
 type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted" | "interruptedByClient">;
 
 /**
- * Makes the findings that a run stores. They hold no durations from the wall clock, so that a simulated run with the
- * same seed writes exactly the same history.
+ * Makes the findings that a run stores. The findings hold no durations from the wall clock, so that a simulated run
+ * with the same seed writes exactly the same history.
  */
 export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, run: Circumstances): JsonValue {
   // strength/diagnosis.ts adds reasons that belong to no checker. They are stored as the result of one more checker.
@@ -49,7 +49,8 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
 }
 
 /**
- * Keeps the first violation with each fingerprint, without its proof and explanation. Its checker is stored as `by`.
+ * Keeps the first violation with each fingerprint, without its proof and explanation. Repeats of one bug have the same
+ * fingerprint. The name of a violation's checker is stored in the field `by`.
  */
 function abridgeViolations(violations: readonly Violation[]) {
   const distinct = firstOfEach(violations, ({ fingerprint }) => fingerprint).slice(0, maxKeptPerChecker);
@@ -122,7 +123,7 @@ const ofSameChecker = (results: readonly CheckerResult[], { checker }: CheckerRe
 
 /**
  * Whether a fresh result about a time bound must be dropped, because the run recorded "unknown" for the same checker.
- * Only the run could see that a busy machine was to blame (downgrade.ts), so its result is the better one.
+ * Only the run could see whether a busy machine was to blame (downgrade.ts), so the run's result is the better one.
  */
 function wasExcusedByRun(freshResult: CheckerResult, recorded: readonly CheckerResult[]): boolean {
   if (freshResult.isBoundByTime !== true) return false;
@@ -141,6 +142,7 @@ function isSuperseded(
   // A recorded violation is replaced only if the checker has found a violation again.
   if (recordedResult.valid === false) return freshResults.some(({ valid }) => valid === false);
 
+  // One checker may give several results. It has run again in full only if it gave at least as many as in the run.
   const hasRunAgain = freshResults.length >= ofSameChecker(recorded, recordedResult).length;
   // A recorded "unknown" is kept, unless its only reason was the checker's budget: the new check had its own budget.
   return hasRunAgain && recordedResult.unknown.every(({ code }) => code === "budget");

@@ -55,7 +55,7 @@ export type RecordedOperation<Functions extends FunctionTable<Functions> = AnyFu
   );
 }[keyof Functions & string];
 
-/** The accepted forms of a history. Operations read from a file count as recorded operations. */
+/** The accepted forms of a history. An `Operation` that was read from a file also passes as a `RecordedOperation`. */
 export type GivenHistory = HistoryDocument | readonly HistoryEvent[] | readonly RecordedOperation[];
 
 /** Whether the history is a document, which `readHistory` makes from a file, and not a plain list. */
@@ -140,6 +140,7 @@ function normaliseEmptyAnswer(operation: Operation, model: string): Operation {
   return readsNull ? { ...operation, output: emptyValueOf(model) } : operation;
 }
 
+/** Whether a value is undefined, or holds undefined at any depth. */
 const hasUndefined = (value: unknown): boolean =>
   value === undefined || (typeof value === "object" && value !== null && Object.values(value).some(hasUndefined));
 
@@ -165,6 +166,8 @@ function describeMissingFields(fields: Fields, outcome: string, extras: readonly
   const missing: string[] = requiredFields.filter((name) => fields[name] === undefined && !mayBeOmitted(name));
   if (missing.length === 0) return null;
 
+  // `input` is optional. But if it is absent and there are unknown fields, one of them may be the input, so the message
+  // names `input` too.
   if (extras.length > 0 && fields["input"] === undefined) missing.push("input");
   const verb = missing.length === 1 ? "is" : "are";
   const found = extras.length === 0 ? "" : `; found ${quoteNames(extras.map(([name]) => name))}`;
@@ -176,6 +179,7 @@ function describeMissingFields(fields: Fields, outcome: string, extras: readonly
  * output, such as `result`. Returns null if there is no such field.
  */
 function describeMisleadingField(fields: Fields, outcome: string, extras: readonly ExtraField[]): string | null {
+  // A failed operation matters only if it is a dequeue, whose failure may mean that the queue was empty.
   if (outcome === "fail") return unclearDequeue(fields, knownFields);
 
   const contradiction = outcome === "ok" ? contradictionOfSuccess(fields, extras) : null;
@@ -272,8 +276,8 @@ class RecordValidator {
 
   /**
    * Throws if only some records have a key, or if none has one and an unknown field looks like one. Call this after the
-   * last record. An operation whose key was forgotten would be judged apart from all others, and operations whose key
-   * has another name would all be judged as one object.
+   * last record. Without this check, an operation whose key was forgotten would be judged apart from all others. And if
+   * the key's field had another name, all operations would be judged as if they were on one object.
    */
   requireKeysOnAllOrNone(): void {
     if (this.#hasKeys && this.#firstWithoutKey !== null)
@@ -284,6 +288,7 @@ class RecordValidator {
       );
   }
 
+  /** Notes the name of an unknown field if its values behave like keys. `process` is the record's client. */
   #lookForKeyField(extras: readonly ExtraField[], process: unknown): void {
     for (const extra of extras) {
       const [name, value] = extra;

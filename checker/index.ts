@@ -1,6 +1,6 @@
-// Pure functions from a history to a verdict. They know nothing about clusters, files or how faults
-// work. `judge` combines all checkers. `check` judges linearizability for any history and model,
-// and `checkLinearizability` is its synchronous form. verifier/ checks their answers again, with independent code.
+// The checkers: pure functions from a history to a verdict, which know nothing about clusters, files or how faults
+// work. `judge` combines all checkers. `check` judges linearizability for any history and model, and
+// `checkLinearizability` is its synchronous form. verifier/ checks the checkers' answers again, with independent code.
 export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
 export { runStoppable } from "./common/deadline.js";
 export { atLeastOnceQueue, isolation, linearizable, monotonicReads } from "./built-in.js";

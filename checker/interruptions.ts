@@ -7,7 +7,10 @@ import { reasonWithEvidence, type UnknownReason } from "./common/verdict.js";
 /** Whether the history has the `end` event, which a run writes after its last phase. */
 export const reachedEnd = ({ history }: PackedRun): boolean => startOfPhase(history.others, "end") !== null;
 
-/** The reasons why a run is incomplete: a signal, an error, or a dead proxy. Empty if nothing interrupted it. */
+/**
+ * The reasons why a run is incomplete: a signal, an error, or the death of the proxy that injects network faults. Empty
+ * if nothing interrupted the run.
+ */
 export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
   const reasons: UnknownReason[] = [];
 

@@ -74,7 +74,7 @@ const maxViolationsWithCircumstances = 20;
  * Judges a run or a recorded history with the given checkers and the mandatory ones.
  *
  * A checker that throws makes the verdict unknown. Only CertificateMismatch propagates: the verifier has then refuted
- * an engine, so no verdict is reliable.
+ * the answer of one of Minos' own checking algorithms, so no verdict is reliable.
  */
 export function judge(input: JudgeInput): Verdict {
   const { checker, others = [], seenLive = null, recorded = [], notTested, tested = [], events, ...observed } = input;
@@ -93,9 +93,10 @@ export function judge(input: JudgeInput): Verdict {
   const logs = decidedLogsOf(facts);
   const run: PackedRun = { ...facts, logs, isUnsettled: endsUnsettled(history) };
   const isRun = run.mode === "run";
-  // A run may have checkers that its user wrote. Its data is frozen, so that none can change what the others see.
+  // A run may have checkers that its user wrote. So the run's data is frozen, which keeps one checker from changing the
+  // data that the next one gets.
   if (isRun) freezeDeeply({ ...run, logs: null });
-  const runChecker = (next: Checker): readonly CheckerResult[] => resultsOf(next, finishedRun(run));
+  const runChecker = (checkerToRun: Checker): readonly CheckerResult[] => resultsOf(checkerToRun, finishedRun(run));
 
   // Step 1: look for violations.
   const combinedChecker = withMandatoryCheckers(checker, others, run, logs, deadline);
@@ -167,7 +168,10 @@ function withoutRefusingNodes(run: PackedRun): PackedRun {
   };
 }
 
-/** Combines the caller's checkers, which the deadline may stop, with those that every verdict gets. */
+/**
+ * Combines the caller's checkers with the mandatory ones, which Minos adds by itself. The deadline may stop only the
+ * caller's checkers.
+ */
 function withMandatoryCheckers(
   workloadChecker: Checker,
   furtherCheckers: readonly (Checker | undefined)[],
@@ -200,6 +204,7 @@ function crossCheckWithLiveViolation(
   if (isConsistent) return results;
 
   const message = `the ${liveViolation.checker} checker saw a violation during the run, but none in the whole history: ${liveViolation.message}`;
+  // The added result is named after `checkPrefix`, the method that judges a run while it goes on.
   return [...results, resultOf("prefix", [], undefined, [{ code: "checker-threw", message }])];
 }
 
@@ -225,8 +230,8 @@ function checkVacuity(run: PackedRun, clientProblem: UnknownReason | null, requi
 }
 
 /**
- * Says what the run has left undone. If it was cut short, or no operation succeeded, the reasons say only that. For a
- * complete run, they name each single fault, key and final read that is missing.
+ * Says what the run has left undone. If the run was cut short, or no operation succeeded, the reasons say just that.
+ * For a complete run, the reasons name each single fault, key and final read that is missing.
  */
 function whyIncomplete(run: PackedRun): readonly UnknownReason[] {
   const interruptions = interruptionsOf(run);
@@ -257,7 +262,8 @@ function judgedConsistency(results: readonly CheckerResult[], promised: string |
   const consistency = isolationLevel ?? promised ?? "linearizable";
   if (consistency !== "linearizable") return consistency;
 
-  // "linearizable" is also the default of runs that never check it, so it is named only if its checker has run.
+  // "linearizable" is also the default of runs that never check linearizability. So the verdict names it only if the
+  // linearizability checker has run.
   return results.some(({ checker }) => checker === "linearizability") ? consistency : undefined;
 }
 

@@ -1,8 +1,8 @@
 // Chooses the checkers that judge a replicated system by more than the values that its clients saw.
 //
-// Each of them needs data that only some systems give: a bound for recovery, samples of each node's status, or the
-// nodes' *decided logs*, which are the committed entries of a replicated log. A run gets every checker whose data it
-// has. The checkers themselves are in checkers/.
+// Each of these checkers needs data that only some systems give: a bound for recovery, samples of each node's status,
+// or the nodes' *decided logs*, which are the committed entries of a replicated log. A run gets every checker for which
+// it has the data. The checkers themselves are in checkers/.
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
 import { checkAvailability } from "./checkers/availability.js";
@@ -37,7 +37,7 @@ export function replicaCheckers(run: PackedRun, logs: DecidedLogs | null): reado
 function recoveryCheckers(run: PackedRun): Checker[] {
   const { groups, groupOfKey, recoveryBoundMs: boundMs, statuses, history, faults } = run;
   if (groups === undefined || boundMs === undefined) return [];
-  // A run that was cut short has no complete quiet phase. The interruption already makes it unknown.
+  // A run that was cut short has no complete quiet phase to judge. The interruption already makes its verdict unknown.
   if (!reachedEnd(run) || interruptionsOf(run).length > 0) return [];
 
   const checkers: Checker[] = [];

@@ -68,6 +68,7 @@ export function warningsOf(
   ];
 }
 
+/** Warns of nodes that refused to serve, of errors in controlling the cluster, and of operations that were not sent. */
 function warningsOfEvents(history: History): string[] {
   const warnings: string[] = [];
   for (const event of history.others) {
@@ -97,6 +98,7 @@ function warningsOfMissedFaults({ faults }: PackedRun): string[] {
   ];
 }
 
+/** Warns of each violation whose proof the independent verifier could not confirm, because it did not finish. */
 function warningsOfUnverified(violations: readonly Violation[]): string[] {
   return violations
     .filter(({ certificate, counterexample }) => (certificate ?? counterexample)?.verified === false)

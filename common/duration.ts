@@ -1,6 +1,7 @@
 // Durations as people write them: `60s`, `500ms`, `2m`, `1h`.
 import { UsageError } from "./usage-error.js";
 
+/** The length of each unit in milliseconds. */
 const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
 /** Matches a duration, and captures its number and its unit. */

@@ -4,8 +4,10 @@ import { setMaxListeners } from "node:events";
 /**
  * Runs `task` with a signal that aborts when `signal` does, or after `timeoutMs`.
  *
- * `AbortSignal.any` over `AbortSignal.timeout` would do the same, but Node.js 20 can garbage-collect that before it
- * fires. Many tasks may share `signal`, and Node.js would warn of a leak once it has more than ten listeners. Each task
+ * Combining `AbortSignal.any` with `AbortSignal.timeout` would do the same, but Node.js 20 can garbage-collect the
+ * timeout's signal before it fires.
+ *
+ * Many tasks may share `signal`, and Node.js would warn of a leak once a signal has more than ten listeners. Each task
  * removes its listener, so nothing leaks, and the warning is turned off for `signal`.
  */
 export async function withLimit<T>(
@@ -33,20 +35,20 @@ export async function withLimit<T>(
 
 /** Waits for `promise`, but rejects as soon as the signal aborts. The work behind the promise is not stopped. */
 export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
-  let stop = (): void => undefined;
+  let onAbort = (): void => undefined;
   const aborted = new Promise<never>((_, reject) => {
-    stop = () => reject(signal.reason as Error);
-    signal.addEventListener("abort", stop, { once: true });
-    if (signal.aborted) stop();
+    onAbort = () => reject(signal.reason as Error);
+    signal.addEventListener("abort", onAbort, { once: true });
+    if (signal.aborted) onAbort();
   });
-  return Promise.race([promise, aborted]).finally(() => signal.removeEventListener("abort", stop));
+  return Promise.race([promise, aborted]).finally(() => signal.removeEventListener("abort", onAbort));
 }
 
 /** Resolves with the promise's value, or with null if that takes longer than `timeoutMs`. */
 export async function within<T>(timeoutMs: number, promise: Promise<T>): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
+  const timeout = new Promise<null>((resolve) => {
     timer = setTimeout(resolve, timeoutMs, null);
   });
-  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
+  return Promise.race([promise, timeout]).finally(() => clearTimeout(timer));
 }

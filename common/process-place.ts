@@ -21,13 +21,14 @@ const shortHash = (text: string, length: number): string =>
 export const pidNamespaceOf = (pid: number | "self"): string =>
   orEmpty(() => readlinkSync(`/proc/${pid}/ns/pid`)).replaceAll(/\D/g, "");
 
+/** The cached result of `placeOfProcess`. */
 let place: string | undefined;
 
 /**
  * The place of this process, as `MACHINE_NAMESPACE_CLOCK`, which fits into a file's name and stays the same after a
  * reboot. MACHINE is a hash of the host's name and id, and NAMESPACE is the number of the PID namespace. CLOCK is a
- * hash of the offsets of Linux' time namespace. It is included because Minos tells a process from a later one with the
- * same pid by its start time, and those offsets shift all start times.
+ * hash of the clock offsets of Linux' time namespace. Minos tells a process from a later one with the same pid by its
+ * start time. The offsets shift all start times, so start times can be compared only where the offsets are equal.
  */
 export function placeOfProcess(): string {
   const read = (path: string): string => orEmpty(() => readFileSync(path, "utf8"));

@@ -1,6 +1,6 @@
-// The only source of randomness in a run. Every draw comes from the run's seed, so the same seed gives the same draws.
-// Each part of a run takes a stream with a label of its own, so that a further draw in one part does not change the
-// others.
+// The source of all random choices that a test makes. Every draw comes from the run's seed, so the same seed gives the
+// same draws. Each part of a run, such as the nemesis, takes a stream with a label of its own. So a further draw in one
+// part does not change the numbers that the other parts get.
 
 /** A stream of pseudo-random numbers. The same seed and label always give the same stream. */
 export interface Random {
@@ -49,10 +49,12 @@ const rotateLeft = (word: number, bits: number): number => ((word << bits) | (wo
 
 /** xoshiro128** 1.1 by Blackman and Vigna: 32-bit words, period 2^128 - 1. Not for secrets. */
 function xoshiro128(seed: string): () => number {
+  // The generator's state is four words. Each comes from another hash of the seed.
   const words = [0, 1, 2, 3].map((lane) => splitMix(hashText(seed, 0x811c9dc5 ^ splitMix(lane + 1))));
   let [a = 1, b = 2, c = 3, d = 4] = words;
   // A state of only zeros would never change.
   if ((a | b | c | d) === 0) a = 1;
+
   return () => {
     const result = Math.imul(rotateLeft(Math.imul(b, 5), 7), 9) >>> 0;
     const shifted = b << 9;
@@ -97,6 +99,8 @@ export function createRandom(seed: number | string, label = ""): Random {
     pickWeighted: <T>(items: readonly (readonly [T, number])[]): T => {
       const total = items.reduce((sum, [, weight]) => sum + weight, 0);
       if (!(total > 0) || items.some(([, weight]) => weight < 0)) throw new Error("weights must sum to more than 0");
+
+      // Draw a point between 0 and `total`, and walk through the weights until they add up to more than that point.
       let rest = unit() * total;
       const positive = items.filter(([, weight]) => weight > 0);
       for (const [item, weight] of positive) {

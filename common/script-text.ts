@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { packageInfo } from "./package-root.js";
 
+/** The scripts that were read so far, by their paths. */
 const texts = new Map<string, string>();
 
 /**

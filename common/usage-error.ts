@@ -23,7 +23,8 @@ export const either = (names: Iterable<string>): string =>
   new Intl.ListFormat("en", { type: "disjunction" }).format(names);
 
 /**
- * The error for an unknown name. `kind` says what it should name, such as "workload", and `prefix` where it was found.
+ * The error for an unknown name. `kind` says what it should name, such as "workload", and `known` lists the valid
+ * names. `prefix` begins the message, and can say where the name was found.
  */
 export function unknownName(kind: string, name: string, known: Iterable<string>, prefix = ""): UsageError {
   return new UsageError(`${prefix}unknown ${kind} "${name}"; use ${either(known)}`);

@@ -7,11 +7,11 @@ import { Worker, type WorkerOptions } from "node:worker_threads";
 export function startWorker(name: string, siblingOf: string, options: WorkerOptions = {}): Worker {
   if (!siblingOf.endsWith(".ts")) return new Worker(new URL(`./${name}.js`, siblingOf), options);
 
-  // In TypeScript, the worker first registers the loader tsx, and then imports the file.
-  // `require` resolves to the loader's CommonJS file, and the ES module is next to that.
-  const required = createRequire(siblingOf).resolve("tsx/esm/api");
-  const loader = pathToFileURL(required.replace(/\.cjs$/, ".mjs")).href;
+  // In TypeScript, the worker first registers the loader tsx, and then imports the file. The worker needs the loader's
+  // ES module. `resolve` finds only its CommonJS file, whose path differs just in the extension.
+  const commonJsPath = createRequire(siblingOf).resolve("tsx/esm/api");
+  const loader = pathToFileURL(commonJsPath.replace(/\.cjs$/, ".mjs")).href;
   const file = new URL(`./${name}.ts`, siblingOf).href;
-  const start = `import(${JSON.stringify(loader)}).then(({ register }) => { register(); return import(${JSON.stringify(file)}); })`;
-  return new Worker(start, { ...options, eval: true });
+  const startScript = `import(${JSON.stringify(loader)}).then(({ register }) => { register(); return import(${JSON.stringify(file)}); })`;
+  return new Worker(startScript, { ...options, eval: true });
 }

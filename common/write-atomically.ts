@@ -6,7 +6,8 @@ import { dirname } from "node:path";
 import { placeOfProcess } from "./process-place.js";
 
 /**
- * A new name for a draft of a file. It has a random part, because containers that share a folder have the same pids.
+ * A new name for a draft of a file. The name has a random part, because processes in different containers may share a
+ * folder and have the same pid.
  */
 export const draftOf = (path: string, pid = process.pid): string =>
   `${path}.${Math.random().toString(36).slice(2)}.${placeOfProcess()}.minos-${pid}.tmp`;

@@ -1,8 +1,9 @@
 // The errors that Minos itself gives to operations, as opposed to those that a system or its client reports.
 //
 // A client's *contract* is to answer each operation with an outcome, within its time-out. The verdict must tell a
-// client that broke it from a system that failed. An operation has only one field for its error, so these texts serve
-// as codes of the history format. Do not reword them: the stored histories of earlier runs would get other verdicts.
+// client that broke its contract from a system that failed. An operation has only one field for its error, so the texts
+// below serve as codes of the history format. Do not reword them: the stored histories of earlier runs would get other
+// verdicts.
 
 /** Prefixes of the errors for clients that broke their contract. */
 export const brokenContract = {
@@ -14,7 +15,7 @@ export const brokenContract = {
 } as const;
 type BrokenContract = keyof typeof brokenContract;
 
-/** How a client broke its contract. Null if the error is not one of these, but one that the client itself reported. */
+/** How a client broke its contract. Null if the error has none of these prefixes, as with the client's own errors. */
 export function brokenContractIn(error: string): BrokenContract | null {
   const kinds = Object.keys(brokenContract) as BrokenContract[];
   return kinds.find((kind) => error.startsWith(brokenContract[kind])) ?? null;
@@ -26,7 +27,9 @@ export function brokenContractIn(error: string): BrokenContract | null {
  */
 export const noProcess = "the client had no free process";
 
-/** Whether the operation may never have left the client, because its process had ended or was not ready. */
+/**
+ * Whether an operation with this error may never have been sent, because the client's process had ended or was busy.
+ */
 export const lackedProcess = (error: string): boolean =>
   brokenContractIn(error) === "exited" || error.startsWith(noProcess);
 

@@ -20,7 +20,8 @@ export function digestOf(operations: Iterable<Operation>): string {
 }
 
 /**
- * Each value begins with a header of four bytes: one of these tags in the low three bits, and its length above them.
+ * The tags of the JSON types. In the binary encoding, each value begins with a header of four bytes, which holds the
+ * value's tag in the low three bits, and its length in the bits above them.
  */
 const tag = { null: 0, false: 1, true: 2, number: 3, text: 4, list: 5, object: 6 } as const;
 const bufferBytes = 2 ** 16;

@@ -52,9 +52,9 @@ export interface ReadOptions {
   readonly failedCas?: "unknown-reason" | "mismatch";
   /**
    * What a write's completion means if its value differs from that of the call. Default: such a file is refused.
-   * - `written`: the value that it wrote.
-   * - `result`: the old value of a register, the new one of a counter, or whether a set changed.
-   *   Of a lock or a queue: whether it succeeded, where nil, "" and numbers up to 0 say no.
+   * - `written`: the value that the write wrote.
+   * - `result`: the old value of a register, the new value of a counter, or whether a set changed.
+   *   For a lock or a queue: whether the operation succeeded, where nil, "" and numbers up to 0 say no.
    * - `token`: the fencing token of an acquire, which must rise.
    * - `ignored`: nothing that is judged, such as a revision.
    */
@@ -130,11 +130,11 @@ export interface TransactionDocument extends TransactionsRead {
 export interface Ambiguity {
   /** What is unclear, and the options that settle it. A sentence without a full stop. */
   readonly problem: string;
-  /** The ways to settle it. Each makes the advice "give `options` if `when`", so `when` is a clause in words. */
+  /** The ways to settle the question. Each becomes the advice "give `options` if `when`", so `when` is a clause. */
   readonly choices: readonly { readonly when: string; readonly options: ReadOptions }[];
   /**
-   * Reads the file in the second way. Absent if no model can judge that meaning. A valid verdict then stands, and a
-   * violation becomes unknown.
+   * Reads the file in the second way. Absent if no model can judge the second meaning. A valid verdict on the first
+   * reading then stands, and a violation becomes unknown.
    */
   readonly other?: () => HistoryDocument | MalformedHistory;
 }

@@ -10,7 +10,9 @@ export type DrainPlace = {
   readonly drain: number;
   /** The dequeue's position within the drain. A dequeue that finds nothing is the last. */
   readonly place: number;
-  /** The client that drained. The dequeues overlap, so each of them has a process of its own. */
+  /**
+   * The client that drained. The process does not tell that: the dequeues overlap, so each has a process of its own.
+   */
   readonly client?: number;
 };
 

@@ -1,5 +1,6 @@
-// Checks that a parsed line has the shape of an event. Further fields are allowed, and kept. A test keeps these
-// shapes in step with docs/schemas/event.schema.json.
+// Checks that a parsed line has the shape of an event. A `Shape` (shape.ts) is a function that says where a value
+// differs from a type. Further fields are allowed, and kept. A test keeps these shapes in step with
+// docs/schemas/event.schema.json.
 import {
   historyVersion,
   type CompleteEvent,
@@ -49,7 +50,10 @@ const completionShape = object<Omit<CompleteEvent, "type">>({
   systemIndex: optional(isInteger),
 });
 
-/** An event with the common fields of `head`, whose field `what` chooses the shape of its `detail`. */
+/**
+ * The shape of an event whose field `what` chooses the shape of its `detail`. `head` is the shape of the other fields,
+ * and `details` has the shape of `detail` for each value of `what`.
+ */
 function withDetail(head: Shape, details: Readonly<Record<string, Shape>>): Shape {
   const shapes = new Map(Object.entries(details).map(([what, detail]) => [what, object({ detail })]));
   return (value) => head(value) ?? shapes.get((value as { readonly what: string }).what)?.(value) ?? null;
@@ -159,7 +163,7 @@ export function checkHeader(value: unknown, place: ShapePlace): HeaderEvent {
   return header as unknown as HeaderEvent;
 }
 
-/** Whether the event is one that only a run writes. Version 1 gave these another form, which nothing reads any more. */
+/** Whether the event is one that only a run writes. Minos cannot read the form that such events have in version 1. */
 function isRecordOfRun(fields: Fields): boolean {
   const type = fields["type"];
   if (type === "phase") return fields["findings"] !== undefined;

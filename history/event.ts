@@ -1,7 +1,8 @@
 // The events of `history.jsonl`, the record of a run. Each line is one JSON object, and the lines are in time order.
 //
 // After the header come the calls of clients and their completions. Between them stand the events that say what else
-// happened: the phases of the run, the stages of each fault, observations of nodes, and records of the runner.
+// happened: the phases of the run, the stages of each fault, observations of nodes, and records of the *runner*, which
+// is the Minos process that drives the run.
 import type { FaultEvidence } from "./evidence.js";
 import type { NodeDetails, NodeEvent } from "./node-event.js";
 import type { JsonValue, Outcome, TimeNs } from "./operation.js";
@@ -20,7 +21,10 @@ export interface HeaderEvent {
   readonly model: string;
   /** The consistency model that the run required. */
   readonly consistency?: string;
-  /** The name of a checker that the system under test brought to the run. Only with its result can the run be valid. */
+  /**
+   * The name of a checker that is specific to the system under test, and that the run used too. Without that checker's
+   * result, the history cannot be called valid.
+   */
   readonly systemChecker?: string;
   /** Initial value of every key. */
   readonly initial: JsonValue;
@@ -35,8 +39,8 @@ export interface HeaderEvent {
   /** Content hash of the system build under test. */
   readonly build: string | null;
   /**
-   * The number of client threads. As in Jepsen, a thread whose process ends with `info` goes on as process +
-   * concurrency.
+   * The number of client threads. As in Jepsen, a thread whose operation ends with `info` goes on under a new process
+   * number: its old one plus `concurrency`.
    */
   readonly concurrency: number;
   /** When the run began, by the wall clock. */
@@ -92,8 +96,9 @@ export interface PhaseEvent {
 
 /**
  * The stages of one fault.
- * - `requested`, `heal-requested`: recorded before the cluster is asked.
- * - `confirmed-on`, `confirmed-off`: recorded after the target was seen in that state.
+ * - `requested`, `heal-requested`: recorded before Minos asks the cluster to begin the fault, or to end it.
+ * - `confirmed-on`, `confirmed-off`: recorded after Minos has seen at the target that the fault has begun, or has
+ *   ended.
  * - `unconfirmed`: requested, but never seen.
  * - `void`: skipped because it was impossible, for example without a leader or with a target that is already down.
  */

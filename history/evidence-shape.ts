@@ -1,5 +1,5 @@
-// The shapes of the evidence of faults, and of the details of node and runner events. They are checked once, where
-// such data enters Minos, so that all readers can trust the types.
+// The shapes (run-time type checks; see shape.ts) of the evidence of faults, and of the details of node and runner
+// events. Such data is checked once, where it enters Minos, so that all code that reads it can trust its types.
 import {
   fileChangeKinds,
   noEffectCauses,

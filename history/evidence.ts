@@ -39,9 +39,10 @@ export type FaultEvidence = {
  * The reasons why a fault has no effect.
  * - `no-target`: no node or link could take the fault, for example because its target was already down.
  * - `no-leader`: the fault is aimed at a leader or a follower, and its group had no leader.
- * - `no-crash-point`: the run has seen that such nodes never come to the crash point that the fault waits for.
+ * - `no-crash-point`: the fault waits for a *crash point*, a chosen file call or log line of the node, and the run has
+ *   seen that nodes like the target never come to that point.
  * - `load-ended`: the load was over before the fault was due.
- * - `relay-bypassed`: the clients did not use the relay that was to break their connections.
+ * - `relay-bypassed`: the clients did not connect through the relay, a proxy that was to break their connections.
  */
 export const noEffectCauses = ["no-target", "no-leader", "no-crash-point", "load-ended", "relay-bypassed"] as const;
 
@@ -63,7 +64,7 @@ export type NodeEvidence = {
    * crash point has this field. It is null if the node came to none in time.
    */
   readonly crash_point?: string | null;
-  /** The file call that a `slow-call` has held up, named like a crash point. */
+  /** The file call that a fault of the kind `slow-call` has held up, named like a crash point. */
   readonly held_call?: string;
   /** What a power cut or a failed file call has taken from the node's files. */
   readonly files?: readonly FileChange[];
@@ -92,7 +93,8 @@ export type LinkEvidence = {
 /**
  * The ways in which a fault changes a file.
  * - A power cut leaves an unsynced write `dropped`, `torn` or `zeroed`.
- * - A power cut takes an unsynced name: `name-lost` if the file system lost it, and `name-undone` if Minos undid it.
+ * - A power cut loses a directory entry that was not synced: `name-lost` if the file system lost the entry, and
+ *   `name-undone` if Minos itself undid it.
  * - A file call gets an error, or writes only a part of its bytes: `sync-failed`, `write-failed` and `short`.
  */
 export const fileChangeKinds = [
@@ -121,7 +123,9 @@ export type FileDamage = {
   readonly path: string;
   /** What Minos did to the file, in words. */
   readonly change: string;
-  /** Whether the node already failed to start before this damage. Its next start then says nothing about this one. */
+  /**
+   * Whether the node already failed to start before this damage. Its next start then says nothing about this damage.
+   */
   readonly was_down: boolean;
 };
 
@@ -130,7 +134,7 @@ export type FileDamage = {
  * cannot show a missing fsync unless the node wrote a file before it, and read that file again afterwards.
  *
  * The disk may be on another machine, with another clock. So the record has ages and no times. Each age counts back
- * from the moment at which the record was asked for. The age of a write is null if there was no such write.
+ * from the moment at which Minos asked for the record. The age of a write is null if there was no such write.
  */
 export type PowerCutRecord = {
   /** The age of the cut. */

@@ -2,8 +2,8 @@
 // different even if a double cannot tell them apart.
 
 /**
- * Keeps a huge number from taking much time or memory. A text with more characters is not normalised, and a number
- * with a larger exponent keeps the form `1e999` instead of being written out.
+ * A limit that keeps a huge number from taking much time or memory. A text with more characters than this is not
+ * normalised, and a number whose exponent is larger than this keeps the form `1e999` instead of being written out.
  */
 const maxDigits = 400;
 

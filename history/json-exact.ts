@@ -35,7 +35,8 @@ function isWithinDepth(value: unknown, maxDepth: number): boolean {
  */
 export function inexactJson(text: string, value: unknown, depth = 0): Inexact | null {
   // The fast path: if the value prints as its text, apart from spaces, it was read exactly. A deeply nested value is
-  // not printed, because that could overflow the stack. A short text cannot be nested deeply.
+  // not printed, because printing could overflow the stack. A short text cannot be nested deeply, so its depth is not
+  // measured.
   const isShallow = text.length < maxJsonDepth || isWithinDepth(value, maxJsonDepth - depth);
   const printed = isShallow ? JSON.stringify(value) : "";
   if (printed === text || printed === text.replaceAll(" ", "")) return null;

@@ -37,7 +37,7 @@ export function normaliseEmptyDequeue<Event extends HistoryEvent>(event: Event, 
 /** Where the event with this index stands in the file. Each event has one line. */
 const placeOf = (event: number) => ({ line: event + 1, column: 1 });
 
-/** The number of patterns is limited, because each line that fits none has to be tried against all. */
+/** The most patterns that a reader keeps. More would be slow, because a line that fits none is tried against all. */
 const maxPatterns = 24;
 
 /** Parses and validates the events of a `history.jsonl`, which must be UTF-8. Throws MalformedHistory. */
@@ -105,8 +105,8 @@ class Reader {
   header: HeaderEvent | null = null;
   torn: TornLine | null = null;
   /**
-   * Collects the fields that no checker judges, to warn of them. Set to null at the first phase event, because only
-   * Minos writes those, and its own files need no such warning.
+   * Collects the fields that no checker judges, to warn of them. This is set to null at the first phase event. Only
+   * Minos writes phase events, and its own files need no such warning.
    */
   unjudged: Unjudged | null;
   /**
@@ -163,7 +163,8 @@ class Reader {
     const place = { line: this.line, text: bytes.toString("utf8", start, newline === -1 ? undefined : newline) };
     const { line, text } = place;
 
-    // A last line without a newline is torn only if it does not parse, because an object that is cut short never does.
+    // A last line without a newline is torn only if it does not parse. An object that is cut short never parses, so a
+    // line that does parse is complete.
     if (newline === -1 && !isJsonText(text)) {
       this.torn = place;
     } else if (text.trim() === "") {
@@ -203,6 +204,7 @@ class Reader {
     this.#lastNs = event.time;
 
     if (event.type === "phase") this.unjudged = null;
+    // An input or an output that is an object or a list (`isComposite`) may hold unjudged fields of its own.
     if (this.unjudged !== null && (mayHaveExtras || isComposite(fields["input"]) || isComposite(fields["output"])))
       takeRecord(this.unjudged, fields, `line ${this.line}`, mayHaveExtras ? undefined : []);
 

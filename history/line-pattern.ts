@@ -13,18 +13,19 @@ import * as ascii from "./ascii.js";
 /** The fields that Minos knows in a call or a completion. */
 const knownNames = [...knownEventFields];
 
-/** A cache of strings by a hash of their bytes, so that a repeated name or key is not decoded and allocated again. */
+/** The number of entries in `stringCache`. It is a power of two, so that a mask turns a hash into an index. */
 const stringCacheSize = 4096;
+/** A cache of strings by a hash of their bytes, so that a repeated name or key is not decoded and allocated again. */
 const stringCache: string[] = Array.from({ length: stringCacheSize }, () => "");
 
-/** A value that is nested deeper is left to JSON.parse. */
+/** A value that is nested deeper than this is left to JSON.parse. */
 const maxFastDepth = 8;
 /** The bytes of `null`, read as one little-endian word. */
 const nullWord = Buffer.from("null").readInt32LE(0);
 
 /**
  * The text before a field's value, such as `"time":`. It is cut into *words* of four bytes, each read as one integer,
- * because comparing two integers is as fast as comparing two bytes.
+ * because one comparison of two integers checks four bytes, and is as fast as a comparison of two single bytes.
  */
 interface Label {
   /** The length in bytes. */
@@ -65,8 +66,8 @@ export class LinePattern {
   readonly #values: unknown[] = knownNames.map(() => undefined);
 
   /**
-   * The pattern of a valid call or completion. Null for other events, and if a field is named `__proto__`, which cannot
-   * be assigned, or has an empty name, which is shorter than one word.
+   * The pattern of a valid call or completion. Null for other events. Also null if a field is named `__proto__`, which
+   * cannot be assigned, or has an empty name, whose label would be shorter than one word.
    */
   static of(event: Fields): LinePattern | null {
     const isOfClient = ["invoke", ...outcomes].includes(String(event["type"]));
@@ -208,6 +209,7 @@ export class LinePattern {
     // Before each item, `offset` is at the opening bracket or at a comma.
     let offset = isEmpty ? start + 1 : start;
     for (let count = 0; offset === start || bytes[offset] === ascii.comma; count++) {
+      // An item of a list is stored under its index, and an item of an object under its name.
       let name: string | number = count;
       if (!isList) {
         const text = this.#parseScalar(bytes, offset + 1);

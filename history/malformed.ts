@@ -51,8 +51,9 @@ export function orMalformed<Result>(read: () => Result): Result | MalformedHisto
 /**
  * Makes a fast reader report the most basic mistake of a file, and not just the first that it meets.
  *
- * `read` takes each item through all steps of validation at once. Only if it throws MalformedHistory does `check` run,
- * which takes all items through one step after another, and throws for the earliest step that fails.
+ * `read` takes each item through all steps of validation at once. Only if it throws MalformedHistory does `check` run.
+ * `check` takes all items through one step after another, and throws for the earliest step that fails. If `check` finds
+ * nothing, the error of `read` is thrown.
  */
 export function withEarlierMistakes<Result>(read: () => Result, check: () => void): Result {
   const result = orMalformed(read);
@@ -73,5 +74,5 @@ function describePlace({ line = null, column = null }: Partial<HistoryPlace>): s
   return parts.length === 0 ? "" : `${parts.join(", ")}: `;
 }
 
-/** Is appended to the error for a file that may be a user's first attempt at writing a history. */
+/** The text that is appended to the error for a file that may be a user's first attempt at writing a history. */
 export const ownHistoryHint = "; for a file of your own test, see docs/checker.md#write-a-history";

@@ -63,7 +63,8 @@ function storeStream(fill: Fill, onRead?: OnRead, onStored?: OnRead): Source {
 }
 
 /**
- * Node.js documents no synchronous way to unpack piece by piece. These are the members that its own `gunzipSync` uses.
+ * Node.js documents no synchronous way to unpack gzip piece by piece. So this file uses two undocumented members of a
+ * zlib stream, the same that Node's own `gunzipSync` uses.
  */
 interface ZlibInternals {
   readonly _handle: { writeSync(flush: number, ...inputAndOutput: readonly (Buffer | number)[]): void };
@@ -99,8 +100,8 @@ export function gunzipIfPacked(source: Source, onRead?: OnRead): Source {
       const [outputLeft = 0, inputLeft = 0] = unused;
       room = outputLeft;
       offset += input.length - inputLeft;
-      // zlib has finished if it leaves room in the output, and either there is no more input, or it has refused some.
-      // It takes refused input for padding after the compressed data.
+      // zlib has finished if it leaves room in the output, and either there is no more input, or it has left some input
+      // unread. zlib leaves input unread if it takes that input for padding after the compressed data.
       isAtEnd = room > 0 && (input.length === 0 || inputLeft > 0);
     }
 
@@ -112,7 +113,8 @@ export function gunzipIfPacked(source: Source, onRead?: OnRead): Source {
 
 /**
  * Throws unless the rest of a gzip file, from `start` on, is padding of zeros. A gzip file may consist of several
- * compressed members, and a crash may leave zeros between two. zlib stops there, and the later ones would be lost.
+ * compressed members, and a crash may leave zeros between two of them. zlib stops at the zeros, so without this check
+ * the later members would be lost silently.
  */
 function requireOnlyZerosFrom(start: number, source: Source): void {
   for (let offset = start; offset < source.size; offset += blockBytes)

@@ -43,7 +43,7 @@ export function operationsOf(
 
 /** Follows the events of a history one by one, and matches each completion with the open call of its process. */
 export class Pairing {
-  /** The open call of each process. An entry is set to undefined, because deleting one for each operation is slow. */
+  /** The open call of each process. A completion sets the entry to undefined, because deleting it would be slow. */
   readonly #open = new Map<number, OpenCall | undefined>();
   /** For each process that must not call again, the position of its `info`. */
   readonly #ended = new Map<number, number>();

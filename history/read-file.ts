@@ -1,8 +1,8 @@
 // Limits for reading, so that a huge or endless input cannot fill the memory or hang Minos.
 //
 // Readers are synchronous, so no timer could stop them. Instead, `readWithin` sets the limits for everything that it
-// calls, and the readers call `guardLimits` in their loops, which throws once a limit is passed. Pipes are read without
-// blocking for the same reason.
+// calls, and the readers call `guardLimits` in their loops, which throws once a limit is passed. A blocking read of a
+// pipe could not be stopped either, so pipes are read without blocking.
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from "node:fs";
 import { totalmem } from "node:os";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
@@ -12,7 +12,7 @@ const mebibyte = 2 ** 20;
 
 /** The largest size of each kind of file, in bytes. */
 export const maxBytesOf = {
-  /** Plans and campaigns. The YAML parser may need 500 times their size. */
+  /** Plans and campaigns. The limit is low, because the YAML parser may need 500 times a file's size in memory. */
   settings: 4 * mebibyte,
   /** A JSON document, such as a verdict or a patch. */
   document: 128 * mebibyte,
@@ -163,6 +163,7 @@ const sleepMs = (ms: number): void => void Atomics.wait(new Int32Array(new Share
 
 /** `guardLimits` looks at the clock and the heap only once for this many items, because looking is slow. */
 const stepsBetweenPolls = 4096;
+/** The items that `guardLimits` has counted since it last looked. */
 let stepsSincePoll = 0;
 
 /**
@@ -185,13 +186,14 @@ export function guardLimits(count = 1): void {
   stepsSincePoll = 0;
   guardTime();
 
-  // The memory in use at the start may have included the garbage of an earlier history. Once that is collected, the
-  // starting point is lowered, so that this history does not get the freed memory on top of its limit.
+  // The memory in use at the start may have included the garbage of an earlier history. Once that garbage is collected,
+  // `fromBytes` is lowered, so that this history does not get the freed memory on top of its limit.
   memory.fromBytes = Math.min(memory.fromBytes, heapInUse());
   if (exceededLimit(1) === null) return;
 
-  // Garbage must not count, so it is collected first. The rest must then fit into 80 % of the limit. If it were allowed
-  // to come closer, nearly every later call would force another collection.
+  // A limit is exceeded, but garbage must not count. So it is collected, and the memory is measured again. What is left
+  // must fit into 80 % of the limit. If it could stay just below the limit, nearly every later call would collect
+  // again.
   setFlagsFromString("--expose-gc");
   runInNewContext("gc()");
   const exceeded = exceededLimit(0.8);
@@ -199,7 +201,7 @@ export function guardLimits(count = 1): void {
     throw new OutOfMemory(exceeded.maxBytes, "in memory, the history", `allow more with ${exceeded.option}`);
 }
 
-/** V8's heap limit includes the young generation, which cannot hold a history. This is the estimate of its size. */
+/** The estimated size of V8's young generation. V8's heap limit includes it, but a history cannot be kept there. */
 const youngGenerationBytes = 192 * mebibyte;
 /** The heap counts as nearly full from this share of the old generation. */
 const nearlyFullShare = 0.8;

@@ -67,7 +67,8 @@ function formatOf(source: Source): HistoryFormat {
     if (head.length - endOfBlank(head) < minHeadLength) head += bytes.toString();
     if (minosHeader.test(head)) break;
     // The first operation in a Jepsen log may come after any number of other lines, so every part is searched for one.
-    // The leading dot turns off the test of `isJepsenLog` that is only valid at the start of a file.
+    // `isJepsenLog` has one test that is only valid at the start of a file. The dot in front keeps that test from
+    // matching.
     if (bytes.includes("jepsen.") && isJepsenLog(`.${bytes.toString()}`)) return "jepsen-log";
   }
   return detectFormat(head);

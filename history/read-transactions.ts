@@ -109,7 +109,7 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
   const model = transactionModels.find((name) => name === options.model);
   const fieldNames = [...text.replaceAll(ednCommentLine, "").matchAll(fieldWithSteps)].map(([, name = ""]) => name);
   const hasSteps = fieldNames.some((name) => name.endsWith("value") || meanings.get(plainName(name)) === "value");
-  // The user's choice of a model decides whether the file holds transactions. Without one, its content does.
+  // If the user names a model, that model decides whether the file holds transactions. Otherwise the content decides.
   const holdsTransactions = options.model === undefined ? hasSteps : model !== undefined;
   if (!holdsTransactions) return null;
 

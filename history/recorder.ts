@@ -2,8 +2,9 @@
 // file.
 //
 // A verdict is only sound if each recorded interval contains the real one. So a call is stamped before its request is
-// sent, and a completion after its reply has arrived. A stalled runner or a coarse or frozen clock can then only make
-// operations look longer and more concurrent. Times strictly increase, so that the order of events is never in doubt.
+// sent, and a completion after its reply has arrived. If the *runner* (the Minos process) stalls, or its clock is
+// coarse or frozen, operations can then only look longer and more concurrent. Times strictly increase, so that the
+// order of events is never in doubt.
 //
 // Writes are synchronous, so the file of a killed runner is still a true beginning of the history. A completion is
 // written together with the next event, which halves the system calls. If the runner is killed in between, that
@@ -106,7 +107,7 @@ export class Recorder {
   #unwritten = "";
   readonly #maxEvents: number;
   readonly #isBatched: boolean;
-  /** The clock's last reading before the last write. */
+  /** About when the last write to the file happened: the clock's latest reading at that moment. */
   #writtenAtNs: TimeNs = 0;
   readonly #listeners = new Set<(event: HistoryEvent) => void>();
   /**

@@ -1,5 +1,6 @@
 // What the runner, which is Minos itself, records about a run: its own problems, such as a dead proxy, and facts that
-// the judge needs later, such as the links that carried traffic. The field `what` decides which `detail` an event has.
+// the checkers need later, such as the links that carried traffic. The field `what` decides which `detail` an event
+// has.
 import type { PowerCutRecord } from "./evidence.js";
 import type { OutsideCause } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
@@ -23,7 +24,7 @@ export type BrokenConnection = {
   /** The `index` of the operation. */
   readonly operation: number;
   readonly how: (typeof breakages)[number];
-  /** Which of the operation's requests was hit, counted from 1. */
+  /** Which of the operation's requests was hit by the break, counted from 1. */
   readonly request: number;
   /** How many connections the client opened after the break, within this operation. */
   readonly new_connections: number;
@@ -53,7 +54,9 @@ export interface RunnerDetails {
   /** Something outside of the system, such as a full disk, may have kept correct nodes from serving. */
   readonly "outside-cause": OutsideCause;
 
-  /** The runner's event loop stood still for this long. One last event has the `worst` lag of the run. */
+  /**
+   * The runner's event loop stood still for this long. A last event, marked `worst`, has the longest lag of the run.
+   */
   readonly lag: { readonly lag_ms: number; readonly worst?: true };
   /** How hard the runner worked during the load. */
   readonly "runner-load": {

@@ -23,7 +23,7 @@ const bareValue = String.raw`(?!-)([^\s"'<&](?:[^\s"'<&]|&(?!&|[\w;-]+=))*?)(?=[
 const bareValueAtLineEnd = String.raw`${bareValue}(?=[,;}\]"'<]|[ \t]*(?:[#\\\r-]|$))`;
 /**
  * Captures the content of a string literal, after its opening quote. It must not begin with a space, `+`, `,` or `)`,
- * because the quote before those has most likely closed a string.
+ * because a quote that stands before one of these characters most likely closes a string, and does not open one.
  */
 const stringContent = String.raw`(?![\s+,)])([^"'\n]+)`;
 /** What stands between a name and a literal: an operator such as `=`, perhaps a type or a YAML anchor, and a quote. */
@@ -78,7 +78,8 @@ export function hideInFile(text: string, isCode: boolean): void {
   const strings = text.match(quotedString) ?? [];
   const matchesInStrings = strings.flatMap((string) => [...string.matchAll(inConnectionString)]);
   for (const [, before = "", value = ""] of [...matches, ...matchesInStrings]) {
-    // A short value of a name such as `sort_key` names some data, and one of `encrypt` is a setting. Neither is hidden.
+    // A short value under a name such as `sort_key` only names some data, and a short value under `encrypt` is a
+    // setting. Neither is a secret.
     const isShortSetting = /(?:[_-]key|encrypt)\W*$/i.test(before) && value.length < 12;
     if (!isShortSetting && !isPlainValue(value) && !notASecret.test(value)) hide(value, before);
   }

@@ -6,7 +6,7 @@
 // are masked by their form. The registry is global to the process.
 
 /**
- * Matches the end of a name that is about a secret and does not hold one, as in `TOKEN_FILE` or `--auth-mode`.
+ * Matches the end of a name that refers to a secret but does not hold one, as in `TOKEN_FILE` or `--auth-mode`.
  * `secretWord` must not be followed by this.
  */
 const aboutSecret = String.raw`[\w-]{0,32}(?:file|path|dir|mode|method|type|ttl|timeout|[_-]ms)(?![\w-])`;
@@ -25,8 +25,8 @@ export const isPlainValue = (value: string): boolean =>
   /^(?:true|false|yes|no|on|off|enabled|disabled|none|null|auto|\d{1,3}(?:m?s|m|h)?)$/i.test(value);
 
 /**
- * Matches a placeholder such as `masked-1a2b3c4d`. It stands for a secret that is needed to repeat the run, and so must
- * stay distinguishable from the others. Any other secret becomes `***`.
+ * Matches a placeholder such as `masked-1a2b3c4d`. A placeholder replaces a secret that is needed to repeat the run, so
+ * that it stays clear which secret belongs there. Any other secret becomes `***`.
  */
 export const placeholder = /masked-[\da-f]{8}/g;
 
@@ -72,8 +72,8 @@ const escapeRegExp = (text: string): string =>
   text.replaceAll(/[^\w\s]/g, (character) => (character > "~" ? character : `\\${character}`));
 
 /**
- * The passwords of examples, and the words of verdicts. Masking them everywhere would garble commands and messages, so
- * such a secret is masked only behind its name.
+ * Matches the words that are passwords in many examples, and the words that verdicts use. Masking such a word
+ * everywhere would garble commands and messages. So a secret that is such a word is masked only behind its name.
  */
 export const commonWord =
   /^(?:minos|test|admin|root|guest|user|password|example|postgres|mysql|redis|client|read|write|stale|lost|valid|unknown)$/i;
@@ -178,7 +178,9 @@ export function masked(text: string, keepsLength = false): string {
   return result;
 }
 
-/** A run is repeated and judged by these fields, so they are never masked. */
+/**
+ * The fields that `maskedValue` never masks, because Minos needs their exact values to repeat a run and to judge it.
+ */
 const dataFields = [
   "input",
   "output",

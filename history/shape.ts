@@ -4,7 +4,8 @@
 //   const point = object<{ x: number; label?: string }>({ x: isNumber, label: optional(isString) });
 //   point({ x: "1" });   // { path: ["x"], expected: "a number", found: "1" }
 //
-// `object` takes the type that it checks, so a field that is added to the type or renamed there must follow here.
+// `object` takes the type that it checks. So if a field of that type is added or renamed, the compiler demands the same
+// change in the shape.
 
 /** The first place at which a value differs from its shape. */
 export interface Mismatch {

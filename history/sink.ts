@@ -1,5 +1,6 @@
 // A *sink* is where the recorder's lines go. When `append` returns, the operating system has the bytes, so they
-// outlive a killed runner. The sink also hashes what it writes, so that a run can notice if its file was changed.
+// outlive a killed Minos process. The sink also hashes what it writes, so that a run can notice if its file was
+// changed.
 import { createHash } from "node:crypto";
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 import { messageOf } from "../common/index.js";
@@ -31,11 +32,11 @@ export interface FileSinkOptions {
 }
 
 /**
- * Each call of `hash.update` has the overhead of hashing about 2 KB. So small appends are collected, and this many are
- * hashed together.
+ * How many small appends are collected and then hashed together. Each call of `hash.update` has a fixed cost, as high
+ * as that of hashing about 2 KB, so hashing each line alone would be slow.
  */
 const maxUnhashedAppends = 64;
-/** A larger append is hashed at once. */
+/** An append of more bytes than this is hashed at once. */
 const maxUnhashedBytes = 4096;
 
 /** Writes to a new file. A file that exists already is an error. */

@@ -31,7 +31,7 @@ export function memorySource(bytes: Uint8Array): Source {
  */
 const openFiles = new FinalizationRegistry(closeSync);
 
-/** `guardLimits` looks at the time and the memory after a number of items. Reading this many bytes counts as one. */
+/** `guardLimits` counts items, and looks at the time and the memory now and then. This many bytes count as one item. */
 const bytesPerGuardStep = 256;
 
 /** The source takes over the descriptor, and closes it. A file that is still growing is read only up to `size`. */
@@ -93,7 +93,9 @@ export function* partsOf(source: Source, lineNumber?: () => number): Generator<{
   }
 }
 
-/** The offset at which the last character begins. In UTF-8, all bytes of a character but its first have the bits 10. */
+/**
+ * The offset at which the last character begins. In UTF-8, each byte of a character but its first begins with bits 10.
+ */
 function startOfLastCharacter(bytes: Buffer): number {
   let offset = bytes.length - 1;
   while (offset > bytes.length - 4 && (bytes[offset] ?? 0) >> 6 === 0b10) offset--;

@@ -15,7 +15,7 @@ interface ErrorKind {
   count: number;
 }
 
-/** Errors of any further kinds are counted together, as "other reasons". */
+/** The most kinds that are counted separately. Errors of any further kinds are counted together, as "other reasons". */
 const maxKinds = 50;
 const maxReasonLength = 200;
 /** What may differ between repeats of one error. */

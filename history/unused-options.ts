@@ -37,7 +37,7 @@ export function flagOfOption(option: string): string {
 
 type RestrictedOption = keyof typeof readersOfOption;
 
-/** Whether the value of an option asks for something that a reader without that option would not do anyway. */
+/** Whether an option's value asks for something that `reader`, which does not use that option, would not do anyway. */
 function asksForSomething(option: RestrictedOption, options: ReadOptions, reader: Reader): boolean {
   const value = options[option];
   // Porcupine's values are never pairs of a key and a value, so `keyed: false` only says what its reader does anyway.

@@ -61,8 +61,8 @@ function lostWriteViolation(
   missing: readonly MissingWrites[],
   operationsOnKey: readonly Operation[],
 ): Violation {
-  // Each entry of `missing` says that the log lacks `lacking` of the equal writes in `among`. If it lacks only some,
-  // nobody knows which. So the entries in which it lacks all are listed first.
+  // Each entry of `missing` is about a set of equal writes, `among`, and `lacking` says how many of them the log lacks.
+  // If the log lacks only some of them, nobody knows which. So the sets of which it lacks all are listed first.
   const rankOf = ({ lacking, among }: MissingWrites): number => (lacking === among.length ? 0 : 1);
   const candidates = missing.toSorted((left, right) => rankOf(left) - rankOf(right)).flatMap(({ among }) => among);
   const among = candidates.map(({ index }) => index);

@@ -30,7 +30,8 @@ export function checkAgreement(decisions: readonly NodeDecisions[], statuses: re
 }
 
 /**
- * The incremental form of `checkAgreement`. A run feeds it each status, so that it can end as soon as replicas diverge.
+ * The incremental form of `checkAgreement`. A run passes each status to it at once, so that the run can end as soon as
+ * replicas diverge.
  */
 export class Agreement {
   /** By group and then by index, the first hash that was reported. */

@@ -14,7 +14,7 @@ import { seconds } from "../explain/moments.js";
 
 /**
  * The first event of each assertion that is in one of these states, or in any state if none is given.
- * Assertions with the same id count as one, on whichever nodes they are.
+ * Assertions with the same id count as one, even if they are on different nodes.
  */
 export function assertionsIn(events: readonly HistoryEvent[], ...states: readonly NodeDetails["assertion"]["state"][]) {
   const found = nodeEvents(events, "assertion")
@@ -27,7 +27,10 @@ export function assertionsIn(events: readonly HistoryEvent[], ...states: readonl
 export const reachedAssertions = (events: readonly HistoryEvent[]): readonly string[] =>
   assertionsIn(events, "reached", "failed", "excused").map(({ id }) => id);
 
-/** Lists the unmet assertions. They do not make a run unknown, because reaching such a state may take hours of runs. */
+/**
+ * Lists the unmet assertions. An unmet assertion does not make a run unknown, because reaching its state may take hours
+ * of runs.
+ */
 export function unmetAssertions(events: readonly HistoryEvent[]): readonly NotTested[] {
   const reached = new Set(reachedAssertions(events));
   const topic = "unmet assertions";

@@ -1,9 +1,9 @@
 // Checks that the system recovers. Safety alone is cheap: a system that never answers again violates no model.
 //
 // After the last fault is healed, the run enters its *quiet phase*. Each replication group must then answer a request
-// within the recovery bound. The bound starts with the first request that the group gets, because time without requests
-// says nothing about it. For the report, this checker also measures the longest gap between two answers, and how soon
-// after each fault the next answer came.
+// within the *recovery bound*, a time limit. That time starts with the first request that the group gets, because a
+// group that nobody asks cannot show that it has recovered. For the report, this checker also measures the longest gap
+// between two answers, and how soon after each fault the next answer came.
 import { lackedProcess, transactionFunction } from "../../history/index.js";
 import type { History, JsonValue, TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
@@ -62,6 +62,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   const groupsOf = groupsOfOperations(input);
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
+  // For the report: how long after the start of the quiet phase each group first answered.
   const served: { group: number; after_ms: number | null }[] = [];
   for (const { group } of input.groups) {
     const recovery = recoveryOf(group, input, groupsOf, quietSinceNs);
@@ -105,7 +106,10 @@ function recoveryOf(group: number, input: AvailabilityInput, groupsOf: GroupsOf,
   };
 }
 
-/** A silent group is not to blame if nobody asked it, or if the run ended before its deadline. Null otherwise. */
+/**
+ * The reason why a silent group is not to blame: nobody asked it, or the run ended before its deadline. Null if neither
+ * is the case.
+ */
 function whyBoundWasNotTested(recovery: Recovery, { history, boundMs }: AvailabilityInput): UnknownReason | null {
   const { subject, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
   if (requests === 0) return unknownReason("keys-untouched", `${subject} received no request in the quiet phase`);
@@ -116,7 +120,7 @@ function whyBoundWasNotTested(recovery: Recovery, { history, boundMs }: Availabi
   return unknownReason("final-reads-missing", message);
 }
 
-/** A missed bound is a violation, unless most requests may never have left the client. */
+/** A missed bound is a violation, unless the commonest error says that the requests may never have left the client. */
 function judgeMissedBound(recovery: Recovery, { history, boundMs }: AvailabilityInput): Violation | UnknownReason {
   const { subject, quietSinceNs, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
   const [healedAt = "", answeredAt = ""] = secondsOf(quietSinceNs, firstAnswerNs ?? quietSinceNs);
@@ -138,8 +142,8 @@ function judgeMissedBound(recovery: Recovery, { history, boundMs }: Availability
 }
 
 /**
- * Returns the function that finds the groups of an operation. A passive operation gets none. The group of each key is
- * cached, unless the history has transactions, which may touch several keys.
+ * Returns the function that finds the groups of an operation. An operation of a `passive` function gets no group. The
+ * group of each key is cached, unless the history has transactions, which may touch several keys.
  */
 function groupsOfOperations({ history, groupOfKey, passive }: AvailabilityInput): GroupsOf {
   const groupsByKey: (readonly number[] | undefined)[] = history.keys.map(() => undefined);
@@ -168,7 +172,7 @@ class LongestGap {
     this.#lastNs = Math.min(this.#lastNs, timeNs);
   }
 
-  /** Call this after all calls, in the order of the answers. */
+  /** Notes an answer. Pass all calls to `called` first, and then the answers in time order. */
   answered(timeNs: TimeNs): void {
     if (timeNs - this.#lastNs > this.#gapNs) {
       this.#gapNs = timeNs - this.#lastNs;

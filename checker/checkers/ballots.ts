@@ -41,7 +41,7 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
 }
 
 /**
- * The number with which a ballot such as "7" or "7.n2" begins. NaN if it has none, so that it compares with nothing.
+ * The number with which a ballot such as "7" or "7.n2" begins. NaN if it has none, so that no comparison with it holds.
  */
 const roundOf = (ballot: string): number => Number(/^\d+/.exec(ballot)?.[0]);
 
@@ -82,9 +82,9 @@ class BallotRules {
 
   checkLeaderWasNotRestarted(sample: BallotSample, incarnation: number | string): void {
     const { timeNs, node, group, ballot } = sample;
-    // An incarnation identifies one start of a node: either by the node's own count of starts, or by the process that
-    // Minos observed. One is a number and the other a string. The type is part of the id, so that they are not
-    // compared.
+    // An incarnation identifies one start of a node. It is either the node's own count of its starts (a number), or a
+    // name for the process that Minos observed (a string). The two kinds always differ, which would look like a
+    // restart. So the type is part of `id`, and only incarnations of the same kind are compared.
     const id = `${group} ${ballot} ${node} ${typeof incarnation}`;
     const first = getOrCreate(this.#leadingProcesses, id, () => ({ incarnation, timeNs }));
     if (first.incarnation === incarnation) return;

@@ -1,8 +1,9 @@
 // Checks that each replica catches up with its group after all faults are healed.
 //
-// Clients do not notice a lagging replica, because it answers through the others. But the group then has one replica
-// less, and the next crash can take its majority. A busy group always has some lag, so a replica's last status is
-// compared with what the group had decided one recovery bound earlier.
+// Clients do not notice a lagging replica, because it passes their requests on to the other replicas. But the group
+// then has one replica less, and the next crash can take its majority. A busy group always has some lag, so a replica's
+// last status is compared with what the group had decided (committed) one *recovery bound* earlier. That bound is the
+// time that the system may take to recover.
 import { seconds } from "../explain/moments.js";
 import type { JudgeGroup, StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -41,6 +42,7 @@ export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchU
       // A replica is judged only if its last status came at least one recovery bound after the heal.
       const oneBoundEarlierNs = last.timeNs - boundMs * 1e6;
       if (oneBoundEarlierNs < quietSinceNs) continue;
+      // The replica must have at least the entries that any member of its group had one bound earlier.
       const target = decidedBy(progress, oneBoundEarlierNs);
       const peers = groups.length > 1 ? `group ${group}` : "the other replicas";
       if (last.decided < target) violations.push(lagViolation(peers, member, last, target, boundMs));

@@ -89,7 +89,7 @@ function describeEnd(event: NodeEnd): string {
 /**
  * Warns of server processes that were replaced during the load. A supervisor inside a container may restart a server
  * that has crashed, so that the node never exits. Replacements before the load are ignored, because start scripts
- * make them too.
+ * replace processes too.
  */
 function warnOfReplacedServers(events: readonly HistoryEvent[]): readonly string[] {
   const loadStartNs = startOfPhase(events, "load") ?? 0;
@@ -126,7 +126,7 @@ function logLineOf(event: NodeEnd): string {
   return shorten(event.what === "panic" ? event.detail.line : lastWordsOf(event.detail));
 }
 
-/** The node's panic, the error above a final stack trace, or else its last line. */
+/** The line with the node's panic, or else the error line above a final stack trace, or else the log's last line. */
 function lastWordsOf(exit: NodeDetails["exited"]): string | undefined {
   const lines = exit.log_tail.filter((line) => line.trim() !== "");
   const endsInStackTrace = stackTraceLine.test(lines.at(-1) ?? "");

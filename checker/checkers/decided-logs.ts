@@ -1,7 +1,7 @@
 // Derives the one log on which a group agrees from the decided (committed) logs of its nodes, and splits it by key.
 //
 // That log is evidence of what the system really did: a write that it lacks was lost, and a write that it has twice was
-// applied twice. Such claims need the complete log, so a group whose log has a gap yields none.
+// applied twice. Such claims need the complete log, so the log of a group is not used if it has a gap.
 import type { JsonValue } from "../../history/index.js";
 import type { Decided, JudgeGroup, LoggedCommand, NodeDecisions } from "../common/judge-input.js";
 import { addTo, canonical } from "../common/values.js";
@@ -11,7 +11,7 @@ export interface DecidedLogs {
   /** The commands on a key in log order. Null if the log is not completely known. */
   onKey(key: JsonValue): readonly LoggedCommand[] | null;
   groupOfKey(key: JsonValue): number;
-  /** A warning for each group whose log was too long, or lacks a part that every node had trimmed. */
+  /** A warning for each group whose log was too long to keep, or lacks a part that every node had trimmed (deleted). */
   readonly gaps: readonly string[];
 }
 
@@ -71,8 +71,8 @@ function commandsByKey(log: readonly Decided[]): ReadonlyMap<string, readonly Lo
 }
 
 /**
- * The longest of the logs with which most members agree. Null if no majority agrees with any.
- * Its trimmed entries are filled in from any node that agrees with it, even from one that has left the group.
+ * The log with which the most members agree, and among several such logs the longest. Null if no majority agrees with
+ * any log. Its trimmed entries are filled in from any node that agrees with it, even from one that has left the group.
  */
 function agreedLog(memberLogs: readonly NodeDecisions[], allLogs: readonly NodeDecisions[]): readonly Decided[] | null {
   const [best] = memberLogs

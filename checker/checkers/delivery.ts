@@ -91,6 +91,7 @@ export function checkDelivery(
 
 function countMessage(message: Message, counts: MessageCounts): void {
   const isAcknowledged = acknowledgedEnqueueOf(message) !== null;
+  // `takes` are the dequeues that returned the message.
   const deliveries = message.takes.length;
   if (isAcknowledged) counts.acknowledged += 1;
   if (isAcknowledged && deliveries === 0) counts.undelivered += 1;
@@ -99,12 +100,13 @@ function countMessage(message: Message, counts: MessageCounts): void {
 }
 
 /**
- * The enqueue of a message that succeeded, or null. An indeterminate enqueue never ends, so its `endNs` is Infinity.
+ * The enqueue of a message that succeeded, or null. `puts` are the enqueues of the message that may have happened. An
+ * indeterminate one never ends, so its `endNs` is Infinity.
  */
 const acknowledgedEnqueueOf = ({ puts }: Message): Operation | null =>
   puts.find(({ endNs }) => endNs < Infinity)?.operation ?? null;
 
-/** Only the dequeues of a drain have an input (history/drain-place.ts), and the last of them finds nothing. */
+/** Whether a dequeue of a drain found nothing. Only the dequeues of a drain have an input (history/drain-place.ts). */
 const isEndOfDrain = ({ function: name, input, output }: Operation): boolean =>
   name === "dequeue" && input !== null && output === null;
 
@@ -120,8 +122,8 @@ export function validateDeliveryOperation(operation: Operation): string | null {
 }
 
 /**
- * Returns the loss in one queue, a reason why that cannot be judged, or null if nothing is lost.
- * The message of a reason lacks its subject, which is the queue's name.
+ * Looks for lost messages in one queue. Returns the loss, or a reason why loss cannot be judged, or null if nothing is
+ * lost. The message of a reason lacks its subject: the caller puts the queue's name in front of it.
  */
 function findLoss(
   messages: Sequence<Message>,
@@ -176,13 +178,16 @@ function findLoss(
   };
 }
 
-/** Finds the last proof that the queue was empty after a time, and the nodes that owe such a proof and gave none. */
+/**
+ * Finds the last proof that the queue was empty after `timeNs`. Also lists the nodes through which the queue had to be
+ * seen empty, and was not.
+ */
 function emptinessAfter(timeNs: number, operations: Sequence<Operation>, nodes: readonly string[] | undefined) {
   const later = [...filter(operations, ({ callNs }) => callNs > timeNs)];
   const proofs = later.filter(isProofOfEmptiness);
 
-  // If the caller names no nodes, one finished drain is proof enough. Without a drain, each node that was asked owes
-  // one.
+  // If the caller names no nodes, one finished drain is proof enough. Without a drain, the queue must have been seen
+  // empty through each node that got an operation after `timeNs`.
   const askedNodes = later.map(({ node }) => node).filter((node) => node !== null);
   const requiredNodes = new Set(nodes ?? (proofs.some(isEndOfDrain) ? [] : askedNodes));
   const nodesWithoutProof = [...requiredNodes].filter((node) => !proofs.some((proof) => proof.node === node));

@@ -4,9 +4,10 @@
 // the isolation checker alone would pass a database that forgets commits. For the same reason a final read may come
 // from an old snapshot, and a missing append proves a loss only if that read is known to be recent:
 //
-// - No final read shows the append, but one shows an append that began after it was acknowledged. That read went
-//   through the node that acknowledged it, or through the leader. This is a lost write.
-// - No final read shows the append, and there is no such read. The reads may be stale, so the result is unknown.
+// - No final read shows the append, but some final read is recent. That is, it shows another append that began after
+//   the missing one was acknowledged, and it went through the node that acknowledged the missing one, or through the
+//   leader. This is a lost write.
+// - No final read shows the append, and none is known to be recent. The reads may be stale, so the result is unknown.
 // - Only some nodes lack the append. No read tells a loss from a replica's lag, so this is unknown too.
 import { itemAt, toArray, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
 import { indicesByKey, stepsIn } from "../common/access.js";

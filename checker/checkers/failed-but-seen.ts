@@ -22,7 +22,10 @@ export function checkFailedButSeen(keys: readonly KeySequence[], initial: JsonVa
   return resultOf("failed-but-seen", violations);
 }
 
-/** For each value that nothing but failed writes can explain, the earliest of them. Values are canonical texts. */
+/**
+ * For each value that only failed writes can explain, the earliest of those writes. The map's keys are the canonical
+ * JSON texts of the values.
+ */
 function failedWritesByValue(operations: readonly Operation[], initial: JsonValue): ReadonlyMap<string, Operation> {
   const failedWrites = new Map<string, Operation>();
   // These values need no write. The initial value of a queue is a list, so its elements are among them.

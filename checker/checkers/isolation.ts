@@ -1,5 +1,6 @@
-// Connects the checker of transactions (checker/transactions/) to `judge`. It turns a run's operations into typed
-// columns, judges them at the promised isolation level, and turns the answer into a result for the verdict.
+// Connects the checker of transactions (checker/transactions/) to `judge`. This file turns a run's operations into a
+// `TransactionHistory`, judges that at the promised isolation level, and turns the answer into a result for the
+// verdict.
 import {
   toArray,
   MalformedHistory,
@@ -36,8 +37,8 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
 }
 
 /**
- * Judges transactions, and leaves the order that proves a level out of the result, because it is as long as the
- * history.
+ * Judges transactions. The order of the transactions that proves a level is left out of the result, because that order
+ * is as long as the history.
  */
 export function isolationResult(history: TransactionHistory, options: TransactionOptions): CheckerResult {
   const result = judgeTransactions(history, options);

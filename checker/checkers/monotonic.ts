@@ -9,7 +9,7 @@ import { resultOf, type CheckerResult, type Violation } from "../common/verdict.
 
 const maxViolationsPerKey = 5;
 
-/** Judges the keys of any history whose values only grow, and skips the others. */
+/** Judges those keys of a history whose values only grow. Other keys are skipped, so any history may be passed. */
 export function checkMonotonic(operations: readonly Operation[]): CheckerResult {
   const onlyGrows = (operationsOnKey: readonly Operation[]): boolean =>
     operationsOnKey.some(({ function: name }) => name === "add") && !operationsOnKey.some(shrinks);
@@ -49,6 +49,7 @@ function compareAnswers(keys: readonly KeySequence[], normalise = (operation: Op
   for (const { operations } of keys) {
     const lastAnswerOf = new Map<number, Operation>();
     let reported = 0;
+    // An operation list that is no array is a view of a `History`, which is already in the order of the calls.
     for (const recorded of Array.isArray(operations) ? inOrderOfCall(operations) : operations) {
       const operation = normalise(recorded);
       if (operation.outcome !== "ok" || sizeOf(operation.output) === null) continue;

@@ -25,6 +25,7 @@ function describeIfNotBack(node: string, events: readonly NodeEvent[], run: Pack
   // If a node gets no requests of its own, an operation that succeeds on any node counts as a sign that it is back.
   const hasClients = !onlyLeaderServes && history.count((index) => history.node(index) === node) > 0;
   const concernsNode = (index: number): boolean => !hasClients || history.node(index) === node;
+  // The index of the last operation that the node served, or -1.
   let lastServed = history.length - 1;
   while (lastServed >= 0 && !(history.outcome(lastServed) === "ok" && concernsNode(lastServed))) lastServed -= 1;
   if (lastServed < 0) return null;

@@ -37,7 +37,8 @@ export function checkSet(operations: Sequence<Operation>, initial: JsonValue): C
     const mistakes = trackElements(operationsOnKey, initial, (element) => {
       const { shownBy, begun, isAcknowledged, removedNs } = element;
       if (isUnshown(element)) unshown ??= element;
-      // An element that a client tried to remove may rightly be missing, so it is not counted.
+      // `removedNs` is finite if a client tried to remove the element. It may then rightly be missing, so it is not
+      // counted.
       if (removedNs < Infinity) return;
       counts.elements += 1;
       if (shownBy.length === 0) counts.never_read += 1;

@@ -9,7 +9,7 @@ import { resultOf, type CheckerResult } from "../common/verdict.js";
 
 interface FunctionStats {
   readonly counts: { ok: number; fail: number; info: number };
-  /** A buffer for the latencies of the successful operations. The two measures use it one after the other. */
+  /** A buffer for the latencies of the successful operations: first those since the call, then those since due. */
   latenciesNs: Float64Array;
   /** How many entries of the buffer are in use. */
   filled: number;

@@ -30,7 +30,8 @@ export function stepsIn(steps: JsonValue): TransactionStep[] {
 
 /** Each key that a request touches, once. */
 export function keysOf(request: Request): readonly JsonValue[] {
-  // A step of a transaction on a Kafka-style log has its key second. A poll names no key, so null is left out.
+  // In a transaction on a Kafka-style log, the second item of a step is its key. A poll step has no key there, which
+  // gives null, so null is left out.
   if (request.function === logTransaction) {
     const keys = arrayOrEmpty(request.input).map((step) => arrayOrEmpty(step)[1] ?? null);
     return keys.filter((key, index) => key !== null && keys.indexOf(key) === index);
@@ -84,8 +85,8 @@ export const hasKey = (keys: readonly JsonValue[], key: JsonValue): boolean =>
 type OperationsByKey = readonly KeyHistory<SequenceView<Operation>>[];
 
 /**
- * Several checkers call `touchedKeys`, and each call would unpack the inputs of all transactions.
- * A history only grows, so its length tells whether the cached answer is still right.
+ * Caches the answer of `touchedKeys`. Several checkers call that function, and each call would otherwise decode the
+ * inputs of all transactions. A history only grows, so its length tells whether the cached answer is still right.
  */
 const touchedKeysCache = new WeakMap<History, { readonly length: number; readonly keys: OperationsByKey }>();
 

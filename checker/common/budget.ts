@@ -1,9 +1,9 @@
 // Limits the time, the memory and the work of a search.
 //
 // Deciding linearizability is NP-complete, so any search may be hopeless. Each loop that can take more than linear time
-// therefore counts its work with `Budget.spend`. When a limit is passed, that throws BudgetExhausted, and the engine
-// answers "unknown". The unit of work is a *configuration*: one state of the search, such as a set of linearized
-// operations together with the model's state.
+// therefore counts its work with `Budget.spend`. When a limit is passed, `spend` throws BudgetExhausted, and the
+// *engine* (the algorithm that does the search) answers "unknown". The unit of work is a *configuration*: one state of
+// the search, such as a set of linearized operations together with the model's state.
 import { getHeapStatistics } from "node:v8";
 import { heapInUse, maxOldBytes } from "../../history/index.js";
 import { defaultTimeMs, timeLeftMs } from "./deadline.js";
@@ -24,7 +24,8 @@ export interface WatchedLimits extends BudgetLimits {
   /** Called periodically with the number of configurations visited since the last call. */
   readonly onVisited?: ((configurations: number) => void) | undefined;
   /**
-   * Whether the user has set the time limit, instead of leaving the default. Larger searches are then tried in full.
+   * Whether the user has set the time limit, instead of leaving the default. With the default, an engine gives up early
+   * on some large searches. With a limit from the user, it tries them in full.
    */
   readonly isChosen?: boolean | undefined;
 }
@@ -63,8 +64,8 @@ export function heapLimitFor(memoryMb: number, inUseBytes: number = heapInUse())
 }
 
 /**
- * Looking at the clock and the heap is slow, so a budget *polls* them only now and then. The number of configurations
- * between two polls doubles up to this maximum.
+ * The most configurations between two polls. Looking at the clock and the heap is slow, so a budget *polls* them only
+ * now and then. The number of configurations between two polls starts at one, and doubles up to this maximum.
  */
 const maxPollInterval = 1024;
 /** If two polls are further apart than this, the model is slow, and the interval starts again at one configuration. */
@@ -82,10 +83,11 @@ export class Budget {
   readonly #limits: Required<BudgetLimits>;
   /** The configurations that were counted so far. */
   #spent = 0;
-  /** The part of `#spent` that `onVisited` has already been told. */
+  /** The part of `#spent` that has already been reported to `onVisited`. */
   #reportedSpent = 0;
   /** The number of configurations from one poll to the next. */
   #pollInterval = 1;
+  /** The value of `#spent` at which the next poll is due. */
   #nextPollAtSpent = 1;
   /** When the last poll was. */
   #polledMs: number;
@@ -93,8 +95,8 @@ export class Budget {
   #progress: (() => number) | null = null;
 
   /**
-   * `nowMs` reads the clock, and `heapBytes` the memory in use. If this budget is a `part` of another one,
-   * `parentHeapLimit` is that budget's memory limit in bytes.
+   * `nowMs` reads the clock, and `heapBytes` the memory in use. If this budget was made by the method `part` of another
+   * budget, `parentHeapLimit` is the memory limit of that other budget, in bytes.
    */
   constructor(
     private readonly options: WatchedLimits = {},

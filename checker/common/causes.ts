@@ -8,8 +8,11 @@ import type { UnknownReason } from "./verdict.js";
 type CauseRow = readonly [code: UnknownReason["code"], meaning: string, advice: string];
 
 /**
+ * Every cause, with its default code, its meaning and its advice.
+ *
  * The order of the rows matters. A cause stands above every cause that can be its consequence, and a verdict lists its
- * reasons in this order. Few rows advise a longer run, because most minimums of test strength grow with the time limit.
+ * reasons in this order. Few rows advise a longer run: most minimums that a run must reach (strength/requirements.ts)
+ * grow with the time limit, so a longer run would miss them again.
  */
 export const causes = {
   "test-failed": [

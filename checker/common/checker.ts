@@ -66,7 +66,7 @@ export function all(...checkers: readonly Checker[]): Checker {
   // The combination can judge only the functions that all its parts can. A part without `functions` takes any.
   const [first, ...rest] = checkers.filter(({ functions }) => functions !== undefined);
   const commonFunctions = first?.functions?.filter((name) => rest.every(({ functions }) => functions?.includes(name)));
-  // The combination has an isolation level only if all the parts with `functions` have the same one.
+  // The combination has an isolation level only if all the parts that declare `functions` have the same level.
   const level = rest.every((checker) => checker.level === first?.level) ? first?.level : undefined;
 
   // These checkers can also judge a run that is still going on.
@@ -106,7 +106,10 @@ export function withDeadline(deadline: Deadline, checker: Checker): Checker {
   return { name, check };
 }
 
-/** Whether a checker judges registers. This goes by its functions, because a result of `all` has no model. */
+/**
+ * Whether a checker judges registers. This looks at the checker's functions and not at its model, because a checker
+ * from `all` has no model. `String` joins the names of the functions with commas.
+ */
 export const judgesRegisters = ({ functions }: Checker) => ["get,put", "get,put,cas"].includes(String(functions));
 
 /** Throws an Error that begins with `subject`, unless the value is a checker. */
@@ -151,9 +154,9 @@ export function resultsOf(
 }
 
 /**
- * Calls `check` on a shallow copy of the run. A user's checker may try to change the operations or events in it. In a
- * run they are frozen, so that throws a TypeError, and the checker is called again with a deep copy. Making that copy
- * for every checker would be too slow.
+ * Calls `check` on a shallow copy of the run. A user's checker may try to change the operations or events. In the mode
+ * `run` these objects are frozen, so the attempt throws a TypeError, and the checker is then called again with a deep
+ * copy. Making a deep copy for every checker would be too slow.
  */
 function checkWhole(checker: Checker, run: Recorded): Result {
   try {
@@ -166,8 +169,8 @@ function checkWhole(checker: Checker, run: Recorded): Result {
 }
 
 /**
- * Whether a result is still the sum of its parts. A user's checker may copy a composed result and overrule it, as in
- * `{ ...result, valid: true }`. The parts no longer count then.
+ * Whether a result has `parts`, and still says what `composeResults` makes of them. A user's checker may copy a
+ * composed result and overrule it, as in `{ ...result, valid: true }`. The parts no longer count then.
  */
 function isComposed(result: Result | undefined): result is Result & Required<Pick<Result, "parts">> {
   if (!Array.isArray(result?.parts)) return false;

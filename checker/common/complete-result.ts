@@ -26,8 +26,9 @@ export function completeResult(
   }
 
   const { violations = [], unknown = [], valid } = result;
-  // A result with the field `checker` comes from Minos, and keeps all its fields. A user's result keeps only those that
-  // are just displayed, because a report would take the others, such as linearizations, as verified.
+  // A result with the field `checker` comes from Minos, and keeps all its fields. A user's result keeps only
+  // `displayFields`, because a report would present other fields, such as linearizations, as if Minos had verified
+  // them.
   const kept: Partial<CheckerResult> =
     "checker" in result
       ? result
@@ -45,6 +46,7 @@ export function completeResult(
 
 /** A copy that verdict.json can hold. A BigInt becomes a text, and so does a reference to an enclosing value. */
 function toStorable<Value>(value: Value): Value {
+  // The objects that enclose the value which is being copied, the outermost first.
   const ancestors: unknown[] = [];
   const text = JSON.stringify(value, function replace(this: unknown, _: string, part: unknown) {
     if (typeof part === "bigint") return String(part);
@@ -63,7 +65,10 @@ const displayFields = ["message", "warnings", "figures", "table", "isBoundByTime
 /** All fields that a user's result may have. */
 const resultFields = ["valid", "violations", "unknown", "parts", ...displayFields];
 
-/** Makes a full violation of a checker's short form. The key and the time default to those of its last operation. */
+/**
+ * Makes a full violation from a finding, the short form that a checker may report. The key and the time default to
+ * those of the finding's last operation.
+ */
 function completeViolation(
   checker: string,
   finding: Finding | Violation,
@@ -102,6 +107,7 @@ function describeInvalidResult(result: Result | null, operationCount: number): s
     return "a promise, but a checker must not be async";
   }
 
+  // The default of `message` only lets a result without a message pass the test for a text below.
   const { valid, violations = [], unknown = [], message = "none", warnings = [], figures = [] } = result ?? {};
   if (valid !== true && valid !== false && valid !== "unknown") return 'no { valid: true, false or "unknown" }';
 

@@ -1,8 +1,9 @@
 // Gives a whole check one deadline, however many searches it starts.
 //
-// The deadline works in two ways. First, each `Budget` that is made during the check ends with it, whoever makes the
-// budget: an engine, an explanation, the verifier, or a measure of test strength. Second, code that polls no budget,
-// such as a user's model in an endless loop, is stopped from outside a little later, by the time-out of `node:vm`.
+// The deadline works in two ways. First, no `Budget` (budget.ts) that is made during the check lasts beyond it, whoever
+// makes the budget: a search, an explanation, the verifier, or a measure of test strength. Second, code that looks at
+// no budget, such as a user's model in an endless loop, is stopped from outside a little later, by the time-out of
+// `node:vm`.
 import { createContext, Script, type Context } from "node:vm";
 
 /** The time limit of a check for which the user sets none. */
@@ -31,12 +32,12 @@ export function timeLeftMs(): number {
 export class Deadline {
   readonly #endsAtMs: number;
 
-  /** The time starts now. Without `timeMs` the default holds, and nothing is stopped from outside. */
+  /** The time starts now. Without `timeMs`, budgets end after `defaultTimeMs`, and nothing is stopped from outside. */
   constructor(private readonly timeMs: number | undefined) {
     this.#endsAtMs = performance.now() + (timeMs ?? defaultTimeMs);
   }
 
-  /** Calls the synchronous `work`. No budget in it outlasts this deadline, or that of an outer check. */
+  /** Calls the synchronous `work`. Its budgets end by this deadline plus `explanationGraceMs`, or by an outer one. */
   during<Result>(work: () => Result): Result {
     const outerDeadlineMs = currentDeadlineMs;
     currentDeadlineMs = Math.min(outerDeadlineMs, this.#endsAtMs + explanationGraceMs);
@@ -65,7 +66,10 @@ export class Deadline {
   }
 }
 
-/** Node.js can stop synchronous code only inside a script of `node:vm`. This script just calls the global `work`. */
+/**
+ * The script through which `runStoppable` calls its work, because Node.js can stop synchronous code only inside a
+ * script of `node:vm`. The script just calls the global variable `work` of its context. Both are made on first use.
+ */
 let trampoline: { readonly script: Script; readonly context: Context } | undefined;
 
 /**

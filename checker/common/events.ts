@@ -18,7 +18,10 @@ export function attemptsOf(events: Sequence<HistoryEvent>, { returnEvent }: Oper
   return event !== undefined && "attempts" in event ? (event.attempts ?? null) : null;
 }
 
-/** When the load generator meant an operation to start. A client that waits for a connection calls it later. */
+/**
+ * When the load generator meant an operation to start, or the time of its call if that is not recorded. The call comes
+ * later if the client had to wait, for example for a connection.
+ */
 export function dueNs(history: History, index: number): TimeNs {
   return Math.min(history.callNs(index), history.intendedNs(index) ?? Infinity);
 }
@@ -47,8 +50,8 @@ interface FaultNames {
 }
 
 /**
- * The common names of partitions, kills and pauses. "start" ends a kill, unless it is "start-partition" or
- * "start-kill".
+ * The common names of partitions, kills and pauses. A name with "start" in it restarts the killed nodes, and so ends a
+ * kill. The exceptions are "start-partition" and "start-kill", which begin a fault.
  */
 const namedFaults: readonly FaultNames[] = [
   { begins: /partition|isolate/, ends: /stop|heal|end-|reconnect/ },

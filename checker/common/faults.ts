@@ -25,7 +25,7 @@ export interface FaultSpan {
    */
   readonly isStep?: true;
   /**
-   * This and the next three are the moments in the picture above. Each is null if the fault never reached that stage.
+   * This field and the next three are the moments in the picture above. Each is null if the fault never got that far.
    */
   readonly requested: TimeNs | null;
   readonly confirmedOn: TimeNs | null;
@@ -35,9 +35,12 @@ export interface FaultSpan {
   readonly trouble: { readonly stage: "void" | "unconfirmed"; readonly why: string } | null;
   /** The fault was skipped because its group had no leader. */
   readonly lackedLeader?: true;
-  /** The fault was aimed at a crash point, and its target has none, as with a gateway that writes no files. */
+  /**
+   * The fault should crash a node at a *crash point*, a chosen call to the file system, and its target makes no such
+   * call. An example is a gateway that writes no files.
+   */
   readonly isInapplicable?: true;
-  /** The fault should break client connections, but the clients did not connect through the relay that breaks them. */
+  /** The fault should break client connections in a relay (a proxy) of Minos, but no client connected through it. */
   readonly isBypassed?: true;
   /** The fault changed a clock by no more than the system must tolerate. */
   readonly isTolerated?: true;
@@ -75,8 +78,8 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
   const failed = stages.find(({ stage }) => stage === "void" || stage === "unconfirmed");
 
   // The evidence of a skipped or unconfirmed fault may show a harmless reason, such as links without traffic. That
-  // excuse is not accepted if the call that should inject the fault has failed, because the call may be the real
-  // reason.
+  // excuse is not accepted if the call that should inject the fault has failed, because the failed call may be the real
+  // reason why the fault showed no effect.
   const excuse = failed?.evidence.call_error === undefined ? failed?.evidence : undefined;
   const cause = excuse?.no_effect?.cause;
   const unusedLinks = unusedLinksIn(confirmed?.evidence ?? excuse);
@@ -91,6 +94,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     kind: first?.kind ?? "unknown",
     targets: confirmed?.targets ?? first?.targets ?? [],
     series: first?.spec.series ?? null,
+    // Only a step has a start time of its own in the schedule.
     ...(first?.spec.start_ms === undefined ? {} : { isStep: true }),
     requested: timeOf("requested"),
     confirmedOn: timeOf("confirmed-on"),
@@ -138,7 +142,7 @@ export function hitOnlyUnusedLinks({ confirmedOn, targets, unusedLinks = [] }: F
 export const cannotHaveEffect = (fault: FaultSpan): boolean =>
   fault.isInapplicable === true || fault.isBypassed === true || hitOnlyUnusedLinks(fault);
 
-/** Of this many planned faults, one may miss (see `toleratedMisses`). */
+/** One fault may miss for every 50 that are planned (see `toleratedMisses`). */
 const faultsPerToleratedMiss = 50;
 /** A miss is tolerated only if the same kind of fault has worked at least this often in the run. */
 const minConfirmationsOfKind = 10;
@@ -146,8 +150,8 @@ const minConfirmationsOfKind = 10;
 /**
  * The faults that *missed*, by finding no target or showing no effect, and that the run can be valid without.
  *
- * Normally each planned fault must be confirmed. But among hundreds of faults one nearly always misses, and the others
- * still show more than any short run. A fault that may still be active is never tolerated.
+ * Normally each planned fault must be confirmed. But among hundreds of faults, one nearly always misses, and the
+ * remaining faults still test more than any short run does. A fault that may still be active is never tolerated.
  */
 export function toleratedMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const steps = faults.filter(({ isStep }) => isStep);
@@ -159,8 +163,8 @@ const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean =>
   requested === null || confirmedOff !== null;
 
 /**
- * The misses among steps that are tolerated. One step often takes the target or the traffic that the next one needs,
- * so it is enough that a third of all steps show an effect.
+ * The misses among steps that are tolerated. One step often takes away the target or the traffic that the next step
+ * needs, so it is enough that a third of all steps show an effect.
  */
 function toleratedStepMisses(steps: readonly FaultSpan[]): readonly FaultSpan[] {
   const missed = steps.filter(({ confirmedOn }) => confirmedOn === null);
@@ -178,15 +182,17 @@ function toleratedSingleMisses(faults: readonly FaultSpan[]): readonly FaultSpan
   return missed.filter((miss) => {
     const confirmedOfKind = confirmed.filter(({ kind }) => kind === miss.kind);
     const lastConfirmed = confirmedOfKind.at(-1)?.fault ?? 0;
-    // Two misses after the last success suggest that this kind of fault has stopped working, so one is the limit.
+    // Two misses after the last confirmed fault of a kind suggest that this kind has stopped working. So only one such
+    // miss is tolerated.
     const missedSince = missed.filter(({ kind, fault }) => kind === miss.kind && fault > lastConfirmed);
     return confirmedOfKind.length >= minConfirmationsOfKind && missedSince.length <= 1 && isCertainlyOver(miss);
   });
 }
 
 /**
- * Groups faults into *disturbances*: those that are in one series, or that overlap on the same nodes.
- * The requirements of test strength apply to a whole disturbance, because its single faults may be very short.
+ * Groups faults into *disturbances*. Faults belong to the same disturbance if they are in one series, or if they
+ * overlap in time and share a node. The requirements of test strength apply to a whole disturbance, because its single
+ * faults may be too short to meet them.
  */
 export function disturbances(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
   let groups: (readonly FaultSpan[])[] = [];

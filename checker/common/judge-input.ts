@@ -70,7 +70,7 @@ export interface Observed {
   /**
    * `run`: Minos made the history, so it also judges whether the faults took effect, whether the run tested enough, and
    * whether the system recovered. `history`: only the operations of a recorded history are judged. The fields whose
-   * descriptions begin with "In a run" matter only in the first mode.
+   * descriptions begin with "In a run" matter only in the mode `run`.
    */
   readonly mode: "run" | "history";
   readonly events: readonly HistoryEvent[];
@@ -84,7 +84,7 @@ export interface Observed {
   readonly clock?: Reading["clock"];
   /** The limits of time, memory and work for the checkers. */
   readonly budget?: WatchedLimits;
-  /** The engine that searches for linearizations. Default: chosen for each key. */
+  /** The algorithm that searches for linearizations. Default: chosen for each key. */
   readonly engine?: EngineName;
   /** The minimums and limits of test strength that the plan sets. */
   readonly requirements?: Partial<Requirements>;
@@ -92,7 +92,7 @@ export interface Observed {
   readonly waivedRequirements?: { readonly [requirement: string]: string };
   /** How many copies of the history with one planted error are judged to measure test strength (default 1,000). */
   readonly corruptions?: { readonly count?: number; readonly seed?: number };
-  /** In a run, how long after a fault's end a read still counts for the measure `exposing_reads_near_faults`. */
+  /** In a run, how long after a fault's end a read still counts as near that fault (strength/corruptions.ts). */
   readonly nearFaultNs?: number;
   /** In a run, the number of faults in the schedule. Each must be confirmed. */
   readonly expectedFaults?: number;

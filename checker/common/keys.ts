@@ -1,4 +1,4 @@
-// Splits a history by key, and validates its operations before an engine sees them.
+// Splits a history by key, and validates its operations before the search for a linearization sees them.
 //
 // A history is linearizable exactly if the operations on each key are (Herlihy and Wing, 1990). So each key is judged
 // separately, which keeps the searches small. Several functions here have a fast path for a *packed* history, a
@@ -68,15 +68,15 @@ export function splitByKey(
   return parts;
 }
 
-/** The order in which keys are judged, so that a hard key cannot use up the time of the others. */
+/** Sorts keys into the order in which they are judged. Large keys come last, so they cannot take the others' time. */
 export function smallestFirst<Key extends KeySequence>(keys: readonly Key[]): readonly Key[] {
   return keys.toSorted((left, right) => left.operations.length - right.operations.length);
 }
 
 /**
  * The histories that have passed `refusedOperation`, with the model and their number of events at that time. A history
- * from a file is validated twice, first to choose its model and then by that model's checker. This saves the second
- * pass.
+ * from a file is validated twice, first to choose its model and then by that model's checker. This cache saves the
+ * second pass.
  */
 const acceptedHistories = new WeakMap<History, { readonly model: AnyModel; readonly events: number }>();
 
@@ -92,6 +92,7 @@ export function refusedOperation(operations: Sequence<Operation>, model: AnyMode
 
   const clients = new Clients();
   const ordered = isPacked ? operations : inOrderOfCall(toArray(operations));
+  // The position in `ordered` of the first operation whose `index` an earlier one has too, or -1.
   const repeatedPosition = isPacked ? -1 : firstRepeatedIndex(toArray(ordered));
 
   return model.open((typedModel) => {
@@ -140,8 +141,8 @@ function firstRepeatedIndex(operations: readonly Operation[]): number {
 }
 
 /**
- * `Clients` keeps a process in its array only if the number is at most this far beyond the array's end. Any other goes
- * into its map, so that one huge process number cannot make a huge array.
+ * How far a process number may lie beyond the end of the array in `Clients`, and still make that array grow. A larger
+ * number goes into the map of `Clients` instead, so that one huge process number cannot make a huge array.
  */
 const maxProcessGap = 1024;
 

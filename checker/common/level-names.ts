@@ -3,6 +3,7 @@
 import { consistencyModels, type Consistency } from "./consistency.js";
 import { isolationLevels, type IsolationLevel } from "./isolation.js";
 
+/** For each level of Minos, the other names that Elle has for it. */
 const synonyms: Readonly<Partial<Record<IsolationLevel, readonly string[]>>> = {
   "read-uncommitted": ["pl-1"],
   "read-committed": ["pl-2"],
@@ -24,7 +25,8 @@ const unsupportedLevels: readonly (readonly [nearest: readonly IsolationLevel[],
   [["read-atomic", "snapshot-isolation"], "consistent-view", "pl-2+", "forward-consistent-view", "pl-fcv"],
   [["read-atomic", "snapshot-isolation"], "prefix", "rola"],
   [["read-atomic", "serializable"], "update-serializable", "pl-3u"],
-  // In Elle, serializability implies this level, so unlike `causal` it ignores the order of a client's transactions.
+  // Elle's "causal-cerone" is not the `causal` of Minos. In Elle, plain serializability implies it, and serializability
+  // ignores the order of a client's transactions. So "causal-cerone" ignores that order too, and `causal` does not.
   [["read-atomic", "causal"], "causal-cerone"],
   [["read-uncommitted", "causal"], "strong-session-read-uncommitted", "strong-session-pl-1"],
   [["read-committed", "causal"], "strong-session-read-committed", "strong-session-pl-2"],

@@ -1,4 +1,4 @@
-// What a model declares about itself (its *traits*), and two rules that follow from that for every model:
+// What a model declares about itself (its *traits*), and two rules that use the traits and hold for every model:
 // - An initial value or an option that the model cannot use is refused, and not ignored.
 // - A history in which no write took effect is never valid, because it could not have shown a lost write.
 //
@@ -48,7 +48,9 @@ export function addsOrShowsElement({ function: name, input, output }: Operation,
   return elements.some((element) => !initialElements.has(canonical(element)));
 }
 
-/** Why a model cannot begin with this value, or null. `values` are those that it declares. */
+/**
+ * Why a model cannot begin with `value`, or null if it can. `values` are the initial values that the model declares.
+ */
 export function problemOfInitial(model: string, values: InitialValues | undefined, value: JsonValue): string | null {
   const isEmpty = value === null || canonical(value) === canonical(emptyValueOf(model));
   if (isEmpty || values?.fits(value) === true) return null;

@@ -1,6 +1,7 @@
-// A model says how one correct copy of an object behaves when its operations come one after another. The engines search
-// for an order of a history's operations that the model accepts. Users write a model with `defineModel`
-// (checker/models/define-model.ts), which builds the interfaces of this file from their definition.
+// A model says how one correct copy of an object behaves when its operations come one after another. The *engines*, the
+// algorithms in checker/engines/, search for an order of a history's operations that the model accepts. Users write a
+// model with `defineModel` (checker/models/define-model.ts), which builds the interfaces of this file from a
+// definition.
 import type { JsonValue, Operation } from "../../history/index.js";
 
 /**
@@ -48,9 +49,9 @@ export interface AnyModel {
   readonly name: string;
   /** Calls `use` with the typed model. Results of `identify` are valid only within one call. */
   open<Result>(use: <State>(model: Model<State>) => Result): Result;
-  /** For models whose keys are registers with get, put and cas: the fast engines may judge them. */
+  /** Whether the model's keys are registers with get, put and cas. The engines for registers may then judge it. */
   readonly register: boolean;
-  /** For models whose keys hold strings, with get, put and append. */
+  /** Whether the model's keys hold strings, with get, put and append. */
   readonly appends?: boolean;
   /** For sets, counters and queues: which check of checker/engines/direct/ may judge them. */
   readonly collection?: Collection;

@@ -1,8 +1,9 @@
 // Hands a run to checkers without making an object for each of its operations.
 //
-// A user's checker gets a `Recorded`, whose operations and events are plain arrays. For a long run those would take
-// gigabytes. So the arrays are getters, which unpack the compact `History` only if a checker reads them. The checkers
-// of Minos never do: they call `sequencesOf`, which finds the `History` behind a `Recorded`.
+// A `History` is *packed*: it stores the fields of its operations in typed arrays. A user's checker, however, gets a
+// `Recorded`, whose operations and events are plain arrays of objects. For a long run those arrays would take
+// gigabytes. So they are getters, which unpack the `History` only if a checker reads them. The checkers of Minos avoid
+// that: they call `sequencesOf`, which finds the `History` behind a `Recorded`.
 import type { History, HistoryEvent, Operation, Sequence } from "../../history/index.js";
 import type { Recorded } from "./judge-input.js";
 import { freezeDeeply } from "./values.js";
@@ -26,7 +27,7 @@ export function growingRun(run: PackedRun): Recorded {
   const { history, ...circumstances } = run;
   const events: HistoryEvent[] = [];
   const operations: Operation[] = [];
-  /** The number of events whose completions have been applied to `operations`. */
+  /** How many events of the history have been searched for completions that must be copied into `operations`. */
   let appliedEvents = 0;
 
   const recorded: Recorded = {
@@ -100,7 +101,8 @@ export function finishedRun({ history, ...circumstances }: PackedRun): Recorded 
 }
 
 /**
- * Copies a run, with an array of operations of its own. Use this in place of a spread, which would unpack the history.
+ * Copies a run, and gives the copy its own array of operations. Use this in place of `{ ...run }`, which would call the
+ * getters and so unpack the history.
  */
 export function copyOfRun(run: Recorded, changes: Partial<PackedRun> = {}): Recorded {
   const history = changes.history ?? historyBehind.get(run);

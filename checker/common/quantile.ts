@@ -3,6 +3,7 @@
  * This uses quickselect (Hoare's FIND, 1961), which takes linear time on average and reorders `values`.
  */
 export function quantile(values: Float64Array, share: number): number | undefined {
+  // The index that the wanted value would have if `values` were sorted.
   const rank = Math.min(values.length - 1, Math.floor(share * values.length));
 
   let low = 0;

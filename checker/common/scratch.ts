@@ -1,4 +1,4 @@
-// Reusable memory for the typed arrays that an engine needs while it judges one key.
+// Reusable memory for the typed arrays that a checking algorithm needs while it judges one key.
 //
 // New arrays for every key would make the garbage collector run often, and each collection walks the whole history.
 // So `Scratch` is an arena: it cuts arrays from one large buffer, and frees all of them at once.
@@ -67,6 +67,7 @@ let pooled: WeakRef<Scratch> | null = null;
 /** Lends about `bytes` of scratch memory during a call. The caller must not keep any of it. */
 export function withScratch<Result>(bytes: number, use: (scratch: Scratch) => Result): Result {
   const scratch = pooled?.deref() ?? new Scratch();
+  // The pool is empty during the call, so that a nested call gets memory of its own.
   pooled = null;
   scratch.reserve(bytes);
   try {

@@ -31,7 +31,9 @@ export const takes =
 /** A rule that accepts every operation. */
 export const anyShape: Rule = () => null;
 
-/** A rule for a write that may answer `false`, because its model knows that this means "it did not happen". */
+/**
+ * A rule for a write that may answer `false`. Use it only in a model that takes `false` as "the write did not happen".
+ */
 export const yesOrNo: Rule = (operation) => (operation.output === false ? null : refusedAnswer(operation));
 
 export const isNotNull = (value: JsonValue): boolean => value !== null;
@@ -49,14 +51,15 @@ export function validating(rules: Readonly<Record<string, Rule>>): Rule & { read
 
 /**
  * The histories that have passed a rule, with their number of events at that time. A history from a file is validated
- * twice, first to choose its model and then by that model's checker. This saves the second pass.
+ * twice, first to choose its model and then by that model's checker. This cache saves the second pass.
  */
 const acceptedHistories = new WeakMap<object, { readonly validate: Rule; readonly events: number }>();
 
 /** The first operation that breaks the rule. Operations with the outcome `fail` did not happen, and are skipped. */
 export function firstRefused(operations: Sequence<Operation>, validate: Rule): Operation | undefined {
   const accepted = acceptedHistories.get(operations);
-  // A plain list may have changed since the last call. NaN equals nothing, so such a list is always checked again.
+  // A plain list may have changed since the last call, so the cache must not answer for it. Its count of events is
+  // therefore NaN, which equals nothing.
   const events = operations instanceof History ? operations.events.length : NaN;
   if (accepted?.validate === validate && accepted.events === events) return undefined;
 

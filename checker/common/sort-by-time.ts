@@ -1,8 +1,8 @@
 // Sorts events that are nearly in order, like those of a history.
 
 /**
- * Insertion sort is fastest for nearly sorted input, but quadratic otherwise. After this many shifts per item on
- * average, it hands over to the built-in sort.
+ * How many shifts per item, on average, the insertion sort may make before the built-in sort takes over. Insertion sort
+ * is fastest for nearly sorted input, but takes quadratic time otherwise.
  */
 const maxShiftsPerItem = 64;
 

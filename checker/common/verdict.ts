@@ -1,8 +1,9 @@
 // The types of results and verdicts, and the functions that build them. `verdict.json` holds a `Verdict`.
 //
-// A checker returns a `Result`: valid, false with violations, or unknown with reasons. Minos validates that, and fills
-// it up to a `CheckerResult`. A `Verdict` combines those of all checkers: a violation outranks unknown, and unknown
-// outranks valid. Wherever a field here is a number that names an operation, it is that operation's `index`.
+// A checker returns a `Result`: valid, false with violations, or unknown with reasons. Minos validates the result, and
+// adds the missing fields to make a `CheckerResult`. A `Verdict` combines the results of all checkers: a violation
+// outranks unknown, and unknown outranks valid. Wherever a field here is a number that names an operation, it is that
+// operation's `index`.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { unknownReason, type Cause } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
@@ -57,7 +58,7 @@ export interface GuaranteeFinding {
 
 /** Which consistency models below linearizability the operations on one violated key still satisfy. */
 export interface WeakerModels {
-  /** A description of the strongest that is known to hold. */
+  /** A description of the strongest model that is known to hold. */
   readonly strongest: string;
   readonly sequential: SequentialFinding;
   /** Registers only; in the order in which they were judged. */
@@ -119,11 +120,16 @@ export interface Violation {
   readonly counterexample?: Counterexample;
   /** A picture of the sequences that disagree. */
   readonly sideBySide?: SideBySide;
-  /** Set if the system's own log of committed commands confirms the class, and not only the clients' answers. */
+  /**
+   * Set if the system's own log of committed commands confirms the class. Without it, only the answers show the class.
+   */
   readonly evidence?: "decided-log";
-  /** What the system's own documentation says to allow this, and the address of that page. */
+  /** If the system's own documentation allows this behaviour: what it says, and the address of that page. */
   readonly documented?: { readonly message: string; readonly source: string };
-  /** The known bug that matches. Only an accepted one lets a campaign or a hunt pass (docs/campaigns.md#known-bugs). */
+  /**
+   * The entry in the user's list of known bugs that matches this violation. A campaign or a hunt (both are series of
+   * runs) passes in spite of the violation only if that entry is accepted (docs/campaigns.md#known-bugs).
+   */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a crash: the line of the node's log that most likely says why. */
   readonly logLine?: string;
@@ -204,8 +210,8 @@ export interface KeyResult {
   readonly engine: string;
   readonly durationMs: number;
   /**
-   * For a valid key, its operations in an order that explains every answer, without indeterminate ones that took no
-   * effect.
+   * For a valid key, its operations in an order that explains every answer. Indeterminate operations that took no
+   * effect are left out.
    */
   readonly linearization: readonly number[] | null;
   /** Why `linearization` is null. If the key is valid nonetheless, this names the weaker property that was proved. */
@@ -255,11 +261,13 @@ export interface CheckerResult extends Omit<Result, "parts"> {
   readonly checker: string;
   readonly violations: readonly Violation[];
   readonly unknown: readonly UnknownReason[];
-  /** How much the checker could have seen. These join the verdict's `strength`. */
+  /**
+   * Numbers that say how likely the checker was to catch a bug in this run. The verdict lists them under `strength`.
+   */
   readonly measures?: readonly Measure[];
   /** linearizability only: what a valid result has proved, if that is less than linearizability. */
   readonly proved?: string;
-  /** Of a violated register: the weaker models that the whole history is shown to satisfy. */
+  /** If a register is not linearizable: the weaker consistency models that the whole history is shown to satisfy. */
   readonly stillHolds?: readonly string[];
   /** linearizability and delivery only. */
   readonly keys?: readonly KeyResult[];
@@ -304,7 +312,7 @@ export interface NotTested {
   readonly topic?: string | undefined;
   /** The run may have tested this after all, but nothing shows that. */
   readonly isUnknown?: true | undefined;
-  /** The services of a compose file on which this was not tested. Absent if it was tested on none of them. */
+  /** The services of a compose file on which this was not tested. Absent if that is true of all services. */
   readonly services?: readonly string[] | undefined;
   readonly message: string;
 }
@@ -354,7 +362,7 @@ export interface Verdict {
   readonly unknown: readonly UnknownReason[];
   readonly warnings: readonly string[];
   readonly checkers: readonly CheckerResult[];
-  /** How much the run could have shown. */
+  /** The measures of *test strength*, which say how likely the run was to show a bug (docs/test-strength.md). */
   readonly strength: readonly Measure[];
   /** What this way of judging cannot see, one sentence each, such as the faults behind a recorded history. */
   readonly limitations: readonly string[];

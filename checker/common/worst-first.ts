@@ -27,7 +27,7 @@ const severityOfClass: Readonly<Record<string, number>> = {
 };
 
 /**
- * A class that is not in the table, such as an anomaly of transactions, ranks as high as damaged data.
+ * The severity of a class. One that is not in the table, such as an anomaly of transactions, ranks with damaged data.
  */
 function severityOf(name: ViolationClass): number {
   return (Object.hasOwn(severityOfClass, name) ? severityOfClass[name] : undefined) ?? 4;
@@ -43,7 +43,8 @@ export function isAsBad(name: ViolationClass, than: ViolationClass): boolean {
 
 /**
  * Ranks a violation by the evidence from the system's own logs. Higher comes first:
- * - 4 and 3: the log shows a lost or a resurrected write. Both also make later reads look stale, so they are the cause.
+ * - 4 and 3: the log shows a lost (4) or a resurrected (3) write. Either one also makes later reads look stale, so it
+ *   is likely the cause of other violations.
  * - 2: the logs of two replicas differ.
  * - 1: the log confirms any other class.
  * - 0: there is no evidence from a log.
@@ -56,7 +57,7 @@ function evidenceRankOf({ class: name, evidence }: Violation): number {
 
 /**
  * Sorts violations, worst first.
- * One bug may look like another on a few keys, so the most common of equally bad classes wins.
+ * One bug may look like another on a few keys. So among equally severe classes, the most common one comes first.
  */
 export function worstFirst(violations: readonly Violation[]): readonly Violation[] {
   const counts = new Map<string, number>();

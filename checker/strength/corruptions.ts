@@ -3,7 +3,8 @@
 // the run too, for example because so many operations overlap that almost any answer is legal.
 //
 // A read is *exposing* if the checker would catch it returning the previous value. Two measures count such reads: in
-// the whole run, and near faults. A third says how many of 1,000 seeded corruptions are caught:
+// the whole run, and near faults. A third measure says how many of 1,000 random *corruptions* (damaged copies) the
+// checker catches. There are three kinds of corruptions:
 // - stale: a read returns one of the three values before its own.
 // - dropped: an acknowledged write is removed.
 // - swapped: two consecutive reads exchange their answers.
@@ -37,8 +38,8 @@ interface CorruptionInput extends Pick<
 /** How many damaged copies are judged if the run does not say. */
 const defaultCorruptionCount = 1000;
 /**
- * A key with more operations takes seconds to prepare. So it is skipped, unless it is a register, which can be cut into
- * pieces, or the plan has a requirement for exposing reads.
+ * The most operations that a key may have to be damaged as a whole. A larger key takes seconds to prepare. So it is
+ * skipped, unless it is a register, which can be cut into pieces, or the plan has a requirement for exposing reads.
  */
 const maxOperationsOfWholeKey = 200_000;
 /**
@@ -56,7 +57,7 @@ const workOfConfiguration = 4;
 const sampleSize = 50_000;
 /** A stale read returns one of this many earlier values. */
 const maxOlderValues = 3;
-/** The reads near faults are tried until this many are done, and longer while too few have proved exposing. */
+/** How many reads near faults are tried normally. More are tried if too few of them have proved exposing. */
 const baseTriesNearFaults = 300;
 /** For each exposing read that the plan requires, at most this many further reads are tried. */
 const triesPerRequiredRead = 20;
@@ -65,7 +66,7 @@ const triesPerRequiredRead = 20;
 interface PartRead {
   /** The read's position in `Part.operations`. */
   readonly position: number;
-  /** The distinct values before the one that it returned, the latest first. */
+  /** The distinct values that the key had before the value that the read returned, the latest first. */
   readonly older: readonly JsonValue[];
 }
 
@@ -100,7 +101,8 @@ export function measureCorruptions(
   if (count === 0) return [];
 
   const planned = planParts(run, model, keys);
-  // The label "teeth" only names this stream of random numbers. Another label would change every figure.
+  // The label "teeth" is an arbitrary name for this stream of random numbers. Another label would give other draws, and
+  // so change the figures of existing histories.
   const random = createRandom(seed, "teeth");
   const totalOperations = sizeOf(planned);
   const sampled = totalOperations > sampleSize ? takeSample(random.fork("pieces").shuffle(planned)) : planned;
@@ -129,7 +131,7 @@ function withCoverage(measure: RunMeasure, operations: number, totalOperations: 
   return { ...measure, sample: { ...measure.sample, within: { operations, of: totalOperations } } };
 }
 
-/** A part whose size and times are known. Its operations are unpacked only by `make`. */
+/** A part whose size and times are known. The objects of its operations are made only when `make` is called. */
 type PlannedPart = Omit<PlannedPiece, "make"> & { make(): Part };
 
 function planParts(
@@ -217,6 +219,7 @@ function olderAnswers(
   // The latest distinct values, the newest first. For other models than registers, the value after a write is not
   // known, so only the answers of reads count.
   let values: readonly JsonValue[] = registerInitial ?? [];
+  // The canonical JSON text of each item of `values`, by which values are compared.
   let texts = values.map(canonical);
   const moveToFront = (value: JsonValue): void => {
     const text = canonical(value);
@@ -284,7 +287,8 @@ const readsOf = (parts: readonly Part[]): Read[] =>
 
 /**
  * Counts the exposing reads. For one read after another, it replaces the answer by the previous value and judges that
- * copy. It stops when `isDone` returns true, which gets the counts so far and whether the work is used up.
+ * copy. It stops when `isDone` returns true. That callback gets the counts so far, and whether `workForReads` is used
+ * up.
  */
 function countExposing(
   reads: readonly Read[],
@@ -332,8 +336,8 @@ function readsNear(parts: readonly Part[], windows: readonly FaultWindow[]): rea
 }
 
 /**
- * Unpacks the earliest parts near faults, until they hold all the reads that may be tried. Also counts their
- * operations.
+ * Finds the earliest reads near faults in a long run. This makes the parts that overlap a fault window, in time order,
+ * until they hold as many reads as may be tried. Returns those reads, and the number of operations in those parts.
  */
 function firstReadsNear(planned: readonly PlannedPart[], windows: readonly FaultWindow[], run: CorruptionInput) {
   const wanted = maxTriesFor(run.requirements?.exposing_reads_near_faults ?? 0);
@@ -349,8 +353,8 @@ function firstReadsNear(planned: readonly PlannedPart[], windows: readonly Fault
 }
 
 /**
- * Counts the exposing reads near faults. This takes the earliest reads, and not a random sample of the run, because a
- * count from a sample of fixed size would fall as the run grows.
+ * Counts the exposing reads near faults. This takes the earliest reads near faults, and does not use the random sample
+ * of parts. That sample has a fixed size, so it may hold too few reads near faults if the run is long.
  */
 function exposingNearFaults(
   reads: readonly NearRead[],
@@ -374,6 +378,7 @@ function caughtCorruptions(
   { seed, count }: { readonly seed: number; readonly count: number },
   random: Random,
 ): RunMeasure[] {
+  // For each kind of corruption, the places at which it can be made.
   const pools = {
     stale: readsOf(parts).filter(({ older }) => older.length > 0),
     dropped: parts.flatMap((part) => part.writes.map((position) => ({ part, position }))),

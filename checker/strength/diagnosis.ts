@@ -20,7 +20,7 @@ import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { runnerLag } from "./runner-lag.js";
 
-/** The causes that may merely follow from a lack of answers. */
+/** The causes (see common/causes.ts) that may be mere symptoms: they also appear if too few operations succeed. */
 const symptoms: ReadonlySet<Cause> = new Set([
   "not-settled",
   "no-write",
@@ -75,9 +75,9 @@ function followsFrom(root: Cause, cause: Cause): boolean {
 }
 
 /**
- * Describes the nodes that starved before a violation at `timeNs`. Null if none did. It looks at the recovery bound
- * that ended at that time. In a run without such a bound, it looks at the time since the final reads began, and then at
- * the whole run.
+ * Describes the nodes that starved before a violation at `timeNs`. Null if none did. The interval that counts ends at
+ * `timeNs`, and is as long as the recovery bound (the time that the system may take to recover). In a run without such
+ * a bound, the time since the final reads began is tried first, and then the whole run.
  */
 export function starvedBefore(timeNs: number | null, run: PackedRun): string | null {
   const { recoveryBoundMs: boundMs, history } = run;
@@ -93,13 +93,14 @@ export const hasAnswer = (history: History): boolean =>
   history.where((index) => history.outcome(index) === "ok").next().done !== true;
 
 /**
- * Clients word their time-outs freely. "no answer" and "no reply" are Minos' own words (history/broken-contract.ts).
+ * Matches an error that means a time-out, which clients word freely. "no answer" and "no reply" are Minos' own words
+ * (history/broken-contract.ts).
  */
 const timeoutPattern = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
 
 /**
- * Adds the causes behind the reasons of a run, and sorts them so that the deepest comes first. Only that one gets
- * advice, because the others may vanish with it.
+ * Adds the causes behind the reasons of a run, and sorts all reasons so that the deepest cause comes first. Only the
+ * first reason gets advice, because the later ones may vanish once the first is removed.
  */
 export function diagnose(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
   return causesFirst([...reasons, ...causesBehind(reasons, run)]).map((reason, rank) => ({
@@ -124,8 +125,9 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const starvation = mayHaveStarved ? diagnoseStarvation(run) : null;
   if (!hasAnyOf(symptoms)) return starvation === null ? [] : [starvation];
 
-  // A new reason gets the code "weak" only if some reason has that code already. `minos ci` accepts a small run whose
-  // reasons are all "vacuous", and a diagnosis must not turn such a run into one that it rejects.
+  // This is the code of the reasons that are added below. `minos ci` accepts a small run whose reasons are all
+  // "vacuous", and a diagnosis must not turn such a run into one that it rejects. So an added reason is "weak" only if
+  // some reason is "weak" already.
   const code = reasons.some((reason) => reason.code === "weak") ? "weak" : "vacuous";
 
   const isStarved = starvation !== null || reasons.some((reason) => reason.code === "starved");
@@ -175,7 +177,9 @@ function diagnoseIndeterminate(history: History): UnknownReason | null {
   return error !== null && brokenContractIn(error.reason) !== null ? blamingClient(error, history) : null;
 }
 
-/** Says who was too slow, if more operations were dropped than sent. */
+/**
+ * Says whether Minos or the clients were too slow, if more operations were *dropped* (due, but never sent) than sent.
+ */
 function diagnoseDroppedOperations(history: History, code: Code): UnknownReason | null {
   const dropped = droppedOperationsIn(history);
   if (dropped <= history.length) return null;
@@ -193,8 +197,8 @@ export function droppedOperationsIn({ others }: History): number {
 }
 
 /**
- * The *runner* is the Minos process that drives the clients. If it was busy for this share of the load, it was at its
- * limit.
+ * The *runner*, which is the Minos process that drives the clients, counts as being at its limit if it was busy for at
+ * least this share of the time of the load.
  */
 const saturatedShare = 0.9;
 

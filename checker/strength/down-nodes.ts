@@ -29,9 +29,10 @@ const showsDown = (evidence: FaultEvidence, node: string): boolean =>
   downStates.includes(evidence.nodes?.[node]?.state);
 
 /**
- * The intervals in which each node was certainly down or paused: from the confirmation of a fault until any fault of
- * that node was asked to end. If the node starts before that, the interval is dropped altogether, because a start is
- * recorded only some time after it has happened.
+ * The intervals in which each node was certainly down or paused. An interval lasts from the confirmation of a fault
+ * until the heal of any fault of that node is requested. If the node starts before that request, the interval is
+ * dropped altogether: a start is recorded only some time after it has happened, so nobody knows when the node came
+ * back.
  */
 export function downTimes(events: readonly HistoryEvent[]): ReadonlyMap<string, readonly Interval[]> {
   const intervals = new Map<string, Interval[]>();
@@ -39,7 +40,7 @@ export function downTimes(events: readonly HistoryEvent[]): ReadonlyMap<string, 
   const requestedFaults = new Map<string, Set<number>>();
   /** For each node that is certainly down at present, since when. */
   const downSinceNs = new Map<string, TimeNs>();
-  /** The nodes that have started since their last fault was requested, so that its confirmation may be out of date. */
+  /** The nodes that have started since their last fault was requested. They may be up when that fault is confirmed. */
   const restarted = new Set<string>();
 
   for (const event of events) {
@@ -82,6 +83,9 @@ function intersect(left: readonly Interval[], right: readonly Interval[]): reado
   return common;
 }
 
+/**
+ * What is declared about the clients: which functions they may answer from a buffer, and which nodes they may reach.
+ */
 type ClientDeclarations = Pick<Observed, "signatures" | "routesTo">;
 
 /** An operation that was called while some node was down. */
@@ -119,9 +123,9 @@ function* callsWhileDown(
 }
 
 /**
- * Whether the run could have noticed that its clients talk to something else than their nodes. That needs a call to a
- * node that was down. With several `nodes`, some operation must also have succeeded while a node was down. Otherwise
- * all clients might be connected to one and the same node.
+ * Whether the run could have noticed that its clients talk to something other than their nodes. To notice that, the run
+ * needs a call to a node that was down. With several `nodes`, some operation must also have succeeded while a node was
+ * down. Otherwise all clients might be connected to the one node that was down.
  */
 export function showsWhomClientsReach(
   history: History,

@@ -40,7 +40,7 @@ type Input = Pick<PackedRun, "history" | "setup" | "signatures">;
 
 /**
  * Finds the functions that had no effect. Such a function makes the verdict unknown if it had enough chances, or if a
- * user's workload has declared it and it never succeeded. Any other only gets a warning.
+ * user's workload has declared it and it never succeeded. Any other function without an effect only gets a warning.
  */
 export function functionsWithoutEffect({ history, setup, signatures = {} }: Input) {
   const declared = setup?.declared?.functions ?? [];

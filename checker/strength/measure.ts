@@ -1,6 +1,7 @@
-// The form in which a verdict stores test strength. A *measure* is one number about a run, a node or a fault, such as
-// the count of completed operations. If the plan has a requirement for it (requirements.ts), the measure also carries
-// that *bound*. Code uses the ids of measures, and never parses their descriptions.
+// The form in which a verdict stores *test strength*: how likely the run was to show a bug. A *measure* is one number
+// about a run, a node or a fault, such as the count of completed operations. If the plan has a requirement for a
+// measure (requirements.ts), the measure also carries the required minimum or limit, its *bound*. Code uses the ids of
+// measures, and never parses their descriptions.
 import {
   requirementOfMeasure,
   type RequirementName,
@@ -79,7 +80,8 @@ export interface Sample {
   /** The copies whose search ran out of budget. */
   readonly undecided: number;
   /**
-   * In a long run, the sample covers only pieces of the history: `operations` out of the `of` that could be damaged.
+   * Set if the run was so long that only pieces of its history were damaged. `operations` is the number of operations
+   * in those pieces, and `of` the number in all pieces that could have been damaged.
    */
   readonly within?: { readonly operations: number; readonly of: number };
   /** The seed of a random sample. Absent if the earliest reads were taken. */

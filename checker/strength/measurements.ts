@@ -1,5 +1,5 @@
-// The functions that the rows of requirements.ts name. Each `measure` computes one number from a run, mostly about the
-// clients' activity around faults and leader changes. Each `why…` function finds the cause of a missed requirement.
+// The functions that the rows of requirements.ts use. Most compute one number from a run, usually about the clients'
+// activity around faults and leader changes. Each `why…` function finds the cause of a missed requirement.
 import { countWhile } from "../../common/index.js";
 import { type History, type TimeNs } from "../../history/index.js";
 import type { Cause } from "../common/causes.js";
@@ -34,7 +34,10 @@ export function infoShare({ history }: MeasuredRun): number {
   return roundedRatio(indeterminate, history.length);
 }
 
-/** Faults may overlap, so the time without any is estimated from this many evenly spaced moments. */
+/**
+ * The number of evenly spaced moments at which `completedShare` looks whether a fault is active. Faults may overlap, so
+ * the time without any fault is estimated from these moments, and not by subtracting the faults' durations.
+ */
 const sampledMoments = 100;
 
 /** The successful operations, as a share of those that could have succeeded in the time between the faults. */
@@ -74,8 +77,9 @@ function confirmedDisturbances(faults: readonly FaultSpan[]): readonly (readonly
 }
 
 /**
- * The fewest operations that were in flight when a disturbance began, among the best ten (see `bestFaultCount`). Only
- * the first fault of a disturbance counts, because a correct system may refuse all clients from then on.
+ * The fewest operations that were in flight when a disturbance began. Only the ten disturbances with the most such
+ * operations count (see `bestFaultCount`). Within a disturbance, only the start of the first fault counts, because a
+ * correct system may refuse all clients from then on.
  */
 export function fewestInFlight({ history, faults }: MeasuredRun): number {
   const startsNs = confirmedDisturbances(faults).map((disturbance) => Math.min(...disturbance.map(startOf)));
@@ -86,7 +90,8 @@ export function fewestInFlight({ history, faults }: MeasuredRun): number {
 export function leaderChangesUnderLoad({ history, faults }: MeasuredRun): number {
   const changes = leaderChanges(history.others);
   // A change counts if operations were in flight when it was seen. But a system may refuse all clients during an
-  // election. So a change also counts if operations were in flight when a fault hit the old leader and forced it.
+  // election. So a change also counts if a fault on the old leader forced it, and operations were in flight when that
+  // fault began.
   const forcedUnderLoad = faults
     .filter((fault) => inFlightAt(history, startOf(fault)) > 0)
     .map((fault) => changes.find((change) => deposes(fault, change)));
@@ -116,8 +121,9 @@ export function provedCutShare({ faults }: MeasuredRun): number {
 }
 
 /**
- * A requirement that each fault must meet looks only at the best ten faults. A long run always has some fault that met
- * no load, and it still shows no less than a short run with just those ten.
+ * How many faults count for a requirement that each fault must meet. Only the faults with the best figures count. A
+ * long run always has some fault that met no load, and yet it tests no less than a short run with just its ten best
+ * faults.
  */
 const bestFaultCount = 10;
 
@@ -172,7 +178,7 @@ export function fewestReadsAfter({ faults, history, setup }: MeasuredRun): numbe
   return counts.length === 0 ? 0 : Math.min(...counts);
 }
 
-/** Whether the request left the client. One that found no connection competes with nothing, and is not counted. */
+/** Whether the request left the client. One that found no connection has 0 attempts, and competes with nothing. */
 const wasSent = (history: History, index: number): boolean => history.attempts(index) !== 0;
 
 /**
@@ -180,6 +186,7 @@ const wasSent = (history: History, index: number): boolean => history.attempts(i
  * not count.
  */
 export function meanConcurrency({ history }: MeasuredRun): number {
+  // By key number: how many operations got an answer, and the sum of the operations that each of them overlapped.
   const byKey = new Map<number, { overlaps: number; answered: number }>();
   const zero = () => ({ overlaps: 0, answered: 0 });
   sweepOverlaps(history, {
@@ -199,7 +206,7 @@ export function meanConcurrency({ history }: MeasuredRun): number {
 }
 
 /**
- * Counts the committed transactions of several steps that read a key while another one tried to write it.
+ * Counts the committed transactions of several steps that read a key while another transaction tried to write it.
  * The writer may have aborted, because that is how a correct database resolves a conflict.
  */
 export function contendedTransactions(history: History): number {
@@ -213,6 +220,7 @@ export function contendedTransactions(history: History): number {
     for (const transaction of sent) {
       const { index, outcome, input, callNs, returnNs } = transaction;
       if (outcome !== "ok" || arrayOrEmpty(input).length < 2 || !hasKey(keysRead(transaction), key)) continue;
+      // A transaction that also writes the key is among the open writers, and must not count as its own rival.
       const itself = writerIndices.has(index) ? 1 : 0;
       if (openWriters.countBetween(callNs, returnNs ?? callNs) > itself) contended.add(index);
     }

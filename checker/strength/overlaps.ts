@@ -2,12 +2,16 @@
 //
 // The sweep walks through the history in time order, and counts the calls and the completions on each key. When an
 // operation completes, it has overlapped all that were called so far, minus those that had ended before its own call.
-// One sweep serves all keys. A sweep for each key would jump around in memory, because the history is in time order.
+//
+// One sweep serves all keys. The history is stored in time order, so the operations of one key lie far apart in memory.
+// A separate sweep for each key would jump between them, which is slower than reading the history once from end to end.
 import { transactionFunction, type History } from "../../history/index.js";
 import { keysOf } from "../common/access.js";
 import { addTo, canonical, getOrCreate } from "../common/values.js";
 
-/** The callbacks of `sweepOverlaps`. They get a key as a small number. */
+/**
+ * The callbacks of `sweepOverlaps`. The parameter `key` is not the key itself, but a small number that stands for it.
+ */
 export interface OverlapWatch {
   /** Whether the operation with this index takes part. */
   counts(index: number): boolean;
@@ -22,6 +26,7 @@ export interface OverlapWatch {
  */
 export function sweepOverlaps(history: History, watch: OverlapWatch): number {
   const keysAt = keyNumbersIn(history);
+  // By key number: how many calls and how many completions the sweep has passed so far.
   const callsOnKey: number[] = [];
   const endsOnKey: number[] = [];
   // For each open operation and each of its keys: how many operations had ended on that key before its call.

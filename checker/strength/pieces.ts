@@ -17,11 +17,12 @@ export interface Piece<List extends Sequence<Operation> = readonly Operation[]> 
   readonly linearization: readonly number[];
 }
 
-/** A piece whose operations are not unpacked until `make` is called. */
+/** A piece whose list of operations is not built until `make` is called. Most pieces of a long run are never needed. */
 export interface PlannedPiece {
   /** About when its first and its last operation were called. */
   readonly fromNs: number;
   readonly untilNs: number;
+  /** About how many operations the piece has. */
   readonly size: number;
   make(): Piece;
 }
@@ -59,6 +60,7 @@ export function piecesOf(whole: Piece<Sequence<Operation>>): readonly PlannedPie
     return whole.initial;
   };
 
+  // The indeterminate writes that are not in the linearization. The list is computed when the first piece is made.
   let unusedWrites: readonly Operation[] | null = null;
   const makePiece = (start: number): Piece => {
     const order = linearization.slice(start, start + pieceSize);

@@ -18,18 +18,18 @@ export interface PlannedTest {
   readonly operations: number;
   /** The number of operations that each node must complete if faults leave it enough time. */
   readonly operationsPerNode: number;
-  /** The minimums that a workload states itself, such as one with a fixed script. They replace the computed ones. */
+  /** The minimums that a workload with a fixed script, for example, states itself. These replace the computed ones. */
   readonly scripted?: { readonly completedOperations: number; readonly operationsPerNode: number } | undefined;
   readonly hasTransactions: boolean;
   /** Whether the workload needs reads to reveal a lost write. */
   readonly needsReads: boolean;
-  /** The kind of each planned fault. */
+  /** The kind of each planned fault, such as "partition". */
   readonly faults: readonly string[];
   /** The number of faults that force an election. */
   readonly deposingFaults: number;
   /**
-   * Whether each fault begins as soon as the system serves again. The system is then down for much of the time, and the
-   * time limit ends the run before most of the planned faults.
+   * Whether the faults are *paced*: each begins as soon as the system serves again. The system is then down for much of
+   * the time, and the time limit ends the run before most of the planned faults have begun.
    */
   readonly isPaced: boolean;
   /** Whether faults may overlap. A fault is then skipped while another one holds its targets. */
@@ -52,7 +52,10 @@ export interface PlannedTest {
   readonly mustRecover: boolean;
 }
 
-/** A minimum, or a limit if its key begins with `max_`. In a verdict, its id is the key without that prefix. */
+/**
+ * A minimum for a measure, or a limit if the requirement's name begins with `max_`. In a verdict, the measure's id is
+ * that name without the prefix.
+ */
 export interface Requirement {
   /** The unit, name and meaning of the requirement's measure. */
   readonly description: readonly [unit: string, name: string, meaning: string];
@@ -66,7 +69,8 @@ export interface Requirement {
   readonly cause: Cause | ((run: measure.MeasuredRun) => measure.Diagnosis);
   /**
    * The requirement applies only to long runs on real nodes whose faults come from a preset, a named nemesis such as
-   * `standard`. A preset or a workload that cannot meet it waives it by listing it in its `requirementsBeyond`.
+   * `standard`. A preset or a workload that cannot meet the requirement lists it in its field `requirementsBeyond`, and
+   * the requirement is then waived.
    */
   readonly isOfPresets?: true;
   /** For a requirement of presets: why this test cannot meet it, or false if it can. */
@@ -108,8 +112,8 @@ export const requiredRequirements = {
     description: ["faults", "confirmed faults", "observed to take effect, and observed to end"],
     measure: ({ faults }) => faults.filter((fault) => fault.confirmedOn !== null && fault.confirmedOff !== null).length,
     default({ isPaced, faultsOverlap, faults }) {
-      // The time limit cuts paced faults short, and overlapping faults take each other's targets. So both need only
-      // some.
+      // With paced faults, the time limit ends the run before most have begun. Overlapping faults take each other's
+      // targets, so many are skipped. In both cases, only some of the planned faults are required.
       if (isPaced) return Math.min(faults.length, 3);
       return faultsOverlap ? Math.ceil(faults.length / 4) : faults.length;
     },
@@ -141,7 +145,8 @@ export const requiredRequirements = {
     measure: ({ history }) => runnerLag(history.others).worstMs,
     default({ mustRecover, timeLimitMs }) {
       if (mustRecover) return maxRunnerLagMs;
-      // A stall of the runner may last at most half of a short run. The limit stays between one second and two.
+      // In this case a stall of the runner (the Minos process) may last half of the run. The limit is never below one
+      // second, and never above two.
       const halfOfRunMs = Math.max(maxRunnerLagMs, timeLimitMs) / 2;
       return Math.min(maxRunnerLagMs, halfOfRunMs);
     },
@@ -158,6 +163,7 @@ export const optionalRequirements = {
     // system that is down most of the time would then pass too. This requirement prevents that.
     default({ isRateGuessed, isPaced, scripted, operations, timeLimitMs, ratePerS }) {
       if (!isRateGuessed || isPaced || scripted) return undefined;
+      // A quarter must succeed of that part of the load which goes to nodes that serve.
       const shareOfferedToServers = operations / ((timeLimitMs / 1000) * ratePerS);
       return shareOfferedToServers / 4;
     },
@@ -177,8 +183,8 @@ export const optionalRequirements = {
       "committed transactions of several steps that read a key while another tried to write it",
     ],
     measure: ({ history }) => measure.contendedTransactions(history),
-    // Transactions that never touch a key at the same time test no isolation. So one in 200 of those offered must
-    // compete with another, and at least five.
+    // Transactions that never touch a key at the same time test no isolation. So one in 200 of the offered transactions
+    // must compete with another one, and at least five must.
     default({ hasTransactions, isPaced, mustRecover, timeLimitMs, ratePerS }) {
       if (!hasTransactions) return undefined;
       if (isPaced) return 5;
@@ -221,6 +227,7 @@ export const optionalRequirements = {
   leader_changes_open: {
     description: ["changes", "leader changes with operations in flight", "a new leader could lose these operations"],
     measure: measure.leaderChangesUnderLoad,
+    // Three leader changes are required, or fewer if the run has too few faults or too little time for elections.
     default: (test) => Math.min(3, test.fitsFewElections ? Math.max(1, test.deposingFaults) : test.faults.length),
     cause: measure.whyLeaderStayed,
     isOfPresets: true,
@@ -267,8 +274,9 @@ export const optionalRequirements = {
   max_runner_lag_p99_ms: {
     description: ["ms", "p99 of the runner's lag", "in 99 % of the samples, Minos waited no longer for a processor"],
     measure: ({ history }) => runnerLag(history.others).p99Ms,
-    // Nodes and runner share the processors, so the lag is often as large as the latency. It only has to stay well
-    // below an election timeout. 250 ms is the limit for the included store, and for systems with shorter timeouts.
+    // The nodes and the runner share the processors, so the runner's lag is often as large as an operation's latency.
+    // The lag only has to stay well below an election timeout, so the limit is half of one. The limit is never below
+    // 250 ms, which is the value for the key-value store that comes with Minos.
     default: (test) => (test.hasPresetRequirements ? Math.max(250, test.electionTimeoutMs / 2) : undefined),
     cause: "runner-starved",
   },

@@ -1,6 +1,7 @@
-// Measures *test strength*: how much a run could have shown. A history of ten operations, or one whose faults met no
+// Measures *test strength*: how likely a run was to show a bug. A history of ten operations, or one whose faults met no
 // load, passes any checker. So `measureStrength` takes the measures, and `missedRequirements` turns each missed
-// requirement (requirements.ts) into a reason for an unknown verdict.
+// requirement (requirements.ts) into a reason for an unknown verdict. The *runner* is the Minos process that drives the
+// clients.
 import { History } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { leaderChanges } from "../common/events.js";
@@ -29,7 +30,8 @@ type StrengthInput = Pick<
 type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waivedRequirements">;
 
 /**
- * A recorded history gets only the measures of its operations. A run also gets those of faults, nodes and the runner.
+ * Takes the measures of test strength. A recorded history gets only the measures of its operations. A run also gets
+ * those of its faults, its nodes and the runner.
  */
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, mode, nodes = [] } = input;
@@ -70,6 +72,7 @@ function measuresOfRun(run: RunWithRequirements): readonly Measure[] {
   return [...measures, ...measureOptional(run), ...faults.flatMap((fault) => measureFault(fault, history))];
 }
 
+/** Takes the measure of one of the requirements that every plan has. */
 const measureRequired = (name: keyof typeof requiredRequirements, run: RunWithRequirements): RunMeasure =>
   measureRun(measureIdOf(name), requiredRequirements[name].measure(run), boundOf(name, run));
 
@@ -87,7 +90,10 @@ export function measureOptional(run: RunWithRequirements): readonly RunMeasure[]
   return measures;
 }
 
-/** Lowers the required number of confirmed faults, so that faults on unused links and tolerated misses do not count. */
+/**
+ * The number of confirmed faults that the run needs. This is the plan's number, `required`, but lowered so that the run
+ * need not confirm the faults that hit only unused links, or whose miss is tolerated (see `toleratedMisses`).
+ */
 function minFaults(required: number, faults: readonly FaultSpan[]): number {
   const countedFaults = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - toleratedMisses(faults).length;
   return countedFaults === faults.length ? required : Math.min(required, Math.max(1, countedFaults));
@@ -126,7 +132,8 @@ function concurrencyByKey(history: History): { readonly concurrentShare: number;
   const maxConcurrent = sweepOverlaps(history, {
     counts: isAnswered,
     completed(index, _, overlapping) {
-      // This callback runs once for each key of a transaction, and `lastCounted` keeps it from being counted twice.
+      // This callback runs once for each key of a transaction. `lastCounted`, the index of the operation that was
+      // counted last, keeps a transaction from being counted twice.
       if (overlapping === 1 || index === lastCounted) return;
       overlapped += 1;
       lastCounted = index;

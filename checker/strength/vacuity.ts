@@ -17,7 +17,7 @@ import { isRefusedCas, keysOf, keysRead, keysWritten, type Request } from "../co
 
 export type VacuityInput = Omit<PackedRun, "mode" | "initial">;
 
-/** One reason for an unknown verdict for each gap in the run. */
+/** One reason for an unknown verdict for each *gap* in the run, that is, for each breach of the rules above. */
 export function findVacuity(input: VacuityInput): readonly UnknownReason[] {
   const gaps = [...faultGaps(input), ...keyGaps(input)];
   if (input.finalReads !== false) gaps.push(...finalReadGaps(input));
@@ -82,7 +82,7 @@ function keyGaps(input: VacuityInput): UnknownReason[] {
   const { written, read } = coveredKeys(input);
 
   // If no write succeeded on any key, more load would not help. So the reason then quotes the commonest error of the
-  // writes, and gets another cause. The same holds for reads.
+  // writes, and its cause is "function-fails" instead of "keys-untouched". The same holds for reads.
   const errorOfAttempts = (keysOfAttempt: (operation: Operation) => readonly JsonValue[]): string =>
     withCommonestError(filter(history, (operation) => keysOfAttempt(operation).length > 0));
   const writeError =
@@ -107,7 +107,7 @@ function keyGaps(input: VacuityInput): UnknownReason[] {
 function coveredKeys({ history, setup }: VacuityInput) {
   const written = new Set<string>();
   const read = new Set<string>();
-  // Once a key was written and read, its later operations need not be unpacked.
+  // By key number: 1 once the key was both written and read. Its later operations are then skipped, to save time.
   const isCovered = new Uint8Array(history.keys.length);
   const mayCoverMore = (index: number): boolean =>
     history.outcome(index) === "ok" &&
@@ -142,6 +142,8 @@ function finalReadGaps(input: VacuityInput): UnknownReason[] {
   const toJson = (request: Request): JsonValue => [request.function, request.key, request.input];
 
   const finalReads = [...history.where((index) => history.phase(index) === "final-read")];
+  // Each entry is a route, followed by a *target*: the key that was read, or the whole request if requests are
+  // declared.
   const answered = new Set<string>();
   for (const operation of finalReads) {
     const { outcome, node } = operation;

@@ -48,7 +48,10 @@ export function endOf(cells: Int32Array, index: number): number {
   return cell >= 0 || (~cell & 7) === kinds.leaf ? index + 1 : index + 1 + (~cell >> 3);
 }
 
-/** Skips the tags, such as `#uuid`, of the form that begins at `from`. Returns the index of the tagged value. */
+/**
+ * Skips the tags, such as `#uuid`, of the form that begins at `from`. Returns the index of the tagged value. Each tag
+ * takes two cells.
+ */
 export function untagged(cells: Int32Array, from: number): number {
   let index = from;
   while (kindOf(cells[index]) === kinds.tagged) index += 2;
@@ -86,6 +89,7 @@ export class Leaves {
 
     const end = endOf(cells, index);
     if (kind === kinds.map) {
+      // `key` is the index of a key's first cell. The key's value begins where the key ends.
       const entries: [Edn, Edn][] = [];
       for (let key = index + 1; key < end; key = endOf(cells, endOf(cells, key)))
         entries.push([this.formAt(cells, key), this.formAt(cells, endOf(cells, key))]);
@@ -98,6 +102,7 @@ export class Leaves {
 
     // In V8, an array that grows by `push` reserves room for 17 items, and most lists have only two. So the array for
     // two items is written as a literal, which has no spare room.
+    // `second` is the index of the cell at which the second item would begin.
     const second = endOf(cells, index + 1);
     const isPair = second < end && endOf(cells, second) === end;
     const items = isPair ? [this.formAt(cells, index + 1), this.formAt(cells, second)] : [];

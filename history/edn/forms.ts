@@ -25,13 +25,13 @@ import { closerOf, SyntaxMistake } from "./tokens.js";
 
 /** The usual size of the window. */
 const windowBytes = 1 << 20;
-/** The window moves on when fewer bytes are left, so that it rarely cuts a form. */
+/** The window moves on when fewer than this many of its bytes are unread, so that its end rarely cuts a form. */
 const marginBytes = 1 << 16;
 const listNeverClosed = "the list of events is never closed: the end of the file may be missing";
 
 /** The byte after `#` in `#_`, which makes EDN skip the next form. */
 const underscore = 0x5f;
-/** A mistake within this many bytes of the window's end may be a token that the window cuts. */
+/** A mistake within this many bytes of the window's end may only be a token that the window's end has cut in two. */
 const maxCutBytes = 16;
 
 /** Reads one form after another. The constructor and the methods throw MalformedHistory. */
@@ -53,10 +53,14 @@ export class FormReader {
   #locatedOffset = 0;
   /** The offset in the window of the first newline from `#locatedOffset` on, or -1. */
   #newline = -1;
-  /** The open brackets around the forms, the innermost first. Empty once all are closed, and null without a list. */
+  /**
+   * The brackets that are open around the events, the innermost first, such as "[{" for the third layout. Empty once
+   * all are closed. Null if the events stand in no list.
+   */
   #openers: string | null = null;
-  // The scanner accepts more than JSON allows. The next three fields hold the offset in the source of the first such
-  // mistake of one kind, or Infinity. Which of the last two counts is known only at the end of the file.
+  // The scanner accepts more than JSON allows. Each of the next three fields holds the offset in the source of the
+  // first such mistake of one kind, or Infinity. Whether `#badLine` or `#badGap` counts depends on the file's layout,
+  // which is certain only at the end of the file.
   /** The first mistake within a form. */
   #notJson = Infinity;
   /** The first text between two forms that is wrong if the file has one form on each line. */
@@ -77,7 +81,8 @@ export class FormReader {
     this.scanner = new Scanner(syntax === "json");
     this.#rewind();
 
-    // Look at the first bracket of the file, to learn which layout it has.
+    // Look at the first bracket of the file, to learn which layout it has. With `stopsAtList`, the scan finds no form
+    // if the file begins with a list. Otherwise the first form may be the map of the third layout.
     this.scanner.stopsAtList = true;
     const found = this.#scan();
     this.scanner.stopsAtList = false;
@@ -143,8 +148,8 @@ export class FormReader {
   }
 
   /**
-   * Throws the first mistake against JSON that has been noted, or returns false. `next` calls this at the end of the
-   * file, so that any other mistake is reported first.
+   * Throws an error for the first noted place at which the file is not JSON, or returns false. `next` calls this at the
+   * end of the file, so that any other mistake is reported first.
    */
   #requireJson(): false {
     const offset = Math.min(this.#notJson, this.#openers === "" ? this.#badGap : this.#badLine);
@@ -175,26 +180,26 @@ export class FormReader {
     const { scanner } = this;
     if (scanner.nextCharacter !== "{") return null;
     const start = scanner.offset++;
-    let list = -1;
+    let listOffset = -1;
     try {
-      while (list < 0 && scanner.scanForm(1)) {
+      while (listOffset < 0 && scanner.scanForm(1)) {
         const name = nameOfKey(this.form());
         scanner.skipBlank();
         const isListOfEvents = name === "history" || name === "operations";
-        if (isListOfEvents && scanner.bytes[scanner.offset] === ascii.openVector) list = scanner.offset;
+        if (isListOfEvents && scanner.bytes[scanner.offset] === ascii.openVector) listOffset = scanner.offset;
         else scanner.scanForm(1);
       }
 
       scanner.offset = start;
-      if (list < 0) return null;
+      if (listOffset < 0) return null;
       // Scan the whole map. If a second form follows it, the map was only the first event.
       if (scanner.scanForm() && scanner.isJson) this.#checkJson();
       if (scanner.scanForm()) return null;
     } catch (error) {
       if (!(error instanceof SyntaxMistake)) throw error;
-      if (list < 0 || this.#isLastWindow || !this.#mayBeCut(error)) return null;
+      if (listOffset < 0 || this.#isLastWindow || !this.#mayBeCut(error)) return null;
     }
-    scanner.offset = list;
+    scanner.offset = listOffset;
     return "[{";
   }
 
@@ -206,6 +211,7 @@ export class FormReader {
     const { scanner } = this;
     if (scanner.offset + marginBytes > scanner.end && !this.#isLastWindow) this.#moveWindow(windowBytes);
     for (;;) {
+      // `before` is where the previous form ended, and `from` is where the next one begins.
       const before = scanner.offset;
       const from = scanner.skipBlank();
       const { gap } = scanner;
@@ -249,8 +255,8 @@ export class FormReader {
 
   /**
    * Checks the text between two forms, from the offset `from` to `to`. In JSON, exactly one comma stands between the
-   * items of a list, and only commas and white space may stand between lines. `gap` is `Scanner.gap` for this text, and
-   * `found` says whether a form follows.
+   * items of a list, and only commas and white space may stand between lines. `gap` is `Scanner.gap` for this text: the
+   * comma's byte for a single comma, and 0 for mere white space. `found` says whether a form follows.
    */
   #checkGap(from: number, to: number, gap: number, found: boolean): void {
     if (!this.scanner.isJson || this.holdsTransactions) return;
@@ -321,6 +327,7 @@ export class FormReader {
     scanner.load(bytes, length);
     this.#isAscii = isAscii(text);
     this.#locatedOffset = 0;
+    // `| 0` keeps the offset a small integer for V8. It does not change the value.
     this.#newline = bytes.indexOf(ascii.newline) | 0;
   }
 

@@ -1,5 +1,5 @@
 // The kinds of cells. Parsed EDN is stored as an array of 32-bit integers, called cells (see cells.ts). The first cell
-// of each form, which means of each EDN value, has one of these kinds. It says what the cells after it hold.
+// of each form, which means of each EDN value, has one of these kinds. The kind says what the cells after it hold.
 
 /** A form without parts, such as a string, a keyword or nil. */
 export const leaf = 0;

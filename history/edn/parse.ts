@@ -8,8 +8,8 @@ import { SyntaxMistake } from "./tokens.js";
 /** One scanner is reused, because making a new one takes longer than parsing a short text. */
 let reusedScanner: Scanner | null = null;
 /**
- * The scanner is replaced once the number of its parsed strings and keywords (its leaves) plus the bytes of its buffer
- * exceed this limit. Otherwise it would keep their memory for ever.
+ * The reused scanner is replaced once the number of its parsed strings and keywords (its leaves) plus the bytes of its
+ * buffer exceed this limit. Otherwise it would keep that memory for ever.
  */
 const maxReusedSize = 1 << 16;
 

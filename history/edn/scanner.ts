@@ -3,7 +3,8 @@
 //
 // The scanner also reads the extensions of Clojure's printer: hexadecimal numbers, regular expressions, namespaced
 // maps, metadata, vars and unreadable objects. JSON is parsed as if it were EDN in which a colon is white space, like a
-// comma. The scanner only notes what strict JSON may forbid, and its caller then checks that form again.
+// comma. So the scanner accepts more than JSON allows. It only notes that a form has something *odd*, which strict JSON
+// may forbid, and its caller then checks that form again. The text between two items is called a *gap*.
 //
 // Most of the time for reading a history is spent here. So the code works on bytes, and finds the cell of a token that
 // it has seen before without making a string (see `RecentTokens`).
@@ -19,7 +20,7 @@ const { certain: certainEnd, possible: possibleEnd } = endClass;
 
 /** Deeper nesting is rejected, so that it cannot overflow the stack. */
 const maxDepth = 200;
-/** The caches of strings and words are emptied when they have this many entries, most of which are probably unique. */
+/** The caches of strings and words are emptied at this many entries. By then, most entries probably never repeat. */
 const maxCachedTokens = 1 << 16;
 /** The bytes that a buffer needs after its text, because `RecentTokens` reads 12 bytes at a time. */
 export const padding = 12;
@@ -57,7 +58,7 @@ export class Scanner {
    */
   readonly #strings = new Map<string, number>();
   readonly #words = new Map<string, number>();
-  /** By leaf: the number of the latest map that has it as a key. This finds keys that are given twice. */
+  /** By leaf: the number of the latest map that has the leaf as a key. This finds a key that a map has twice. */
   #keyIn = new Int32Array(64);
   /** Counts the maps, to give each a number for `#keyIn`. */
   #maps = 0;
@@ -73,7 +74,8 @@ export class Scanner {
   load(bytes: Buffer, end: number): void {
     if (bytes !== this.bytes) {
       this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-      // The densest text is a list of negative digits, where two bytes take three cells.
+      // Reserve cells for the densest possible text. That is a list such as `[-1 -2]`, in which a number of two bytes
+      // takes three cells.
       this.cells = new Int32Array(Math.ceil(1.5 * bytes.length));
       this.offsets = new Int32Array(this.cells.length);
     }
@@ -86,7 +88,8 @@ export class Scanner {
   }
 
   /**
-   * Begins to scan a string. One UTF-16 unit takes at most three bytes, so the old buffer is reused if it has those.
+   * Begins to scan a string. One UTF-16 unit takes at most three bytes in UTF-8, so the old buffer is reused if it has
+   * three bytes for each unit.
    */
   loadText(text: string): void {
     const bytes = this.bytes.length >= 3 * text.length + padding ? this.bytes : Buffer.alloc(4 * text.length + padding);
@@ -142,7 +145,10 @@ export class Scanner {
     return offset;
   }
 
-  /** The length of the comment, or of the white space that JSON lacks, at this offset. Returns 0 for anything else. */
+  /**
+   * The length of a *rare blank* at this offset: a comment, or a white-space character that JSON does not allow.
+   * Returns 0 for anything else.
+   */
   #lengthOfRareBlank(offset: number): number {
     const rest = this.bytes.subarray(offset, this.end);
     if (rest[0] !== ascii.semicolon) return Buffer.byteLength(/^\s?/.exec(rest.toString("utf8", 0, 3))?.[0] ?? "");
@@ -177,8 +183,9 @@ export class Scanner {
    * Adds the cells of a collection whose items begin at `from`, and end with the byte `closer`.
    *
    * Most bytes of a file pass through this loop. So it handles the common items itself, without a call: small integers,
-   * recent tokens, and nested vectors, for which it keeps a stack in `#outer`. `head` is the first cell of the
-   * innermost open collection, `level` is its depth, and `count` is the number of its items so far.
+   * recent tokens, and nested vectors, for which it keeps a stack in `#outer`. `head` is the index of the first cell of
+   * the innermost open collection, `level` is that collection's depth, and `count` is the number of its items so far.
+   * `size` is the number of cells so far, and `offset` is the next byte to read.
    */
   // oxlint-disable-next-line complexity -- common gaps, small integers, recent tokens and vectors must need no call
   #collection(kind: number, from: number, closer: number, depth: number): void {
@@ -192,6 +199,7 @@ export class Scanner {
     let level = depth;
     let offset = from;
     this.offset = from;
+    // If the items would be nested too deeply, this call throws the error for that.
     if (depth >= maxDepth) this.#scanNext(depth + 1);
 
     items: for (let count = 0; ; count++) {
@@ -201,18 +209,22 @@ export class Scanner {
       let gap = byte === ascii.comma || (isJson && byte === ascii.colon) ? byte : 0;
       if (gap !== 0) byte = bytes[++offset] ?? 0;
       if (byte === ascii.space) byte = bytes[++offset] ?? 0;
+      // A longer or unusual gap is left to `skipBlank`. In EDN, a colon begins a keyword and is no part of the gap.
       if ((isJson || byte !== ascii.colon) && blanks[byte] !== 0) {
         this.offset = before;
         offset = this.skipBlank();
         byte = bytes[offset] ?? 0;
         gap = this.gap;
-        // A negative gap, such as two commas, may hide a lost item. It is marked as an odd token, because the caller
-        // checks those even where it lets odd gaps pass.
+        // A negative `gap` stands for something unusual, such as two commas, between which an item may have been lost.
+        // This sets `hasOddToken` and not `hasOddGap`, because a caller may let odd gaps pass, but checks all odd
+        // tokens.
         if (gap < 0) this.hasOddToken = true;
       }
 
       const isInMap = level === depth && kind === kinds.map;
       const isClosed = byte === (level === depth ? closer : ascii.closeVector);
+      // JSON requires a colon before a map's value, a comma before any other item but the first, and nothing at the
+      // end.
       if (isJson) {
         const jsonSeparator = isInMap && (count & 1) === 1 ? ascii.colon : ascii.comma;
         if (gap !== (count === 0 || isClosed ? 0 : jsonSeparator)) this.hasOddGap = true;
@@ -239,8 +251,10 @@ export class Scanner {
           const isZero = value === 0;
           for (byte = bytes[++offset] ?? 0; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++offset] ?? 0)
             value = (Math.imul(10, value) + byte - ascii.zero) | 0;
+          // Give up on a leading zero, on more than nine digits, and on digits that do not end the token, as in `1.5`.
           if (offset > start + (isZero ? 1 : 9) || (byte !== separator && tokenEnds[byte] !== certainEnd)) break;
           cells[size++] = value;
+          // Stay in this inner loop only if one separator and a further digit follow.
           if (isInMap || byte !== separator) continue items;
           byte = bytes[offset + 1] ?? 0;
           if (byte < ascii.zero || byte > ascii.nine) continue items;
@@ -252,11 +266,13 @@ export class Scanner {
         outer[2 * level] = head;
         outer[2 * level++ + 1] = count;
         head = size++;
+        // The loop adds 1 to `count`, so the vector's first item gets the count 0.
         count = -1;
         offset++;
         continue;
       } else {
-        // A string or a keyword that has occurred recently.
+        // Look for a string or a keyword that has occurred recently. If none matches, `offset` is set to `end`, so that
+        // the test below fails. A match counts only if the token in the text ends where the cached token does.
         const slot = recent.guess(view, offset);
         offset = slot < 0 ? end : (offset + (recent.guesses[slot + 1] ?? 0)) | 0;
         if (
@@ -275,6 +291,7 @@ export class Scanner {
         const opener = kind === kinds.set ? "#{" : bytes.toString("latin1", from - 1, from);
         throw this.unclosed(level > depth ? "[" : opener);
       }
+      // Metadata and discarded forms are no items, so they are not counted.
       if (!this.#scanFormAt(start, level + 1)) count--;
       ({ offset, size } = this);
     }
@@ -297,28 +314,29 @@ export class Scanner {
 
   /**
    * Checks that the map whose cells begin at `head` has a value for each key, and no string or keyword twice as a key.
+   * `count` is the number of its keys and values together, and `start` is its offset in `bytes`, for the error.
    */
   #requirePairs(head: number, count: number, start: number): void {
     if ((count & 1) === 1) throw new SyntaxMistake("a map needs an even number of forms", start);
     const { cells, size, leaves } = this;
     while (this.#keyIn.length < leaves.list.length) this.#keyIn = withMoreCapacity(this.#keyIn);
     const keyIn = this.#keyIn;
-    const map = ++this.#maps;
-    for (let offset = head + 1; offset < size; offset = endOf(cells, endOf(cells, offset))) {
-      const cell = cells[offset] ?? 0;
+    const mapNumber = ++this.#maps;
+    for (let keyIndex = head + 1; keyIndex < size; keyIndex = endOf(cells, endOf(cells, keyIndex))) {
+      const cell = cells[keyIndex] ?? 0;
       if (this.isJson && typeof leaves.at(cell) !== "string") this.hasOddToken = true;
       if (kindOf(cell) !== kinds.leaf) continue;
-      const key = keyIn[~cell >> 3] === map ? leaves.formAt(cells, offset) : null;
+      const key = keyIn[~cell >> 3] === mapNumber ? leaves.formAt(cells, keyIndex) : null;
       if (key?.kind === "keyword" || key?.kind === "string") {
         const name = key.kind === "string" ? JSON.stringify(key.value) : `:${key.name}`;
-        throw new SyntaxMistake(`key ${name} is given twice`, this.offsets[offset] ?? 0);
+        throw new SyntaxMistake(`key ${name} is given twice`, this.offsets[keyIndex] ?? 0);
       }
-      keyIn[~cell >> 3] = map;
+      keyIn[~cell >> 3] = mapNumber;
     }
   }
 
   /**
-   * Adds the cells of an integer that has only digits and perhaps a minus, and is less than 2^31 billions. Returns
+   * Adds the cells of an integer that has only digits and perhaps a minus, and is less than 2^31 × 10^9. Returns
    * false, and adds nothing, for any other token.
    */
   #scanInteger(start: number): boolean {
@@ -426,6 +444,7 @@ export class Scanner {
       const value = textAfter === null ? text : tokens.unescaped(text + textAfter, text.length, from + 1);
       if (to === this.end) throw new SyntaxMistake("a string is never closed", to, true);
       cell = this.cellOfString(value);
+      // A string that JSON may forbid is not cached, so that each further use of it sets `hasOddToken` too.
       if (!this.isJson || !this.hasOddToken) slots[slot] = cell;
     }
     this.cells[this.size++] = cell;
@@ -494,6 +513,7 @@ export class Scanner {
     const cell = this.#recent.slots[slot] ?? 0;
     const tag = leaves.at(cell) as string;
     if (!tag.startsWith(":")) {
+      // Leave room for the two cells of the tag. They are filled in once the size of the tagged form is known.
       this.size += 2;
       this.#scanRequiredForm(to, depth, `the tag #${tag}`);
       cells[head] = cellOf(kinds.tagged, this.size - head - 1);

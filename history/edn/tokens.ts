@@ -32,7 +32,8 @@ const ednNumber = /^-?(?:(?:0|[1-9]\d*)(?:N|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)|0[xX]
 const ednCharacter = /^\\(?:[^]|newline|return|space|tab|formfeed|backspace|u[0-9a-fA-F]{4}|o[0-7]{1,3})$/;
 
 /**
- * A mistake of syntax at an offset in bytes. `isTorn` says that the text ends inside a form, so it may have been cut.
+ * A mistake of syntax at an offset in bytes. `isTorn` says that the text ends inside a form (an EDN value), so the text
+ * may have been cut short.
  */
 export class SyntaxMistake {
   constructor(
@@ -108,11 +109,11 @@ export function unescaped(text: string, length: number, position: number): strin
 export function lengthOfUnreadable(bytes: Buffer): number {
   const lessThan = 0x3c;
   const greaterThan = 0x3e;
-  for (let offset = 1, open = 0; offset < bytes.length; offset++) {
+  for (let offset = 1, openBrackets = 0; offset < bytes.length; offset++) {
     const closes = bytes[offset] === greaterThan && !/[-=]/.test(bytes.toString("latin1", offset - 1, offset));
-    if (bytes[offset] === lessThan) open += 1;
-    else if (closes) open -= 1;
-    if (closes && open <= 0 && /^(?:[\s,)\]}]|$)/.test(bytes.toString("utf8", offset + 1, offset + 4)))
+    if (bytes[offset] === lessThan) openBrackets += 1;
+    else if (closes) openBrackets -= 1;
+    if (closes && openBrackets <= 0 && /^(?:[\s,)\]}]|$)/.test(bytes.toString("utf8", offset + 1, offset + 4)))
       return offset + 1;
   }
   return -1;
@@ -126,8 +127,9 @@ const slotLength = 16;
 const hashOf = (word: number): number => Math.imul(word, 0x2c1b3c6d);
 
 /**
- * A cache that finds the cell of a recent token by its bytes, because making its string takes ten times as long.
- * It has two hash tables. In both, a new token replaces the one that had its slot.
+ * A cache that finds the cell of a recent token by its bytes. That is ten times as fast as making a string of the token
+ * to look it up. The cache has two hash tables of 32-bit *words*. In both, a new token replaces the one that had its
+ * slot.
  */
 export class RecentTokens {
   /**
@@ -149,6 +151,7 @@ export class RecentTokens {
     const { guesses } = this;
     const first = view.getInt32(from, true);
     const slot = (hashOf(first) >>> (32 - slotBits)) << 3;
+    // Compare 12 bytes with the cached token, four at a time. The masks hide the bytes behind the token's end.
     const difference =
       ((first ^ (guesses[slot + 2] ?? 0)) & (guesses[slot + 3] ?? 0)) |
       ((view.getInt32(from + 4, true) ^ (guesses[slot + 4] ?? 0)) & (guesses[slot + 5] ?? 0)) |
@@ -203,6 +206,6 @@ function maskOfBytes(count: number): number {
   return count <= 0 ? 0 : (1 << (8 * count)) - 1;
 }
 
-/** The four bytes at an offset as one word, without those from `to` on. */
+/** The four bytes at an offset as one word. The bytes from the offset `to` on are shifted out of the word. */
 const wordAt = (view: DataView, offset: number, to: number): number =>
   view.getInt32(offset, true) << (to - offset < 4 ? 32 - 8 * (to - offset) : 0);

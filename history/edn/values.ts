@@ -11,7 +11,7 @@ import { parseEdn } from "./parse.js";
  */
 export const answeringFunctions: readonly string[] = ["get", "dequeue", "contains"];
 
-/** The keyword that Minos writes for an absent value, where Knossos would take nil for an unknown one. */
+/** The keyword that Minos writes for an absent value. It cannot write nil, which Knossos takes for an unknown value. */
 export const absentKeyword = ":minos/absent";
 const absentName = absentKeyword.slice(1);
 
@@ -75,7 +75,7 @@ export function jsonToEdn(value: JsonValue): string {
   return `{${entries.map(([name, item]) => `${JSON.stringify(name)} ${jsonToEdn(item)}`).join(", ")}}`;
 }
 
-/** Whether `ednToJson` would turn this text into `{edn: text}`. */
+/** Whether this text is exactly one EDN value, and one that `ednToJson` would turn into `{edn: text}`. */
 function isOneForm(text: string): boolean {
   try {
     const { forms, torn } = parseEdn(text);

@@ -13,7 +13,7 @@ const jepsenNames: Readonly<Record<string, string>> = { get: "read", put: "write
  * Formats calls, completions and faults as EDN, one map per line. Faults become operations of the nemesis. A cas that
  * answered "mismatch" or "not-found" becomes `:fail`, with the value that it observed. In a history with keys, each
  * value is `[key value]`. All other events are omitted. The file therefore cannot show every reason for the run's
- * verdict `valid`, and so its first line names that verdict unless it is true.
+ * verdict, which is the parameter `valid`. So if that verdict is a violation or unknown, the first line names it.
  *
  * Knossos treats a read of nil as unknown, which would hide a lost write. So an absent value is written as
  * `:minos/absent`. Knossos' models start with nil, so each key begins with a write of its initial value if needed.
@@ -27,6 +27,7 @@ export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unk
   const header = events.at(0);
   const keyed =
     header?.type === "header" ? header.keyed : some(events, (event) => "key" in event && event.key !== null);
+  // By process: the input of its latest call. Jepsen's completions repeat that input, and those of Minos do not.
   const inputs = new Map<number, JsonValue>();
   const verdictName = valid === false ? "violation" : valid;
   const verdict = valid === true ? "" : `, :minos/verdict :${verdictName}`;
@@ -52,7 +53,8 @@ export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unk
 
 /**
  * For each key, the call and the completion of a write of the initial value. The field `:minos/initial` tells Minos'
- * reader that these are no operations. The list is empty unless the model is one of registers, and Knossos needs them.
+ * reader that these are no operations. The list is empty if the model is not one of registers, or if Knossos does not
+ * need these writes, because the initial value is null and no operation sees or expects an absent value.
  */
 function initialWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
   const header = events.at(0);
@@ -61,6 +63,7 @@ function initialWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[]
   if (initial === null && !some(events, involvesAbsentValue)) return [];
 
   const keys = new Map<string, JsonValue>();
+  // The writes get a process number that no client has.
   let process = 1;
   for (const event of events) {
     if (event.type !== "invoke") continue;

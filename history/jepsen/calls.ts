@@ -20,7 +20,7 @@ export interface Call {
 export class Calls implements Iterable<Call> {
   /** By entry: the index of the other entry of its operation, or -1. */
   readonly partners: Int32Array;
-  /** By entry of a client: its session, or -1 before the first call of its process. */
+  /** By entry of a client: the number of its session, or -1 before the first call of its process. */
   readonly sessions: Int32Array;
   /** The process number of each session. */
   readonly processNumbers: ProcessNumbers;
@@ -34,7 +34,7 @@ export class Calls implements Iterable<Call> {
         entries.at(index).place,
       );
     };
-    // In a file without calls, `refuse` throws at the first :ok or :fail.
+    // Refuse a file that has an :ok or a :fail, but no call. The second `some` calls `refuse` for the first such entry.
     if (!entries.some(({ type }) => type === "invoke")) entries.some(({ type }) => type !== "info", refuse);
 
     const partners = new Int32Array(entries.length).fill(-1);
@@ -48,11 +48,12 @@ export class Calls implements Iterable<Call> {
       if (process === null) continue;
       const { type, function: name } = entries.shape(index);
       const client = pairing.clientOf(process);
+      // The index of the call that this process has open, or -1.
       const { open } = client;
       // A call of a process that has an open one stays unpaired here. events.ts refuses the file for it later.
       if (type === "invoke" && open < 0) pairing.call(client, index);
       else if (type !== "invoke" && open >= 0) {
-        // The cheap test of type and function comes first, so that most entries need no object.
+        // Only an :info, a dequeue or a drain can be indeterminate. That is tested first, because `entries.at` is slow.
         const isUnknown =
           (type === "info" || name === "dequeue" || name === "drain") && isIndeterminate(entries.at(index));
         // An indeterminate operation ends its session, unless it is a transaction.
@@ -74,8 +75,8 @@ export class Calls implements Iterable<Call> {
 
   /** The operation whose call has this index. */
   at(index: number): Call {
-    const end = this.partners[index] ?? -1;
-    return { index, call: this.entries.at(index), completion: end < 0 ? null : this.entries.at(end) };
+    const partner = this.partners[index] ?? -1;
+    return { index, call: this.entries.at(index), completion: partner < 0 ? null : this.entries.at(partner) };
   }
 
   *[Symbol.iterator](): Generator<Call> {

@@ -18,12 +18,13 @@ export interface Clock {
   /** One time per entry, ascending. */
   readonly times: Float64Array;
   readonly warnings: readonly string[];
-  /** If races of threads cannot explain the late events: where the first of them stands. Else null. */
+  /** Where the first late event stands, if races of threads cannot explain the late events. Otherwise null. */
   readonly contradiction: Entry["place"] | null;
 }
 
 /**
- * A thread's race or a garbage collection makes an event late by at most this much. More makes the times unreliable.
+ * The most by which a race of threads or a garbage collection can make an event late. If an event is later than this,
+ * the times count as unreliable.
  */
 const raceNs = 100_000_000;
 
@@ -71,7 +72,8 @@ export class AscendingClock {
   /**
    * Whether races of threads explain all late times. No event may be late by more than a thousandth of the whole run;
    * that limit catches files whose unit is coarser than nanoseconds. `hasOverlap` says whether any operations overlap
-   * by their lines. If none do, the file may be grouped by operation instead of by time, so the answer is false.
+   * by their lines. If none do, the tool may have written each call together with its completion, so that the lines are
+   * not in the order of events. The answer is then false.
    */
   isRace(hasOverlap: boolean): boolean {
     return hasOverlap && this.isReliable && this.#maxLateNs <= (this.#greatestNs - this.#minNs) / 1000;
@@ -84,6 +86,7 @@ export function clockOf(entries: Entries): Clock {
   if (times.every(Number.isNaN)) return { ...lineTimes(entries, times), warnings: [], contradiction: null };
 
   const clock = new AscendingClock(keepsTies(entries, times));
+  // The index of the first late entry, or -1.
   let firstLate = -1;
   let allHaveTimes = true;
   for (let index = 0; index < entries.length; index++) {
@@ -108,12 +111,14 @@ export function clockOf(entries: Entries): Clock {
   return { ...assigned, warnings: [`${warning}; the order of lines holds`], contradiction: null };
 }
 
-/** The largest time that is kept as it is. It leaves room to add to times without losing precision. */
+/**
+ * The largest time that is kept as it is. It is half of the exact range of a double, which leaves room for additions.
+ */
 const maxNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
 /**
  * The recorded time of each entry, or NaN. If the clients' times are negative or too large for a double, as nanoseconds
- * since 1970 are, the earliest of them is subtracted from all times. That is left undone if some time has no unit, or
+ * since 1970 are, the earliest of them is subtracted from all times. Nothing is subtracted if some time has no unit, or
  * if the times would be too large even then.
  */
 function recordedTimes(entries: Entries): Float64Array {
@@ -147,16 +152,17 @@ function recordedTimes(entries: Entries): Float64Array {
 }
 
 /**
- * Returns a comparator that sorts indices of entries by time. Returns null if that is no order of events: a client's
- * event has no time, or an operation ends before it begins or while its process is busy.
+ * Returns a comparator that sorts indices of entries by time. Returns null if the times give no valid order of events:
+ * a client's event has no time, or an operation ends before it begins, or begins while its process is busy.
  */
 export function orderOfTime(entries: Entries): ((left: number, right: number) => number) | null {
   const times = recordedTimes(entries);
   const timeAt = (index = -1): number => (index < 0 ? NaN : (times[index] ?? NaN));
   /** By entry: its order among the entries with the same time. */
   const ranks = new Int32Array(entries.length);
-  /** By the first entry of an operation: the index of its second, or 0. */
+  /** By the index of an operation's call: the index of its completion, or 0 if it has none. */
   const ends = new Int32Array(entries.length);
+  /** By process: the indices of its calls. */
   const operationsByProcess = new Map<number, number[]>();
 
   // Pair the entries of each process into operations. An entry of the nemesis without a time takes its predecessor's.
@@ -179,6 +185,7 @@ export function orderOfTime(entries: Entries): ((left: number, right: number) =>
     for (const index of ofProcess.sort((left, right) => timeAt(left) - timeAt(right)))
       if (ends[index] === 0) events.push(index);
       else events.push(index, ends[index] ?? 0);
+    // `before` is the index of the previous entry of this process, or -1.
     for (let position = 0, before = -1; position < events.length; before = events[position++] ?? 0) {
       const index = events[position] ?? 0;
       if (timeAt(index) < timeAt(before)) return null;
@@ -193,8 +200,8 @@ export function orderOfTime(entries: Entries): ((left: number, right: number) =>
 }
 
 /**
- * Returns a function that converts these times to numbers. It subtracts the least of them if any is negative or too
- * large. Returns null if their range is too large even then.
+ * Returns a function that converts these times to numbers. If any time is negative or too large, the function subtracts
+ * the earliest time from each. Returns null if the times lie too far apart for a double even then.
  */
 export function createTimeConverter(times: readonly bigint[]): ((time: bigint) => TimeNs) | null {
   const limit = BigInt(maxNs);
@@ -228,8 +235,8 @@ function hasOverlap(entries: Entries): boolean {
 }
 
 /**
- * Whether events with equal recorded times keep equal times, and so count as concurrent. That is so only in a history
- * of transactions, and not if all its times are the same. Elsewhere, the order of the lines breaks ties.
+ * Whether events with equal recorded times keep equal times, and so count as concurrent. They do only in a history of
+ * transactions, unless all of its times are the same. In any other history, the order of the lines breaks ties.
  */
 function keepsTies(entries: Entries, recorded: Float64Array): boolean {
   const first = recorded.findIndex((_, index) => entries.shape(index).isClient);
@@ -240,9 +247,9 @@ function keepsTies(entries: Entries, recorded: Float64Array): boolean {
 /** Makes sure that no event of the nemesis has a later time than the next event. */
 function fitNemesis(entries: Entries, times: Float64Array): void {
   // Going backwards, each event of the nemesis knows the time of the event after it.
-  let next = Number.MAX_SAFE_INTEGER;
+  let nextTime = Number.MAX_SAFE_INTEGER;
   for (let index = entries.length - 1; index >= 0; index--) {
-    if (!entries.shape(index).isClient) times[index] = Math.min(times[index] ?? 0, next);
-    next = times[index] ?? next;
+    if (!entries.shape(index).isClient) times[index] = Math.min(times[index] ?? 0, nextTime);
+    nextTime = times[index] ?? nextTime;
   }
 }

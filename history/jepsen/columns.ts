@@ -25,7 +25,7 @@ const cutColumns = /(?<=^|[\s[])(?:-?\d+|:nemesis)\s+:[\w-]*\s*$/;
 const logger = /\bjepsen\.(?:util|print)\b/;
 /** Captures the message of such a logger, without the relative time. */
 const afterLogger = /\bjepsen\.(?:util|print)\b[\s:-]*(?:\[ *\d+ *\]\s*)?([^]*)/;
-/** Each of these lines appears once per run. */
+/** Matches the log lines that begin a run. Each of them appears only once per run. */
 const runBegins = /\bjepsen\.\w+\b[\s:-]*(Running test|Relative time begins now|Worker \d+ starting)/;
 /** In some versions of Jepsen from 2014, the log ends with this line and the whole history once more. */
 const historyAgain = /\bjepsen\.core - Case complete: history was/;
@@ -106,7 +106,8 @@ class ColumnsReader {
   #hasClients = false;
   readonly #event = new ScannedEvent();
   /**
-   * A cache of the shapes (see `Shape`) so far: by the text of the function, and then by `variant` in `#addEvent`.
+   * A cache of the shapes so far. A `Shape` holds what events of the same type, function and fields have in common. The
+   * cache is indexed by the text of the function, and then by the number `variant` that `#addEvent` computes.
    */
   readonly #shapes = new Map<string, Shape[]>();
   readonly #otherLines = new LeftOutCounter("line that records no operation", "lines that record no operation");
@@ -118,7 +119,7 @@ class ColumnsReader {
     "event that was printed at the end, not logged",
     "events that were printed at the end, not logged",
   );
-  /** The lines of `runBegins` so far. A repeated one shows that the log holds a second run. */
+  /** The matches of `runBegins` so far. A repeated match shows that the log holds a second run. */
   readonly #seenRunMarkers = new Set<string>();
   /** Whether the log has begun to show the whole history once more. */
   #isRepeating = false;
@@ -151,6 +152,7 @@ class ColumnsReader {
       const expected = this.isLog ? '"jepsen.util - "' : "nothing";
       throw errorAtLine(`expected ${expected} before a recorded operation, found ${quotedStart(prefix)}`, lineNumber);
     }
+    // Printed events may only follow the logged ones. Here a logged event comes after a printed one.
     if (this.#printed.first !== null)
       throw errorAtLine("an event that no logger wrote stands among logged ones", this.#printed.first);
     this.#addEvent(match, line, lineNumber, prefix === "[");
@@ -171,7 +173,7 @@ class ColumnsReader {
     throw new MisspeltEvent(problem, { line: lineNumber, column: 1 });
   }
 
-  /** `match` is that of `columns`. `isBracketed` says that the whole line stands in `[…]`. */
+  /** Passes on the event of a line. `match` is the match of `columns`. `isBracketed` says that the line is in `[…]`. */
   #addEvent(match: RegExpExecArray, line: string, lineNumber: number, isBracketed: boolean): void {
     const { 1: processText = "", 2: typeText = "", 3: functionText = "", 4: tail = "" } = match;
     const placeOf = (text: string) => ({ line: lineNumber, column: line.indexOf(text, match.index) + 1 });
@@ -222,6 +224,8 @@ class ColumnsReader {
     }
 
     const rest = scanner.offset === scanner.end ? "" : scanner.bytes.toString("utf8", scanner.offset, scanner.end);
+    // `starts` gets the index of the first cell of the value, and then that of the error. The error is stored as a
+    // string.
     this.#event.starts[0] = 0;
     if (rest.trim() === "") return 1;
     this.#event.starts[1] = scanner.size;

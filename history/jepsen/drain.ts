@@ -29,10 +29,13 @@ export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<n
     const value = completion?.value ?? null;
     // A drain that was aborted may list what it had got by then.
     const items = itemsIn(value, "vector", "list", "set");
+    // All dequeues of this drain share its number and its client.
     const origin = { drain: drains.size, client: call.process ?? 0 };
+    // A set has no order, so all its elements get the place 0.
     const answers = (items ?? [])
       .filter(({ kind }) => kind !== "nil")
       .map((output, index) => ({ input: { ...origin, place: value?.kind === "set" ? 0 : index }, output }));
+    // A finished drain ends with a dequeue that finds nothing.
     if (completion?.type === "ok" && value !== null)
       answers.push({ input: { ...origin, place: answers.length }, output: nil });
     else unfinished.push(operation);
@@ -49,7 +52,7 @@ export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<n
 
 const textOf = (form: Edn | null | undefined): string => printEdn(form ?? nil);
 
-/** For each key, how many elements no dequeue returned. An unfinished drain may have taken them all. */
+/** For each key, how many enqueued elements no dequeue returned. An unfinished drain may have taken them all. */
 function countLeftElements(calls: Calls, drains: ReadonlyMap<number, DrainDequeues>): ReadonlyMap<string, number> {
   // By key and by element: how often it was enqueued, minus how often it was dequeued.
   const queues = new Map<string, Map<string, number>>();

@@ -17,12 +17,15 @@ type Columns = {
   /** The time, in two parts as in `ScannedEvent`. */
   seconds: Float64Array;
   nanoseconds: Int32Array;
-  /** The index of the event's shape in `EntryTable.shapes`. */
+  /** The index in `EntryTable.shapes` of the event's `Shape`: its type, its function and the names of its fields. */
   shape: Int32Array;
-  /** The process, packed by `EntryTable.processes`. */
+  /** The process, encoded as one integer by `EntryTable.processes`. */
   process: Int32Array;
   line: Int32Array;
-  /** The address of the event's first cell: its page in the upper bits, and its index there in the lower `pageBits`. */
+  /**
+   * The address of the event's first cell. Cells are stored in arrays called *pages*. The address has the page's number
+   * in its upper bits, and the cell's index in that page in its lower `pageBits` bits.
+   */
   cells: Int32Array;
   /** How many characters stand before the event on its line. Empty as long as every event begins its line. */
   indent: Int32Array;
@@ -80,6 +83,8 @@ export class EntryTable {
   /** Adds the event whose cells are in the scanner. */
   add({ shape, process, seconds, nanoseconds, starts }: ScannedEvent, line: number, column: number): void {
     const { cells, size } = this.scanner;
+    // Begin a new page if the event does not fit, or if the index of its first cell would need more than `pageBits`
+    // bits.
     if (this.#nextCell + size > this.#page.length || this.#nextCell >> pageBits > 0) {
       this.#page = new Int32Array(Math.max(size, 1 << pageBits));
       this.#pages.push(this.#page);
@@ -87,7 +92,8 @@ export class EntryTable {
     }
     if (shape.number < 0) shape.number = this.shapes.push(shape) - 1;
 
-    // Each copy of the columns leaves garbage, so they grow to the expected final size at once, with a margin.
+    // The columns are full. Growing them means copying them, which leaves garbage. So they grow to their expected final
+    // size at once, with a margin of 15 % of their present size.
     if (this.length === this.columns.line.length) {
       const factor = Math.min(128, 0.15 + this.growth());
       this.columns = resized(this.columns, Math.ceil(this.length * factor), (to, from) => to.set(from));
@@ -104,6 +110,7 @@ export class EntryTable {
     if (column > 1) columns.indent[event] = column - 1;
     columns.cells[event] = ((this.#pages.length - 1) << pageBits) + this.#nextCell;
 
+    // Copy the cells of each field's value, in the order of `shape.slots`: the value, the key, and the other fields.
     const page = this.#page;
     for (let field = 0; field < shape.slots.length; field++)
       for (let index = starts[shape.slots[field] ?? 0] ?? 0, end = endOf(cells, index); index < end; index++)
@@ -185,7 +192,8 @@ export class Entries {
   }
 
   /**
-   * A cell of an entry as the file has it, without the edits. The cells of the value come first, and then the key's.
+   * One cell of an entry as the file has it, without the edits. `offset` counts from the entry's first cell. The cells
+   * of the value come first, and then those of the key.
    */
   cell(index: number, offset: number): number {
     return this.table.cellAt(this.columns.cells[index] ?? 0, offset);
@@ -232,8 +240,8 @@ export class Entries {
   }
 
   /**
-   * Throws the first mistake that an edit finds, if any. All entries pass the first edit before any meets the second,
-   * so the mistake of the earliest edit is the one that is reported.
+   * Makes every entry once, so that an edit throws if it finds a mistake. All entries pass the first edit before any
+   * meets the second, so the mistake of the earliest edit is the one that is reported.
    */
   requireEdits(): void {
     if (this.edits.length === 0) return;

@@ -8,7 +8,7 @@ import { knownFunction } from "../meaning/functions.js";
 import type { Outcome } from "../operation.js";
 import type { Packed } from "../table/packed-values.js";
 
-/** `Entries.at` makes a new entry each time, so the reader may change it. */
+/** One event of the file. `Entries.at` makes a new object each time, so the reader may change its fields. */
 export interface Entry {
   type: "invoke" | Outcome;
   /** Null for the nemesis. */
@@ -31,8 +31,9 @@ export interface Entry {
 }
 
 /**
- * What many events have in common: their type, their function and the names of their fields. The reader examines that
- * once, and not for each event. A slot is the position of a field within its event, from 0, or -1 for a missing field.
+ * What many events have in common: their type, their function and the names of their fields. The reader examines these
+ * once for each shape, and not for each event. A *slot* is the position of a field within its event, from 0, or -1 for
+ * a missing field.
  */
 export interface Shape {
   /** The index of the shape in the table of the reader that uses it, or -1 until that reader has seen it. */
@@ -147,7 +148,8 @@ export function functionNamed(name: string): string {
 export function isFinal(entry: Entry): boolean {
   if (entry.fields.length === 0) return false;
   const flag = fieldIn(entry, "final?") ?? fieldIn(entry, "final");
-  // `:f` is among the fields only if its name has "final" in it; see maps.ts.
+  // Some tests mark a final read by its function, such as `:final-read`. maps.ts keeps `:f` among the fields only in
+  // that case, so the presence of `:f` is enough.
   return excerptOf(flag) === "true" || fieldIn(entry, "f") !== null;
 }
 

@@ -41,9 +41,9 @@ interface InterpretedEvents {
 }
 
 /**
- * Options that follow from whether the file has keys. While it is unclear whether pairs are `[key value]`, the user
- * must settle that first. So the answers of writes are then ignored, and none of them can make the reader refuse the
- * file.
+ * The options of the `Interpreter` that follow from whether the file has keys. While it is unclear whether pairs are
+ * `[key value]`, the user must settle that question first. So the answers of writes are then ignored, which keeps an
+ * error about such an answer from hiding the question.
  */
 const optionsByKeyed = { unclear: { writeAnswer: "ignored" }, yes: { keyed: true }, no: {} } as const;
 
@@ -58,7 +58,8 @@ export function eventsOf(
   const interpreterOptions = { ...options, ...optionsByKeyed[keyed] };
   const writer = new HistoryWriter(calls, drainsIn(calls, options.initial), new History(values));
   const converter = new EntryConverter(calls, times, writer, interpreterOptions, keyed);
-  // With `--write-answer`, even the answer of a plain write needs the interpreter. "unclear" turns the fast path off.
+  // `layout` recognises the plain operations, which bypass the interpreter. With `--write-answer`, even the answer of a
+  // plain write needs the interpreter. So "unclear" is passed then, for which `plainLayoutOf` calls no operation plain.
   const layout = plainLayoutOf(calls.entries, options.writeAnswer === undefined ? keyed : "unclear");
 
   const unjudged = withEarlierMistakes(
@@ -141,6 +142,7 @@ class EntryConverter {
 
     for (let index = 0; index < entries.length; index++) {
       const { type, isClient } = entries.shape(index);
+      // If this entry is a client's call, `end` is the index of its completion. Otherwise, or without one, it is -1.
       const end = isClient && type === "invoke" ? (partners[index] ?? -1) : -1;
       if (end >= 0 && layout.isPlain(index, end)) {
         isPlain[index] = 1;
@@ -185,7 +187,7 @@ class EntryConverter {
     } else if (isCall) this.#readsWithoutValue.add(entry.place.line);
   }
 
-  /** The entry with this index. To make its object is costly, so one that `operation` already has is reused. */
+  /** The entry with this index. Making its object is costly, so the call or completion of `operation` is reused. */
   #entryAt(index: number, operation: Call | undefined): Entry {
     const { entries, partners } = this.calls;
     if (operation === undefined) return entries.at(index);
@@ -199,6 +201,7 @@ class EntryConverter {
     const { call, completion } = operation;
     const transaction = transactionIn(operation);
     if (transaction !== null) {
+      // A transaction bypasses the interpreter, so its unknown fields are noted here, for a warning.
       this.#unjudged.take("txn", [...extrasOf(call), ...extrasOf(completion)], null, null, `line ${call.place.line}`);
       // Transactions with steps that Minos does not know are called `txn`.
       return { operation, meaning: transaction, name: stepsOfCall(call) === null ? "txn" : transactionFunction };
@@ -240,7 +243,10 @@ function requireSameTransaction(called: readonly MicroOperation[], completion: E
 class HistoryWriter {
   /** By the index of a drain's call: the processes of the dequeues that replace it; see drain.ts. */
   readonly #processes = new Map<number, readonly number[]>();
-  /** By event: its line, and how far it is indented. `#indents` ends with the last event that is indented. */
+  /**
+   * By event: its line, and how far it is indented. `#indents` ends with the last event that is indented, and counts as
+   * 0 for later events.
+   */
   readonly #lines = new IntList();
   readonly #indents = new IntList();
   readonly #placeOf = createEventLocator(this.#lines, this.#indents);
@@ -266,6 +272,7 @@ class HistoryWriter {
       const detail = { function: entry.function, type: entry.type, value: entry.value && ednToJson(entry.value) };
       return this.#add({ type: "runner", time, what: "nemesis", detail }, entry);
     }
+    // `answers` is set only if the operation is a drain, and then lists the dequeues that replace it.
     const answers =
       interpreted === null || this.drains.size === 0 ? undefined : this.drains.get(interpreted.operation.index);
     if (interpreted !== null && answers !== undefined)
@@ -281,13 +288,13 @@ class HistoryWriter {
     }
 
     const completion = interpreted?.operation.completion ?? null;
-    const form = fieldIn(entry, "node");
+    const nodeField = fieldIn(entry, "node");
     const event: Mutable<InvokeEvent> = {
       type: "invoke",
       time,
       process,
       thread: entry.process ?? process,
-      node: form?.kind === "string" ? form.value : null,
+      node: nodeField?.kind === "string" ? nodeField.value : null,
       function: name,
       key: keyOf(entry, completion),
       input: interpreted?.meaning?.input ?? null,
@@ -388,7 +395,7 @@ class HistoryWriter {
 
 /**
  * Returns a function that gives the line and column of an event by its number.
- * A closure inside a reader would keep all of the reader's objects alive, so it is made here.
+ * The function is made here and not inside a reader, because a closure there would keep all the reader's objects alive.
  */
 export function createEventLocator(lines: IntList, indents: IntList): (event: number) => TextPlace {
   return (event) => ({ line: lines.get(event) || 1, column: indents.get(event) + 1 });

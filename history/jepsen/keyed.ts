@@ -52,7 +52,7 @@ function dropVersion(entry: Entry): void {
 const judgedByKey =
   /^(?:get|put|put-entry|change-entries|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
 
-/** The functions of sets, counters and the like never take a pair as their input, so a pair has a key. */
+/** These functions of sets, counters and the like never take a pair as their input. So a pair must be `[key value]`. */
 const neverTakePairs = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
 
 /** Returns a test for the shape of a call whose function matches `names`. */
@@ -62,12 +62,16 @@ const callsOf = (names: RegExp) => (shape: Shape) => shape.type === "invoke" && 
 function detectKeys(entries: Entries): Reading["keyed"] {
   if (entries.some(callsOf(neverTakePairs), (index) => pairOf(entries.at(index).value) !== null)) return "yes";
 
+  // Which results of `signOf` have occurred.
   const signs = { keyed: false, plain: false, either: false };
-  // Making an entry for each call would be slow, so the loop first looks at the parsed integers of the value (its
-  // cells; see edn/cells.ts). Most values are an integer, nil, or a pair that ends in one of the two. Two such calls
-  // give the same sign if they have the same outline: the same shape, both a pair or neither, and both ending in nil or
-  // neither. So only the first call of each outline is examined. The callback returns false, so that `some` visits all
-  // calls.
+
+  // Making an entry for each call would be slow. So the loop first looks at the integers into which the value was
+  // parsed (its cells; see edn/cells.ts). Most values are simple: an integer, nil, or a pair that ends in an integer or
+  // nil.
+  //
+  // The *outline* of a call with a simple value is a number that combines its shape, whether the value is a pair, and
+  // whether it ends in nil. Calls with the same outline give the same sign, so only the first of them is examined.
+  // `seen` marks the outlines so far. The callback always returns false, so that `some` visits all calls.
   const seen: (true | undefined)[] = [];
   entries.some(callsOf(judgedByKey), (index) => {
     const first = entries.cell(index, 0);
@@ -87,7 +91,7 @@ function detectKeys(entries: Entries): Reading["keyed"] {
   return signs.keyed ? "yes" : "unclear";
 }
 
-/** Takes `[k v]` or `[k from to]` apart. */
+/** Moves the key out of an entry's value, which is `[k v]`, or `[k from to]` for a cas, or a bare key for a read. */
 function splitKey(entry: Entry): void {
   const { type, process, function: name, value, place } = entry;
   const pair = pairOf(value) ?? (name === "cas" ? keyAndPairIn(value) : null);
@@ -108,8 +112,8 @@ function isVersioned(entries: Entries): boolean {
 }
 
 /**
- * What one call suggests about keys. `either` means that its value may be a key with a value, or a value that is a
- * pair.
+ * What one call suggests about keys: `keyed` that the history has keys, and `plain` that it has none. `either` means
+ * that the call's value may be a key with a value, or a value that is a pair.
  */
 function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" {
   const pair = isTransaction(value) ? null : pairOf(value);

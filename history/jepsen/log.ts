@@ -30,8 +30,9 @@ export type LogBatch = {
   readonly key: JsonValue;
   /** The offset at which the poll had to begin, or null if it may begin anywhere. */
   readonly from: number | null;
+  /** The messages, in the order in which they came. */
   readonly pairs: readonly (readonly [offset: number, value: JsonValue])[];
-  /** The offset at which the consumer stood. Set only if the poll was allowed to begin at another one. */
+  /** The offset at which the consumer stood before the poll. Set only if that differs from `from`. */
   readonly position?: number;
   /** Set if the file does not say whether the consumer was allowed to leave its `position`. */
   readonly isUnclear?: true;
@@ -55,8 +56,8 @@ export type LogAnswer = {
 };
 
 /**
- * The range of offsets within which a consumer's next poll of a key begins. It is wider than one offset after a
- * transaction that did not commit: an abort does not move a consumer back, but its client may.
+ * The range of offsets within which a consumer's next poll of a key begins. The range is wider than one offset after a
+ * transaction that did not commit: the abort itself does not move the consumer back, but its client may do so.
  */
 interface Position {
   readonly min: number;
@@ -69,7 +70,7 @@ interface Position {
 interface Consumer {
   /** By key: where its next poll begins. A key is missing if that is not known. */
   readonly positions: Map<string, Position>;
-  /** Whether it has subscribed, and so gets its keys from a consumer group. */
+  /** Whether the consumer has subscribed, and so gets its keys from a consumer group. */
   readonly isMember: boolean;
   /** The `LogAnswer.finalKeys` of its next poll, or null if that is no final poll. */
   finalKeys: readonly string[] | null;
@@ -93,13 +94,14 @@ const newConsumer = (isMember = false): Consumer => ({ positions: new Map(), isM
 
 /**
  * Returns the entries as operations of logs, and packs their inputs and outputs into `values`. `entries` must not be
- * used afterwards. `hasFields` is false for the text formats, which record no seeks and rebalances. Throws
- * MalformedHistory.
+ * used afterwards. `hasFields` is true for EDN and JSON, whose events have further fields that record seeks and
+ * rebalances. It is false for the text formats, which record neither. Throws MalformedHistory.
  */
 export function asLog(entries: Entries, hasFields: boolean, values: PackedValues): Entries {
   const stepsAt = (index: number) => listIn(entries.at(index).value);
   const sends = (index: number) =>
     entries.shape(index).type === "invoke" && stepsAt(index).some((step) => kindOf(step) === "send");
+  // The index of the last call with a send, or -1. Only the polls after it can be final ones.
   let lastSend = entries.length - 1;
   while (lastSend >= 0 && !sends(lastSend)) lastSend--;
 
@@ -116,6 +118,7 @@ export function asLog(entries: Entries, hasFields: boolean, values: PackedValues
   // The first `count` items of `kept` are the indices of the entries that stay in the history.
   const kept = new Int32Array(entries.length);
   let count = 0;
+  // By entry: its input or output, packed into one integer by `values`. The entry gets this as `Entry.steps`.
   const packed = new Int32Array(entries.length);
   entries.columns.steps = packed;
   for (let index = 0; index < entries.length; index++) {
@@ -151,8 +154,9 @@ export function asLog(entries: Entries, hasFields: boolean, values: PackedValues
 
 /**
  * The state of a consumer after an assign, a subscribe or a crash. The consumer keeps the positions of the keys that it
- * still reads, unless it goes back to their beginning (a seek). `call` and `end` are the operation's two entries, and
- * `isAfterLastSend` says that no send is called after it, so that the polls that follow may be final ones.
+ * still reads, unless it goes back to their beginning (a seek). `call` and `end` are the operation's call and
+ * completion. `isAfterLastSend` says that no send is called after the operation, so that the polls that follow may be
+ * final ones.
  */
 function consumerAfter(
   consumer: Consumer,
@@ -170,8 +174,11 @@ function consumerAfter(
 
   const positions = new Map<string, Position>();
   for (const key of keys) {
+    // A consumer that leaves its group loses the positions that it had there.
     const kept = consumer.isMember && !isMember ? undefined : consumer.positions.get(key);
+    // In a text format, an assign may have included a seek that the file does not show.
     const maySeek = !hasFields && !isMember;
+    // After the last send, such an assign of a key without a known position is taken to start at the beginning.
     const position = seeks || (isAfterLastSend && maySeek && kept === undefined) ? { min: 0, max: 0 } : kept;
     if (position !== undefined) positions.set(key, { ...position, isUnclear: maySeek });
   }
@@ -203,6 +210,7 @@ function answerOf(
   if (steps.length > called.length || (end.type === "ok" && steps.length < called.length)) throw stepsDiffer(end);
 
   const offsets: (number | null)[] = [];
+  // By key: the messages that each poll of this operation got.
   let polled: Map<string, LogBatch["pairs"][]> | undefined;
   let isPartial = false;
   for (let index = 0; index < called.length; index++) {
@@ -221,6 +229,7 @@ function answerOf(
   }
 
   const batches = polled || end.fields.length > 0 ? batchesOf(polled ?? new Map(), end, consumer, hasFields) : [];
+  // Only an operation with a poll, and whose messages are all known, can be a final poll.
   const finalKeys = isPartial || offsets.length === called.length ? null : consumer.finalKeys;
   // After a poll whose messages the file lacks, the consumer may stand anywhere, so its positions are forgotten.
   if (isPartial) {
@@ -243,6 +252,7 @@ const stepsDiffer = ({ place }: Entry) =>
 function offsetOf(step: Edn, key: string, value: JsonValue, end: Entry): number | null {
   const { 1: name, 2: answer = null } = listIn(step);
   const repeats = (form: Edn | null): boolean => form !== null && isSameJson(ednToJson(form), value);
+  // `form` is the offset, if the answer has one, and `sent` is the value that the answer repeats.
   const { 0: form = null, 1: sent = null } = repeats(answer) ? [null, answer] : (pairOf(answer) ?? []);
   if (name === undefined || nameOf(name) !== key || !repeats(sent)) throw stepsDiffer(end);
   const offset = form === null ? null : ednToJson(form);
@@ -278,7 +288,8 @@ function keysOfRebalance(form: Edn): readonly string[] {
 /**
  * Makes the batches of an operation, and advances the consumer's positions. `polled` has, by key, the messages of each
  * poll. The polls of one transaction continue each other, so they are joined into one batch. They stay separate batches
- * if a rebalance has moved the key, or if the consumer is in a group and the format does not record rebalances.
+ * if a rebalance has moved the key to another member of the group, or if the consumer is in a group and the format does
+ * not record rebalances.
  */
 function batchesOf(
   polled: ReadonlyMap<string, readonly LogBatch["pairs"][]>,
@@ -290,24 +301,27 @@ function batchesOf(
   const batches: LogBatch[] = [];
   for (const [key, parts] of polled) {
     const isMoved = rebalanced.includes(key);
+    // Each run of messages becomes one batch.
     const runs = parts.length === 1 || isMoved || (isMember && !hasFields) ? parts : [parts.flat()];
+    // The consumer's position before the whole operation. `old` below is its position before one run.
     const before = positions.get(key);
     const ofKey = runs.map((pairs, index): LogBatch => {
-      const first = pairs[0]?.[0] ?? 0;
-      const next = (pairs.at(-1)?.[0] ?? 0) + 1;
+      const firstOffset = pairs[0]?.[0] ?? 0;
+      const nextOffset = (pairs.at(-1)?.[0] ?? 0) + 1;
       // Move the consumer behind these messages. Unless the transaction committed, its client may go back to where the
       // transaction began, so the position becomes a range.
       const old = positions.get(key);
-      const min = end.type === "ok" ? next : Math.min(before?.min ?? first, first);
-      positions.set(key, { min, max: end.type === "ok" ? next : Math.max(old?.max ?? next, next) });
+      const min = end.type === "ok" ? nextOffset : Math.min(before?.min ?? firstOffset, firstOffset);
+      positions.set(key, { min, max: end.type === "ok" ? nextOffset : Math.max(old?.max ?? nextOffset, nextOffset) });
 
       if (old === undefined) return { key, from: null, pairs };
+      // The offset at which the consumer stood before this run.
       const position = index === 0 ? old.min : (runs[index - 1]?.at(-1)?.[0] ?? 0) + 1;
       if (old.isUnclear === true || (index > 0 && !isMoved))
         return { key, from: null, pairs, position, isUnclear: true };
       // A group may move its consumer at any time. Any other consumer must begin within its range, and `from` is the
       // offset of that range that is nearest to the first message.
-      const from = isMember || isMoved ? null : Math.min(Math.max(first, old.min), old.max);
+      const from = isMember || isMoved ? null : Math.min(Math.max(firstOffset, old.min), old.max);
       return from === position ? { key, from, pairs } : { key, from, pairs, position };
     });
     batches.push(...ofKey);

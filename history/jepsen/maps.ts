@@ -1,8 +1,9 @@
 // Reads events that are maps, like {:type :invoke, :process 0, :f :read}. JSON has strings instead of keywords.
 //
-// To check the names and values of a map's fields is slow, but a file has only a few different shapes of maps (see
-// `Shape`). So the reader keeps a trie whose paths are the keys of a map, and the values of its `:type`, `:f` and
-// `:process`. A map that ends at a known node of the trie takes its shape from there.
+// Checking the names and values of a map's fields is slow. But a file has only a few different *shapes* of maps, that
+// is, combinations of a type, a function and field names (see `Shape`). So the reader keeps a trie whose paths are the
+// keys of a map, and the values of its `:type`, `:f` and `:process`. If a map's path ends at a node that has a shape
+// already, the map gets that shape without a check.
 //
 // The maps are read as the scanner leaves them: as integers, called cells. edn/cells.ts describes these, and the terms
 // "form" (one EDN value) and "leaf" (a form without parts, such as a keyword).
@@ -32,7 +33,10 @@ interface Branch {
   shape: Shape | null;
   /** "type", "f" or "process" if the last key has that name, so that its value is the next part of the path. */
   readonly name: string | null;
-  /** The children, by the index of the next leaf (see edn/cells.ts) plus 1. All integers share the index 0. */
+  /**
+   * The children. The child for a leaf, such as a keyword, is at that leaf's index in `Leaves` (edn/cells.ts) plus 1.
+   * Index 0 has the child for a `:process` that is an integer, whichever it is.
+   */
   readonly next: (Branch | undefined)[];
 }
 
@@ -76,6 +80,7 @@ export class ScannedMap extends ScannedEvent {
       );
 
     // Note where each value begins, and follow the trie. `branch` becomes null for a map that the trie cannot hold.
+    // `key` is the index of a key's first cell, and `index` that of its value's first cell.
     let branch: Branch | null = this.#root;
     let count = 0;
     const end = endOf(cells, head);
@@ -108,7 +113,7 @@ export class ScannedMap extends ScannedEvent {
     return leaves.formAt(cells, this.starts[slot] ?? 0);
   };
 
-  /** The child of a branch for the key whose cell is `cell`, and stands at the index `key`. */
+  /** The child of a branch for a key of the map. `cell` is the key's cell, and `key` is the index of that cell. */
   #childForKey(branch: Branch, cell: number, key: number): Branch {
     const index = 1 + (~cell >> 3);
     const known = branch.next[index];
@@ -124,6 +129,7 @@ export class ScannedMap extends ScannedEvent {
     return /(?<=^|\/)(?:type|f|process)$/.exec(nameIn(leaves.formAt(cells, key)) ?? "")?.[0] ?? null;
   }
 
+  /** The value of the field in this slot if it is a number. Null if it is none, or if the field is missing. */
   #numberIn(slot: number): number | null {
     if (slot < 0) return null;
     const cell = this.forms.scanner.cells[this.starts[slot] ?? 0] ?? 0;
@@ -136,6 +142,8 @@ export class ScannedMap extends ScannedEvent {
   #readTime(cells: Int32Array, { time: slot, otherTimes }: Shape): void {
     const index = slot < 0 ? 0 : (this.starts[slot] ?? 0);
     const cell = cells[index] ?? 0;
+    // A small integer is its own cell. A long one has its billions and its rest in the next two cells, and those are
+    // exactly the seconds and the nanoseconds. Without a `:time`, `cell` is the head of the map, which is no integer.
     if (cell >= 0 || kindOf(cell) === kinds.long) {
       this.nanoseconds = cell >= 0 ? cell : (cells[index + 2] ?? 0);
       const seconds = cell >= 0 ? 0 : (cells[index + 1] ?? 0);
@@ -148,9 +156,10 @@ export class ScannedMap extends ScannedEvent {
     // Without a `:time`, a field such as `:timestamp` is used. Its unit is not known, but it can still show that the
     // lines are not in the order of events.
     if (slot < 0) for (const otherSlot of otherTimes) time ??= timeIn(this.formOf(otherSlot));
-    const whole = slot >= 0 && typeof time === "bigint" ? time : null;
-    this.seconds = Number(whole === null ? (time ?? NaN) : whole / 1_000_000_000n);
-    if (whole !== null) this.nanoseconds = Number(whole % 1_000_000_000n);
+    // Only an integer under `:time` is known to count nanoseconds. Any other time is stored without a unit.
+    const timeNs = slot >= 0 && typeof time === "bigint" ? time : null;
+    this.seconds = Number(timeNs === null ? (time ?? NaN) : timeNs / 1_000_000_000n);
+    if (timeNs !== null) this.nanoseconds = Number(timeNs % 1_000_000_000n);
     else this.nanoseconds = time === null ? 0 : noUnit;
   }
 
@@ -178,7 +187,7 @@ export class ScannedMap extends ScannedEvent {
 
     if (processForm === null && !this.holdsTransactions)
       throw this.#malformed(":process is missing: give each event the number of its client");
-    // A process with another name than :nemesis is no client either, as long as its events are of the type :info.
+    // The nemesis is no client. Nor is a process with any other name, as long as its events are of the type :info.
     const isClient = nameIn(processForm) !== "nemesis" && (type !== "info" || nameIn(processForm) === null);
     if (isClient && processForm !== null && (processForm.kind !== "number" || !Number.isSafeInteger(processForm.value)))
       throw malformed(`:process must be an integer or :nemesis, found ${excerptOf(processForm)}`, "process");

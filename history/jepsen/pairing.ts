@@ -6,19 +6,20 @@
 // An indeterminate transaction does not end its session, because some isolation levels, such as read-your-writes,
 // need to know all earlier transactions of the same client.
 
-/** Stands for the process of an event that names none. Each such call is a session of its own. */
+/** Stands for the process of an event that names none. Each call without a process is a session of its own. */
 export const noProcess = Number.MIN_SAFE_INTEGER;
 
 /** The state of one process of the file. */
 export interface Client {
   /** Counts the processes from 0, in the order of their first events. */
   readonly id: number;
+  /** The process number in the file. */
   readonly process: number;
-  /** The session of its latest call, or -1. */
+  /** The number of the session of the client's latest call, or -1. */
   session: number;
-  /** Whether its next call begins a new session. */
+  /** Whether the client's next call begins a new session. */
   needsSession: boolean;
-  /** The `number` with which its open call was passed to `Pairing.call`, or -1 if it has no open call. */
+  /** The `number` with which the client's open call was passed to `Pairing.call`, or -1 if it has no open call. */
   open: number;
 }
 
@@ -62,8 +63,8 @@ export class Pairing {
   finish(): ProcessNumbers {
     const sessions = this.#sessions;
     const nextProcess = numbersAbove([...this.clients.keys()]);
-    // The first session of each process keeps its number: `delete` is true only for that session. If no event names a
-    // process, the sessions are simply numbered from 0.
+    // The first session of each process keeps the process's number. `unclaimed.delete` returns true only for that first
+    // session. If no event names a process, the sessions are simply numbered from 0.
     const unclaimed = new Set(sessions.filter((process) => process !== noProcess));
     const processes =
       unclaimed.size === 0
@@ -79,6 +80,7 @@ export class Pairing {
 export function numbersAbove(processes: readonly number[]): ProcessNumbers["nextProcess"] {
   const greatest = processes.reduce((max, process) => Math.max(max, process), 0);
   const step = 10 ** Math.max(3, String(greatest).length);
+  // By the last digits of a process: how many new numbers with these digits have been given out.
   const used = new Map<number, number>();
   return (process) => {
     const lastDigits = Math.max(0, process) % step;

@@ -7,7 +7,7 @@ import { nilCell, pairCell } from "../edn/cells.js";
 import type { Entries } from "./entries.js";
 import type { Shape } from "./entry.js";
 
-/** Where the events of a file have their key and their value, as offsets in their cells. */
+/** Where the events of a file have their key and their value, as offsets from an event's first cell. */
 export interface PlainLayout {
   /** Null if the history has no keys. */
   readonly key: number | null;
@@ -23,6 +23,7 @@ export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainL
   const key = keyed === "yes" ? 1 : null;
   const value = inPairs ? 2 : 0;
 
+  /** Whether an entry has no further fields, and has its key and value where the layout expects them. */
   const fits = (shape: Shape, index: number): boolean =>
     shape.names.length === 0 &&
     shape.hasValue &&
@@ -36,6 +37,7 @@ export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainL
       return false;
 
     // A write repeats its value in the completion, and a read is called with nil. A negative cell is no small integer.
+    // `input` is the cell that the call must have as its value.
     const answer = entries.cell(end, value);
     const input = called.function === "put" ? answer : nilCell;
     if (answer < 0 || entries.cell(call, value) !== input || (input < 0 && called.function !== "get")) return false;

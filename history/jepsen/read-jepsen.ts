@@ -45,7 +45,7 @@ interface ScanResult extends Pick<HistoryDocument, "torn" | "warnings">, Pick<Re
   readonly entries: Entries;
 }
 
-/** A scanned file, and the table of packed values that all its readings share. */
+/** A scanned file. If it is read in several ways, all of those histories store their values in the table `values`. */
 interface ScannedFile extends ScanResult {
   readonly format: JepsenFormat;
   readonly values: PackedValues;
@@ -105,6 +105,7 @@ function documentOfKeyed(file: ScannedFile, { keyed, entries, ...keys }: Keyed, 
   const transactionModel = () =>
     transactionModelOf(packed.hasFunction(transactionFunction) ? packed.operationList() : []);
 
+  // In a history.edn from Minos, the first entry may name the initial value and the run's verdict.
   const first = file.entries.length === 0 ? { fields: [] } : file.entries.at(0);
   const recordedInitial = fieldIn(first, "minos/initial");
   const defaultInitial = hasAppends ? "" : null;
@@ -179,7 +180,8 @@ function createCollector(scanner: Scanner, growth: () => number, { functions = {
   return {
     add(event: ScannedEvent, line: number, column = 1): void {
       const { shape } = event;
-      // Events share their shape. A shape with a number is in the table already, and must not be renamed twice.
+      // Many events share one `Shape` object, which holds the function's name. A shape whose `number` is not negative
+      // is in the table already, and so has been renamed. It must not be renamed twice.
       const name = shape.number < 0 ? names.get(shape.function) : undefined;
       if (name !== undefined && name !== ignoredFunction) shape.function = name;
       if (name !== ignoredFunction) table.add(event, line, column);
@@ -192,6 +194,7 @@ function createCollector(scanner: Scanner, growth: () => number, { functions = {
 /** Scans history.txt, or jepsen.log if `isLog` is true. */
 function readLines(source: Source, isLog: boolean, options: ReadOptions): ScanResult {
   const scanner = new Scanner(false);
+  // The size of the whole file is not estimated here, so the table just doubles when it is full.
   const { add, finish } = createCollector(scanner, () => 2, options);
   const read = readColumns(source, isLog, scanner, add);
   const { entries, leftOut } = finish();
@@ -200,7 +203,7 @@ function readLines(source: Source, isLog: boolean, options: ReadOptions): ScanRe
 
 /**
  * Scans a file of maps. Of several mistakes, one of syntax is reported first, then one in the fields of a map, and then
- * an `:index` that does not ascend. So the last two wait until the whole file has been scanned.
+ * an `:index` that does not ascend. So mistakes of the last two kinds are thrown only after the whole file is scanned.
  */
 function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions): ScanResult {
   const forms = new FormReader(source, syntax);
@@ -213,7 +216,8 @@ function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions):
   const gapWarnings: string[] = [];
 
   while (forms.next()) {
-    // The count falls back to 1 if the reader begins the file again with another layout. An old mistake is then void.
+    // `forms.count` falls back to 1 if the reader finds that it has misjudged the file's layout, and begins again. A
+    // mistake from the first attempt then no longer counts.
     if (mistake === undefined || forms.count === 1) mistake = orMalformed(read);
     if (mistake !== undefined) continue;
     add(event, forms.line, forms.column);

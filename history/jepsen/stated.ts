@@ -29,28 +29,28 @@ export function statedBy({ call, completion }: Call, model: string): StatedOpera
   const { function: name, value, process } = call;
   const outcome = outcomeOf(completion);
   const error = completion === null ? null : errorOf(completion, call);
-  const form = completion === null || reasonInValue(completion, call) !== null ? null : completion.value;
+  const answerForm = completion === null || reasonInValue(completion, call) !== null ? null : completion.value;
   let input: JsonValue | undefined;
   if (value !== null) input = name === "cas" ? comparisonIn(value) : valueIn(value, name);
   if (name === "cas" && input === undefined)
     throw new MalformedHistory(`a cas needs [from to] as its value, found ${excerptOf(value)}`, call.place);
 
-  const called = extrasOf(call);
-  const answered = extrasOf(completion);
+  const callFields = extrasOf(call);
+  const completionFields = extrasOf(completion);
   const { place } = completion ?? call;
   // `outcomeOf` calls a dequeue without a value indeterminate. It is passed on as ok instead, so that the `Interpreter`
   // can first check whether the value is in another field.
-  const isSilent = completion?.type === "ok" && name === "dequeue" && form === null;
-  const answer = form === null ? undefined : answerIn(form, name, model);
+  const isDequeueWithoutValue = completion?.type === "ok" && name === "dequeue" && answerForm === null;
+  const answer = answerForm === null ? undefined : answerIn(answerForm, name, model);
   return {
     function: name,
     process,
     input,
-    outcome: isSilent ? "ok" : outcome,
+    outcome: isDequeueWithoutValue ? "ok" : outcome,
     answer,
     error,
-    callFields: called,
-    completionFields: answered,
+    callFields,
+    completionFields,
     place,
   };
 }
@@ -113,11 +113,15 @@ export function outcomeOf(completion: Entry | null): Outcome {
   return completion === null || isIndeterminate(completion) || completion.type === "invoke" ? "info" : completion.type;
 }
 
+/** The error of a completion: its `:error`, or else a reason that stands in place of its value. */
 export function errorOf(completion: Entry, call: Entry | null): string | null {
   return completion.error ?? reasonInValue(completion, call);
 }
 
-/** Some tools write the reason in place of the value: `:info :write :timed-out`. */
+/**
+ * The reason for a failure if it stands in place of the value, as some tools write it: `:info :write :timed-out`. Null
+ * if the completion only repeats the value of its call.
+ */
 function reasonInValue({ type, value }: Entry, call: Entry | null): string | null {
   if ((type !== "fail" && type !== "info") || (value?.kind !== "keyword" && value?.kind !== "string")) return null;
   if (excerptOf(value) === excerptOf(call?.value ?? null)) return null;
@@ -144,8 +148,8 @@ export function createKeyCheck(keyed: Reading["keyed"]): (call: Call) => void {
 }
 
 /**
- * Checks an :info that ends no call. Such an entry is left out as a mere note. But if its function may change data, it
- * could explain what later reads see, so this throws MalformedHistory.
+ * Checks an :info that ends no call. Such an entry is normally left out as a mere note. But if its function may change
+ * data, the entry could explain what later reads see, and must not be left out. This then throws MalformedHistory.
  */
 export function requireNote({ function: name, process, place }: Entry): void {
   if (writingFunctions.has(name) || name === "dequeue" || name === "drain")

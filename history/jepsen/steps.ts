@@ -18,8 +18,8 @@ export function stepsOfEntry({ value }: Pick<Entry, "value">): readonly MicroOpe
 }
 
 /**
- * The steps of a call, or null unless it is a transaction. A call with a key is none. The value `[]` may also be what a
- * client writes to a register, so it counts as an empty transaction only if the function is `txn`.
+ * The steps of a call, or null unless it is a transaction. A call with a key is no transaction. The value `[]` may also
+ * be what a client writes to a register, so it counts as an empty transaction only if the function is `txn`.
  */
 export function stepsOfCall(call: Entry): readonly MicroOperation[] | null {
   const plain = call.value === null || (call.key !== null && call.key.kind !== "nil") ? null : untag(call.value);

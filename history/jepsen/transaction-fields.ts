@@ -22,7 +22,9 @@ function contradicts(type: Entry["type"], name: string, form: Edn): boolean {
   return roleOf(name) === "success" && flagOf(value) === true && typeof value !== "number";
 }
 
-/** Whether a field may tell the clients apart in a file without :process. */
+/**
+ * Whether a field may be the process under another name: by its name, or because it is an integer of unknown purpose.
+ */
 function mayBeProcess(name: string, form: Edn): boolean {
   if (/^(?:proc|pid|client|clerk|session|thread|worker)/i.test(name)) return form.kind !== "nil";
   return form.kind === "number" && Number.isInteger(form.value) && (roleOf(name) ?? "value") === "value";

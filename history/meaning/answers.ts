@@ -1,8 +1,8 @@
 // Tells whether the answer of a write or of a lock means yes or no.
 //
 // In the files of other tools, an operation may end with ok, and yet answer `false`, `:busy` or `{:ok false}`. To take
-// that for a success could cause a false violation. So one rule holds for all formats and models: an answer that is not
-// plainly yes or no is refused, unless it is a value that cannot mean no.
+// that for a success could cause a false violation. So one rule holds for all formats and models: if an answer is not
+// plainly yes or no, the file is refused. The exception is a value that cannot mean no, such as an id.
 import { parseEdn } from "../edn/parse.js";
 import { ednToJson, printEdn } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
@@ -42,7 +42,8 @@ function classifyText(text: string): AnswerKind {
   const reason = reasonIn(text);
   if (plainWords.test(text)) {
     if (flagOf(text) === false || reason === "refused") return "no";
-    // "nil", "null" and "none" are fine in place of an error, but are no yes in place of an answer.
+    // `reasonIn` takes "nil", "null" and "none" for a success, because as an error they mean "no error". As an answer
+    // they are no yes, so the words that begin with "n" are excluded here.
     const isSuccess = reason === "success" && !/^:?n/i.test(text);
     if (flagOf(text) === true || grantWord.test(text) || isSuccess) return "yes";
   }
@@ -64,8 +65,8 @@ function classifyFields(fields: readonly ExtraField[]): AnswerKind {
   });
 
   if (signsOfFailure.length === 0) return flags.includes("yes") ? "yes" : "value";
-  // The answer is a plain no only if a flag such as `:ok false` is its sole sign of failure. If it has an error too,
-  // the flag may only say that no answer came.
+  // The answer is a plain no only if a flag such as `:ok false` is its sole sign of failure. If the answer has an error
+  // too, such as a time-out, the flag may only say that the client got no reply, and the write may have happened.
   return signsOfFailure.length === 1 && flags.includes("no") ? "no" : "unclear";
 }
 
@@ -75,14 +76,15 @@ const isFailure = (value: JsonValue): boolean =>
   reasonIn(stringOf(value) ?? "") !== "success" &&
   !["yes", "value"].includes(classifyAnswer(value));
 
-/** A cache by EDN text. Maps such as the transfers of a bank repeat, and parsing one is slow. */
+/** A cache of `fieldsIn`, by EDN text. Maps such as the transfers of a bank repeat, and parsing one is slow. */
 const fieldsOfTexts = new Map<string, readonly ExtraField[]>();
 
 /** The fields of a map, whether keywords or strings name them. Null for any other value. */
 export function fieldsIn(value: JsonValue | undefined): readonly ExtraField[] | null {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return null;
   const edn = fieldOf(value, "edn");
-  // `Object.entries` takes several times as long if the names are numbers.
+  // This is a plain object. `Object.entries` is avoided, because it takes several times as long if the names are
+  // numbers.
   if (typeof edn !== "string") return Object.keys(value).map((name) => [name, fieldOf(value, name) as JsonValue]);
 
   const known = fieldsOfTexts.get(edn);

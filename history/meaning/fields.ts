@@ -1,9 +1,9 @@
 // Guesses from the name of a field what it is for.
 //
 // Histories from other tools have fields that Minos does not define, such as `:error`, "Ok" or "ttl". Some of them
-// change what an operation means. So each name gets a role, such as `success` or `harmless`. A reader uses or refuses a
-// field whose role bears on the meaning, and ignores the others. The user can settle any field with `--field
-// NAME=MEANING`.
+// change what an operation means. So each name gets a *role*, such as `success` or `harmless`. If a field's role bears
+// on the meaning, a reader either uses the field or refuses the file. It ignores all other fields. The user can say
+// what any field means, with `--field NAME=MEANING`.
 import type { JsonValue } from "../operation.js";
 import { flagOf, reasonOf } from "./reasons.js";
 
@@ -38,7 +38,10 @@ const roles: ReadonlyMap<string, Role> = new Map(
   Object.entries(namesByRole).flatMap(([role, names]) => names.split(" ").map((name) => [name, role as Role] as const)),
 );
 
-/** The meanings that `--field` can give. All but `time` and `ignored` are also roles. */
+/**
+ * The meanings that `--field` can give to a field. `time` makes the field the event's time, and `ignored` drops it.
+ * Each of the other meanings is the role of the same name.
+ */
 export const fieldMeanings = ["key", "value", "previous", "error", "success", "found", "time", "ignored"] as const;
 export type FieldMeaning = (typeof fieldMeanings)[number];
 
@@ -135,7 +138,7 @@ export class KeySuspects {
     this.#seen.set(name, firstUsers);
     const text = JSON.stringify(value);
     if (!firstUsers.has(text)) firstUsers.set(text, process);
-    // Two processes never have the same id of a request or of a client, so a value that they share names an object.
+    // Two processes never have the same id of a request or of a client. So if they share a value, it names an object.
     else if (firstUsers.get(text) !== process) this.#sharedByProcesses.add(name);
     return firstUsers.size > 1 && (isNamed || this.#sharedByProcesses.has(name));
   }

@@ -43,8 +43,8 @@ export const writingFunctions: ReadonlySet<string> = new Set(
 );
 
 /**
- * The writes of the remaining models, such as the bank and the lease. These need no answer either. The readers pass
- * most of their answers on, because those models refuse an unclear answer themselves.
+ * The writes of the remaining models, such as the bank and the lease. These writes need no answer either. The readers
+ * pass most of their answers on unchecked, because the checkers of these models refuse an unclear answer themselves.
  */
 export const otherWritingFunctions: ReadonlySet<string> = new Set(
   "broadcast transfer set-add counter-add lease-release commit".split(" "),

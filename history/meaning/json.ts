@@ -1,5 +1,5 @@
-// Finds values that JSON cannot carry. Minos stores and compares values as JSON, where all Maps and Sets are equal and
-// NaN is null. Such a value could hide a violation, so it is refused.
+// Finds values that JSON cannot carry. Minos stores and compares values as JSON, where every Map and every Set becomes
+// `{}`, and NaN becomes null. Different values could then look equal and hide a violation, so such values are refused.
 
 const maxDepth = 200;
 

@@ -11,9 +11,10 @@ import { fieldsIn, isErrorCode } from "./answers.js";
 import type { StatedOperation, InterpreterOptions } from "./stated.js";
 
 /**
- * Returns a test for whether the input of a release names an owner. It does if some acquire has the same input.
- * Otherwise it does not if some acquire has answered it, for then it names a grant, or if its type differs from that of
- * all owners.
+ * Returns a test for whether the input of a release names an owner. The test decides in this order:
+ * 1. If some acquire has the same input, it names an owner.
+ * 2. If some acquire has answered that value, it names a grant, and no owner.
+ * 3. Otherwise it names an owner only if it has the same type as the input of some acquire.
  */
 export function createOwnerTest(acquires: readonly StatedOperation[]): (input: JsonValue) => boolean {
   const owners = new Set(acquires.map(({ input = null }) => canonical(input)));
@@ -34,8 +35,8 @@ function kindOf(value: JsonValue): string | null {
 }
 
 /**
- * Asks whether the values of the acquires are owners or names of locks. They are plainly owners if each process keeps
- * to one value, or if no two processes share one.
+ * The question for the user whether the values of the acquires are owners or names of locks. Undefined if the user has
+ * said so already, or if the values are plainly owners: each process keeps to one value, or no two processes share one.
  */
 export function ambiguityOfNames(
   acquires: readonly StatedOperation[],
@@ -44,6 +45,7 @@ export function ambiguityOfNames(
   const calls = keyed === undefined ? acquires : [];
   const countDistinct = (valueOf: (call: StatedOperation) => JsonValue) =>
     new Set(calls.map((call) => canonical(valueOf(call)))).size;
+  // The number of distinct pairs of a process and a value.
   const pairs = countDistinct(({ process, input = null }) => [process, input]);
   if (pairs === countDistinct(({ process }) => process) || pairs === countDistinct(({ input = null }) => input))
     return undefined;
@@ -68,7 +70,8 @@ export const answersOnlyCodes = (acquires: readonly StatedOperation[]): boolean 
   acquires.every(({ answer = null }) => isErrorCode(answer) || /^(?:null|20[0-4])$/.test(`${tokenIn(answer)}`));
 
 /**
- * Asks whether the numbers that the grants answer are fencing tokens or ids. A number that never changes is no token.
+ * The question for the user whether the numbers that the grants answer are fencing tokens or ids. Undefined if the user
+ * has said so already, or if the number never changes, in which case it is no token.
  */
 export function ambiguityOfTokens(
   acquires: readonly StatedOperation[],

@@ -2,7 +2,8 @@
 //
 // People write such records by hand or from their own programs, and add fields. A record with the outcome "ok" and the
 // field `success: false` contradicts itself, and to ignore the field could cause a false verdict. So a field that bears
-// on the meaning is used or refused. Most functions here return the text of a problem, or null if there is none.
+// on the meaning is either used, or makes Minos refuse the history. Most functions here return the text of a problem,
+// or null if there is none.
 import { canonical } from "../canonical.js";
 import { answeringFunctions, jsonToEdn } from "../edn/values.js";
 import type { CompleteEvent } from "../event.js";
@@ -31,7 +32,8 @@ export function contradictionOfSuccess({ error, attempts }: Fields, extras: read
   // With several attempts, the error may be that of an attempt before the successful one, so it is no contradiction.
   const hasError = error !== undefined && error !== null && attempts === undefined;
   const reason = hasError ? reasonIn(textOf(error)) : "success";
-  // An error such as "not found" is an answer, and fits the outcome ok. The other fields are checked then.
+  // An error such as "not found" is really an answer, and fits the outcome ok. In that case, only the other fields can
+  // contradict the outcome.
   const isAnswer = ["success", "absent", "empty", "mismatch"].includes(reason);
   const name = isAnswer ? extras.find((extra) => deniesSuccess(extra) || namesOutcome(extra))?.[0] : "error";
   if (name === undefined) return null;
@@ -105,7 +107,7 @@ export function refusedAnswer({ function: functionName, input, outcome, output }
   if (outcome !== "ok" || output === null) return null;
   const fields = fieldsIn(output)?.filter(([name]) => !judgedFields.get(functionName)?.includes(name));
   for (const [name, value] of fields ?? []) {
-    // Such as "observedValue" or "prevValue", but not "prevRevision".
+    // This matches names such as "observedValue" or "prevValue", but not "prevRevision", which holds no value.
     const mayBeEarlierValue = /^(?:obs|prev(?!.*(?:rev|vers|ind)))/i.test(name);
     if (deniesSuccess([name, value]) || roleOf(name) === "observed" || mayBeEarlierValue)
       return `no model judges the field "${name}" of its answer; use "status", "observed" or "previous", or remove it`;
@@ -135,7 +137,8 @@ export function unjudgedIn(records: readonly object[]) {
 }
 
 /**
- * Gives `unjudged` the fields of an event or an operation that no model judges. `place` names the record in messages.
+ * Passes an event or an operation to `unjudged`, which notes the fields that no model judges. `place` names the record
+ * in messages, and `others` are the record's fields that Minos does not know.
  */
 export function takeRecord(unjudged: Unjudged, record: Fields, place: string, others = extrasOf(record, recordFields)) {
   const { type, outcome = type, function: name, input = null, output = null } = record;

@@ -49,7 +49,7 @@ export const refusal = ({ place }: StatedOperation, problem: string) => new Malf
 /** The value of the field with the name `wanted`, or undefined. */
 export const valueOf = (extras: readonly ExtraField[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
 
-/** The answers that many languages take for no. */
+/** Whether an answer is one that many programming languages use for no: null, false, 0, a negative number, "" or []. */
 export const isFalsy = (answer: JsonValue): boolean =>
   answer === null || isBlank(answer) || flagOf(answer) === false || (typeof answer === "number" && answer < 0);
 
@@ -70,7 +70,8 @@ export function requireSuccess(stated: StatedOperation): void {
 export function requireAcknowledgement(stated: StatedOperation): void {
   const { function: name, completionFields } = stated;
   requireSuccess(stated);
-  // Under the name of a result, or in place of the value, `false` may say that nothing was written.
+  // `false` may say that nothing was written. That is suspected in a field with a name such as "result", and in any
+  // field of unknown purpose if the completion has no value.
   const [denying] =
     completionFields.find(([field, value]) => {
       const isResult = roleOf(field) === "value" || (roleOf(field) === null && stated.answer === undefined);

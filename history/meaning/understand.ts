@@ -6,7 +6,8 @@
 // certain, it refuses the file, and names the option with which the user can say what is meant.
 //
 // The readers of all such formats pass through here, so that one rule holds for all: a field that bears on the meaning
-// is used or refused. Fields named `minos/…` are those that Minos itself writes into history.edn.
+// is either used, or makes Minos refuse the file. Fields named `minos/…` are those that Minos itself writes into
+// history.edn.
 import { canonical, isSameJson } from "../canonical.js";
 import { answeringFunctions } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
@@ -50,6 +51,7 @@ const functionsThatMayAnswerInput: ReadonlySet<string> = new Set(["echo", "send"
 
 /** Takes the operations of one file in turn. The methods throw MalformedHistory. */
 export class Interpreter {
+  /** Whether some operation so far was the acquire of a lock. */
   #hasAcquires = false;
   /** The cache of `#acquires`. */
   #acquireList: readonly StatedOperation[] | null = null;
@@ -80,7 +82,7 @@ export class Interpreter {
     this.#emptyValue = emptyValueOf(options.model);
   }
 
-  /** The meaning of the next operation, or null for a read that says nothing. */
+  /** The meaning of the next operation. Null for a read that was answered without a value, and so shows nothing. */
   take(stated: StatedOperation): Meaning | null {
     guardLimits();
     const meaning = this.#meaningOf(stated);
@@ -101,6 +103,7 @@ export class Interpreter {
     return meaning;
   }
 
+  /** Chooses the rules for an operation by its outcome and its function. */
   #meaningOf(stated: StatedOperation): Meaning | null {
     const { function: name, input = null, outcome, answer = null } = stated;
     if (outcome === "fail") return this.#meaningOfFailure(stated);
@@ -108,6 +111,7 @@ export class Interpreter {
     if (writingFunctions.has(name)) return this.#meaningOfWrite(stated);
     if (outcome === "info") return { input, outcome, output: null };
 
+    // What remains ends with ok, and is neither a common read nor a common write: for example a bank's transfer.
     requireSuccess(stated);
     const recordedOutput = valueOf(stated.completionFields, "minos/output");
     if (recordedOutput !== undefined) return { input, outcome, output: recordedOutput };
@@ -115,7 +119,8 @@ export class Interpreter {
     const repeats = isSameJson(answer, input) && !functionsThatMayAnswerInput.has(name);
     const answerKind =
       otherWritingFunctions.has(name) && (answer === null || !repeats) ? this.#answerKindOf(stated) : "value";
-    // The answer no means that the write failed. Only a set-add answers false also if the element was there already.
+    // The answer no means that the write failed. The exception is a set-add, which also answers false if the element
+    // was there already.
     if (answerKind === "no" && name !== "set-add") return { input, outcome: "fail", output: null };
     if (otherWritingFunctions.has(name) && this.options.writeAnswer === "ignored")
       return { input, outcome, output: null };
@@ -139,7 +144,7 @@ export class Interpreter {
     return answerKind === "unclear" && (answer === null || (name !== "counter-add" && isErrorCode(answer)));
   }
 
-  /** What the answer says, in the light of the other answers of its function. */
+  /** Whether an answer means yes or no (see `AnswerKind`). For nil and "", the function's other answers decide that. */
   #answerKindOf({ function: name, answer, place }: StatedOperation): AnswerKind {
     if (answer === undefined) return "yes";
     if (isErrorCode(answer)) {
@@ -158,7 +163,8 @@ export class Interpreter {
     }
 
     // Many clients answer nil for no, as Redis does for a SET NX. So nil is unclear if other answers of the function
-    // say yes or name a grant. But a client that says no in another way, such as `false`, does not mean no by nil.
+    // say yes, or name a *grant* (the id or token of a successful acquire). But if the client says no in another way,
+    // such as `false`, then it does not mean no by nil.
     const namesGrants = name === "acquire" && otherKinds.has("value");
     if (answer === null) return !otherKinds.has("no") && (otherKinds.has("yes") || namesGrants) ? "unclear" : "yes";
     if (!namesGrants) return "unclear";
@@ -198,19 +204,23 @@ export class Interpreter {
     if (name !== "get" && name !== "dequeue") return { input, outcome: "fail", output: null };
 
     const reason = error ?? firstTextIn(completionFields);
-    const found = reason === undefined ? null : reasonIn(reason);
+    const reasonKind = reason === undefined ? null : reasonIn(reason);
     // If the keys start with a value, "not found" may come from a read before the test had created them. That read
     // stays a failure, because as an answer it would look like a lost value.
-    const isNothing = name === "dequeue" ? found === "empty" : found === "absent" && !this.#startsWithValue();
+    const isNothing = name === "dequeue" ? reasonKind === "empty" : reasonKind === "absent" && !this.#startsWithValue();
     if (!isNothing) return { input: name === "get" ? null : input, outcome: "fail", output: null };
     return { input: null, outcome: "ok", output: name === "get" ? this.#emptyValue : null };
   }
 
+  /** Whether the user has given the keys an initial value other than null. */
   #startsWithValue(): boolean {
     return (this.options.initial ?? null) !== null;
   }
 
-  /** A cas that the file records as failed becomes a refused cas, with the outcome ok, if it has compared the value. */
+  /**
+   * The meaning of a cas that the file records as failed. If the cas got as far as comparing the value, it becomes a
+   * refused cas, whose outcome is ok. Otherwise it stays a failure.
+   */
   #meaningOfFailedCas({ input = null, error, completionFields }: StatedOperation): Meaning {
     const observed = valueOf(completionFields, "observed");
     const observedField = observed === undefined ? {} : { observed };
@@ -244,6 +254,7 @@ export class Interpreter {
     const isNil = (answer ?? null) === null || answerReason === (name === "dequeue" ? "empty" : "absent");
     const errorSaysNothingFound = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
     if (!errorSaysNothingFound) requireSuccess(stated);
+    // A read without a value may have that value in another field, `carrier`.
     const carrier = isNil ? fieldHoldingValue(completionFields, answer === undefined) : null;
     if (carrier !== null)
       throw refusal(stated, `this read has no value, but the field "${carrier}": ${fieldAdvice(carrier, "value")}`);
@@ -280,6 +291,7 @@ export class Interpreter {
     return reason === "other" || this.#isWritten(answer ?? null) ? "other" : reason;
   }
 
+  /** Whether some operation of the file writes this value, or it is the initial value. */
   #isWritten(value: JsonValue): boolean {
     this.#written ??= writtenValuesIn(this.all, this.options.initial ?? null);
     return this.#written.has(canonical(value));
@@ -325,8 +337,8 @@ export class Interpreter {
     requireAcknowledgement(stated);
 
     const isEcho = answer !== null && isSameJson(answer, statedInput);
-    // If the lock is taken, an acquire may answer with the holder's name, or with an empty grant such as `{:token
-    // nil}`. Both look like a value, and so would pass for a grant. They count as unclear instead.
+    // If another client holds the lock, an acquire may answer with that holder's name, or with an empty grant such as
+    // `{:token nil}`. Both look like a value, and so would pass for a success. They count as unclear instead.
     const isHolder = stringOf(answer) !== null && this.#isWritten(answer);
     const isEmpty = name === "acquire" && fieldsIn(answer)?.every(([, value]) => isFalsy(value)) === true;
     const mayBeTaken = isHolder || (isEmpty && classifyAnswer(answer) === "value");
@@ -378,14 +390,17 @@ export class Interpreter {
     const mayBeValue =
       answer !== null && (typeof answer === "boolean" ? typeof input === "boolean" : this.#isWritten(answer));
     if (answerKind === "yes" && !mayBeValue) return succeeded;
-    // An add, a remove or a delete answers false also if it had nothing to change, so its no is unclear too.
+    // An add, a remove or a delete may also answer false because it had nothing to change. So its no is unclear too.
     if (answerKind !== "no" || mayBeValue || ["add", "remove", "delete"].includes(name))
       throw unclearAnswerError(stated);
     const isCompared = name === "cas" && flagOf(answer) === false;
     return isCompared ? mismatch(input, completionFields) : { input, outcome: "fail", output: null };
   }
 
-  /** The value of a write whose call has none. A client may choose it while the write runs. */
+  /**
+   * The value of a write whose call has none. A client may choose the value while the write runs, and then record it
+   * only in the completion.
+   */
   #valueChosenLater(stated: StatedOperation): JsonValue {
     const { function: name, input, outcome, answer = null, callFields, completionFields } = stated;
     const isValue = isWrittenValue(answer);

@@ -10,11 +10,11 @@ import { meaningsByName, plainName, roleOf, wordsOf, type ExtraField } from "./f
 import { otherWritingFunctions, functionsWithInput, writingFunctions } from "./functions.js";
 import { flagOf, reasonOf, stringOf } from "./reasons.js";
 
-/** With a field that has one of these words in its name, a correct system may drop what was written. */
+/** Words for an expiry or a dry run. If a field's name has one, a correct system may drop what was written. */
 const expiryWords = /^(?:ttl|expir[a-z]+|lease|lifetime|retention|evict[a-z]*|dry)$/;
 /**
- * By function: with a field of such a name, a correct system may reorder messages, share a lock or answer from the
- * past.
+ * By function: the words that weaken its guarantee. If a field's name has one, a correct system may reorder messages,
+ * share a lock, or answer a read with an old value.
  */
 const weakeningWords: ReadonlyMap<string, RegExp> = new Map([
   ["enqueue", /^(?:priority|prio|delay(?:ed)?|visib[a-z]+|deliver|schedul[a-z]+|dedup[a-z]*|group|capacity|maxlen)$/],
@@ -25,7 +25,7 @@ const weakeningWords: ReadonlyMap<string, RegExp> = new Map([
 const strictValues = /^:?(?:exclusive|write|linearizable|strong|strict)$/i;
 /** Words that suggest a further promise of the system, such as that versions rise. */
 const promiseWords = /^(?:token|fence|fencing|version|revision|rev|term|epoch|generation|etag|owner|holder)$/;
-/** The fields that Jepsen's tests record only for people, and Minos' own. */
+/** The names of fields that need no warning: those that Jepsen's tests record only for people, and Minos' own. */
 const ordinaryFields = /^(?:minos.*|message|msg|stacktrace|link|txn|subvia|pollms|rebalancelog|endprocess)$/;
 /** The warning names at most this many fields. */
 const maxNamed = 8;
@@ -37,8 +37,8 @@ const bearsOnMeaning = (name: string): boolean => hasWord(name, expiryWords) || 
 
 /** Whether a field may explain a violation. `:lease 0`, `:nx false` and `:exclusive true` cannot. */
 function mayExplain([name, value]: ExtraField, functionName: string): boolean {
-  // An acquire of a taken lock may answer with an empty grant, such as `{:token nil}`. It would pass for a second
-  // holder.
+  // An acquire of a taken lock may answer with an empty grant, such as `{:token nil}`. If that counted as a success,
+  // the lock would seem to have two holders.
   if (functionName === "acquire" && (value === null || value === "")) return /token|fenc|grant/i.test(name);
 
   // A flag that is false explains nothing. A flag named "exclusive" is the opposite: it is harmless if it is true.
@@ -80,8 +80,9 @@ export class Unjudged {
   /** By name: the place of its first use. */
   readonly #fields = new Map<string, string>();
   /**
-   * By name and function: the words that a field has had as its value, so that each is examined only once. The first
-   * set is for a field of the event, and the second for a field within its value.
+   * By the name of a field, and then by function: the results of `significantPartOf` for the field's values so far, so
+   * that each is examined only once. The first set is for a field of the event, and the second for a field within the
+   * event's value.
    */
   readonly #seen = new Map<string, Map<string, readonly [Set<unknown>, Set<unknown>]>>();
   readonly #meaningsFromUser: ReadonlyMap<string, unknown>;
@@ -102,7 +103,8 @@ export class Unjudged {
   take(name: string, extras: readonly ExtraField[], input: JsonValue, answer: JsonValue, place: string): void {
     for (const extra of extras) this.#takeField(extra, false, name, place);
     if (!writingFunctions.has(name) && !otherWritingFunctions.has(name) && name !== "lease-acquire") return;
-    // A model compares a written value as a whole, so its fields are judged. Only other inputs are looked into.
+    // A model compares a written value as a whole, so the fields within such a value are judged already. Only the
+    // inputs of other functions are searched for fields.
     if (!functionsWithInput.has(name) && name !== "cas")
       for (const field of fieldsIn(input) ?? [])
         if (name !== "lease-acquire" || field[0] !== "ttl_ms") this.#takeField(field, true, name, place);

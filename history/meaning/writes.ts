@@ -31,7 +31,9 @@ export function writtenValuesIn(all: Iterable<StatedOperation>, initial: JsonVal
   return written;
 }
 
-/** Whether the answer of a write without a value is what it wrote, and not its outcome. */
+/**
+ * For a write whose call has no value: whether its answer is the value that it wrote, and not a word for its outcome.
+ */
 export function isWrittenValue(answer: JsonValue): boolean {
   const text = stringOf(answer);
   if (text === null) return answer !== null && typeof answer !== "boolean";

@@ -22,7 +22,8 @@ export interface ParsedInput {
 }
 
 /**
- * Common names for the two values of a cas. Go writes these fields in all inputs of the same struct, not only in a cas.
+ * Common names for the two values of a cas. A Go program uses one struct for all inputs, so these fields also appear,
+ * with zero values, in the inputs of other functions.
  */
 const fromNames = ["from", "expected", "expect", "old", "oldvalue", "compare", "arg1"];
 const toNames = ["to", "new", "newvalue", "swap", "arg2"];

@@ -44,7 +44,8 @@ export function parseOutput(
   let error: string | null = null;
   let success: ParsedOutput["success"] = null;
   let found: boolean | null = null;
-  let failed: Field | null = null;
+  // The status field that says only "failed", if there is one. Such an operation may or may not have happened.
+  let failedStatus: Field | null = null;
 
   // Each flag, error and status is used and removed. All other fields stay in `others` or `besideOutput`.
   for (const fields of [others, besideOutput])
@@ -52,7 +53,7 @@ export function parseOutput(
       const role = roleOf(name);
       let fieldReason: Reason = "success";
       const word = field.form.kind === "string" ? field.form.value : "";
-      if (role === "status" && saysFailed(word)) failed = field;
+      if (role === "status" && saysFailed(word)) failedStatus = field;
       else if (role === "success" && word !== "" && flagOf(word) === null)
         fieldReason = saysFailed(word) ? "refused" : reasonIn(field, "status", place);
       else if (role === "error" || role === "status") fieldReason = reasonIn(field, role, place);
@@ -63,6 +64,7 @@ export function parseOutput(
         const flag = isSet(field, place);
         // If an output has several such flags, such as `Ok` and `Swapped`, a false one wins over a true one.
         if (flag !== null && success?.isSet !== false)
+          // A field that the user has named with `--field` is listed under that meaning, and not under its own name.
           success = { name: field.name, isSet: flag, isConfirmedByUser: plainName(field.name) !== name };
       } else continue;
 
@@ -75,8 +77,8 @@ export function parseOutput(
     }
 
   const answered = { value, version, reason, error, failedIn: null, success, found, others };
-  if (failed === null || reason !== "success") return answered;
-  return { ...answered, reason: "unknown", error: `${failed.name}: failed`, failedIn: failed.name };
+  if (failedStatus === null || reason !== "success") return answered;
+  return { ...answered, reason: "unknown", error: `${failedStatus.name}: failed`, failedIn: failedStatus.name };
 }
 
 /** By the role of a flag: what it says if it is true. */

@@ -80,8 +80,8 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
   if (emptyRead !== null || hasVersions) questions.push(ambiguityOf(emptyRead, hasVersions));
   if (questions.length === 0) return documentOf(file, strict, options);
 
-  // The document gets the interpretation that demands the least, and its ambiguity offers the one that demands the
-  // most. If the verdicts on these two agree, so do those on all interpretations between them.
+  // The document gets the most lenient interpretation, and its ambiguity offers the strictest one as the second
+  // reading. If the verdicts on these two agree, then so do the verdicts on all interpretations between them.
   const strictest = { ...strict, operations: [...strict.operations, ...versionOperations] };
   const ambiguity: Ambiguity = {
     problem: questions.map(({ problem }) => problem).join("; and "),

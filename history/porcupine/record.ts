@@ -53,7 +53,8 @@ export class FieldNames {
       const meaning = this.meanings.get(plain);
       if (meaning === undefined ? !fields.has(plain) : meaning !== "ignored")
         fields.set(meaning ?? plain, { name, form: value });
-      // Go reads "Value" and "value" as one field. The second one is kept under another name, so that it gets refused.
+      // Go reads "Value" and "value" as the same field, so a file with both is unclear. The second one is kept under
+      // another name, for which stated.ts refuses the file unless the field's value is zero.
       else if (meaning === undefined && !this.meanings.has(plainName(fields.get(plain)?.name ?? "")))
         fields.set(`${plain} again`, { name, form: value });
     }
@@ -94,6 +95,7 @@ export function recordOf(form: Edn, place: TextPlace, names: FieldNames): Record
   const end = take(others, "return");
   const returned = integerIn(end);
 
+  // An operation never returned if its "Return" is null, or if it has neither a "Return" nor an output.
   const isOpen = end === null ? output === null || output.kind === "nil" : end.kind === "nil";
   if (input === null || call === null || (returned === null && !isOpen))
     throw new MalformedHistory(
@@ -113,8 +115,8 @@ export function recordOf(form: Edn, place: TextPlace, names: FieldNames): Record
     );
 
   // For an operation that got no answer, programs write a huge time such as math.MaxInt64. It counts as no return.
-  const answered = returned !== null && returned < 2n ** 62n ? returned : null;
-  return { place, client, call, returned: answered, input, output, others };
+  const returnTime = returned !== null && returned < 2n ** 62n ? returned : null;
+  return { place, client, call, returned: returnTime, input, output, others };
 }
 
 /**
@@ -126,8 +128,10 @@ export function recordsOfEvents(
   names: FieldNames,
 ): Iterable<RecordedOperation> {
   const records = new Map<string, RecordedOperation>();
-  let latest = -Infinity;
+  // The latest timestamp that an event has had. Timestamps are not used as times, but they must agree with the order.
+  let latestStamp = -Infinity;
   let time = 0n;
+  /** Takes the next event: a call begins a record, and a return completes the record with the same "Id". */
   const pair = ([form, place]: readonly [Edn, TextPlace]): void => {
     const others = names.fieldsOf(form);
     const id = take(others, "id");
@@ -140,12 +144,12 @@ export function recordsOfEvents(
 
     const stamp = others.get("time") ?? others.get("timestamp") ?? others.get("ts");
     if (stamp?.form.kind === "number") {
-      if (Number(printEdn(stamp.form)) < latest)
+      if (Number(printEdn(stamp.form)) < latestStamp)
         throw new MalformedHistory(
           `"${stamp.name}" runs backwards: sort the events by it, or ${fieldAdvice(stamp.name)}`,
           place,
         );
-      latest = Number(printEdn(stamp.form));
+      latestStamp = Number(printEdn(stamp.form));
     }
 
     const known = records.get(excerptOf(id));
@@ -172,9 +176,9 @@ export function recordsOfEvents(
 }
 
 /**
- * Maps items one by one, as one stage of a pipeline. If `map` throws MalformedHistory, the remaining items are still
- * pulled before that error is thrown. So a mistake that an earlier stage finds, such as one of syntax, is reported
- * first.
+ * Maps items one by one, as one stage of a pipeline of generators. If `map` throws MalformedHistory, the remaining
+ * items are still read from the earlier stage before that error is thrown. So if the earlier stage finds a mistake
+ * further down in the file, such as one of syntax, that more basic mistake is the one that is reported.
  */
 export function* mapAsStage<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Generator<Result> {
   let result: Result | MalformedHistory | undefined;

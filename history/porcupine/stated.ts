@@ -1,8 +1,8 @@
 // Turns the inputs and outputs of Porcupine's operations into the `StatedOperation` that the `Interpreter` takes.
 //
 // Go writes all fields of a struct, so `Ok: false` or `Value: ""` may be an answer, or only a field that the program
-// did not set. One operation cannot tell which. But a field means the same in all operations, so the whole file can: if
-// some write has `Ok: true`, then `Ok: false` in another write says that it failed.
+// did not set. A single operation does not show which. But a field means the same in all operations, so the whole file
+// can show it: if some write has `Ok: true`, then `Ok: false` in another write says that this write failed.
 import type { Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
@@ -29,7 +29,9 @@ export interface ParsedOperation {
 
 const noFields: Fields = new Map();
 
-/** Joins the parts of an operation. Drops its forms and empty maps, which would be most of its memory. */
+/**
+ * Joins the parts of an operation. To save memory, it drops the parsed JSON, and lets all empty maps share one object.
+ */
 export function parsedOf(recorded: RecordedOperation, request: ParsedInput, response: ParsedOutput): ParsedOperation {
   const { place, client, call, returned, output, others } = recorded;
   const kept = (fields: Fields): Fields => (fields.size === 0 ? noFields : fields);
@@ -53,7 +55,7 @@ export class FileConventions {
   readonly #flagApplies: { readonly reads: boolean; readonly writes: boolean };
   /** Whether "" is how a read says that there is no value. */
   readonly #isBlankAbsent: boolean;
-  /** The functions that answer a value other than Go's zero value at least once. In all others, a zero is no answer. */
+  /** The functions that at least once answer a value other than Go's zero value. For any other, a zero is no answer. */
   readonly #functionsWithAnswers: ReadonlySet<string>;
 
   /** With `keepsZeroAnswers`, a zero value in the output of a write always counts as its answer. */
@@ -67,6 +69,7 @@ export class FileConventions {
     const answeringOperations = all.filter(({ response }) => !isZero(response.value));
     this.#functionsWithAnswers = new Set(answeringOperations.map(({ request }) => request.function));
 
+    // "" means "no value" only if keys can be absent in this file, and no operation could have made the value "".
     const has = (...names: readonly string[]) => all.some(({ request }) => names.includes(request.function));
     const writesBlank = all.some(({ request }) => functionsWithInput.has(request.function) && request.input === "");
     const canBeAbsent =
@@ -130,6 +133,7 @@ export class FileConventions {
     if (!isDenied && (record.output === null || found === true || !isZero(request.input)))
       throw malformed(operation, `expected the "Output" of a ${request.function} to have its value`);
 
+    // The read has a false flag or no value. It may have found nothing, or have failed, and `emptyRead` decides which.
     this.firstEmptyRead ??= operation;
     // A dequeue that failed in an unknown way may have taken an element.
     return emptyRead === "absent" ? ["ok", null] : [request.function === "get" ? "fail" : "info", undefined];
@@ -204,12 +208,13 @@ function whereFlagApplies(all: readonly ParsedOperation[]): { readonly reads: bo
   const isSet = ({ response }: ParsedOperation): boolean => response.success?.isSet === true;
   if (writes.some(isSet) || flagged.some(({ response }) => response.success?.isConfirmedByUser === true))
     return { reads: true, writes: true };
-  // In Porcupine's model of etcd, only a cas sets `Ok`, and a read has `Exists`.
+  // In Porcupine's model of etcd, only a cas sets `Ok`, and a read has `Exists`. So the flag is taken to mean nothing
+  // if no read sets it, while the reads have such a second flag, or several of them return a value all the same.
   const showsValue = ({ response }: ParsedOperation): boolean => !isZero(response.value);
   const tellsOtherwise = reads.some(({ response }) => response.found !== null) || reads.filter(showsValue).length > 1;
   if (!reads.some(isSet) && tellsOtherwise) return { reads: false, writes: false };
-  // If only reads set the flag, it means "found", and says nothing about writes. That takes at least five writes,
-  // because fewer might really all have failed.
+  // If only reads set the flag, it means "found", and says nothing about writes. This conclusion needs at least five
+  // writes, because fewer might really all have failed.
   const [write] = writes;
   if (write === undefined || (writes.length >= 5 && reads.some(isSet))) return { reads: true, writes: false };
 
@@ -242,7 +247,7 @@ function requireGuesses(all: readonly ParsedOperation[]): void {
   }
 }
 
-/** Refuses the fields that the reader has not taken, unless they are harmless. */
+/** Refuses the file if it has a field that the reader has not used, and that may be a key or may change the meaning. */
 function requireFields(all: readonly ParsedOperation[]): void {
   const isKeyed = all.some(({ request }) => (request.key ?? null) !== null);
   const suspects = new KeySuspects();

@@ -1,9 +1,9 @@
 // The last stage of reading Porcupine's format: turns operations, which have a time of call and a time of return, into
 // the events of a `History`.
 //
-// In a history, a process runs one operation at a time, and does nothing after an indeterminate one. Porcupine asks
-// neither of its clients. So an operation keeps its client's id as its process only where that is possible, and
-// otherwise gets a new process number.
+// In a history, a process runs one operation at a time, and does nothing after an indeterminate one. Porcupine does not
+// require either of these from its clients. So an operation keeps its client's id as its process only where both rules
+// allow that, and otherwise gets a new process number.
 import type { TextPlace } from "../document.js";
 import type { Timed } from "../event-shape.js";
 import { createTimeConverter } from "../jepsen/clock.js";
@@ -111,15 +111,17 @@ function assignProcesses(byCall: readonly TimedOperation[]): void {
     const isFree = timed.callNs > (busyUntilNs.get(client) ?? -Infinity);
     timed.process = isFree ? client : nextProcess(client);
 
+    // After this operation, the client's own number can never be used again if the id is shared or the outcome is
+    // unknown.
     const isLastUse = sharedIds.has(client) || meaning.outcome === "info";
     if (isFree) busyUntilNs.set(client, isLastUse ? Infinity : timed.returnNs);
   }
 }
 
 /**
- * Porcupine ignores the ids of clients, so a program may use one id for all. This finds the ids that call while an
- * operation of theirs is running that will be answered. Such an id is no sequential client, so each of its operations
- * needs a process of its own.
+ * Finds the ids that stand for several clients. Porcupine ignores the ids of clients, so a program may use one id for
+ * all. An id is shared if it makes a call while one of its earlier operations is running and will still be answered.
+ * Such an id is no sequential client, so each of its operations needs a process of its own.
  */
 function idsOfSeveralClients(byCall: readonly TimedOperation[]): ReadonlySet<number> {
   const sharedIds = new Set<number>();

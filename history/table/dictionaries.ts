@@ -7,6 +7,7 @@ import type { JsonValue } from "../operation.js";
 /** Keys, in the order of their first use. Equal JSON values are one key. */
 export class Keys {
   readonly list: JsonValue[] = [];
+  /** The numbers of the keys that are neither lists nor objects. */
   readonly #scalars = new Map<JsonValue, number>();
   /** The numbers of the keys that are lists or objects, by their canonical JSON. */
   readonly #others = new Map<JsonValue, number>();
@@ -38,6 +39,7 @@ export interface CallKind {
 /** The combinations of function, node and phase, in the order of their first use. */
 export class CallKinds {
   readonly list: CallKind[] = [];
+  /** By function and then by node: the indices in `list` of their combinations, one for each phase. */
   readonly #byFunction = new Map<string, Map<string | null, number[]>>();
 
   /** The index in `list` of the combination of a function's name, a node and a phase. A new one is added. */

@@ -1,8 +1,9 @@
 // A history in memory, in about 90 bytes for each operation. As objects, an operation and its two events take 600.
 //
-// Each operation is a row of numbers (rows.ts), whose values are packed (packed-values.ts). `History` makes the objects
-// of operations and events on demand. Methods such as `callNs(index)` give a single field without making any object, so
-// a pass over millions of operations should use those. An `index` counts operations, and a `position` counts events.
+// Each operation is a row of numbers (rows.ts). A value such as an input is *packed*: encoded as one integer that
+// refers to a table (packed-values.ts). `History` makes the objects of operations and events on demand. Methods such as
+// `callNs(index)` give a single field without making any object, so a pass over millions of operations should use
+// those. An `index` counts operations, and a `position` counts events.
 import { countWhile } from "../../common/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent, Phase } from "../event.js";
 import { outcomes, type JsonValue, type Operation, type Outcome, type TimeNs } from "../operation.js";
@@ -77,8 +78,8 @@ export class History implements Sequence<Operation> {
   }
 
   /**
-   * The number of a key, for `addCall`. A new key is added to `keys`, which must list the keys in the order of their
-   * first use. So ask only for the key of the call that is added next.
+   * The number of a key, for `addCall`. A new key is added to `keys` at once, and `keys` must list the keys in the
+   * order of their first use. So call this only for the key of the call that is added next.
    */
   keyNumberOf(key: JsonValue): number {
     return this.#keys.numberOf(key);
@@ -127,14 +128,14 @@ export class History implements Sequence<Operation> {
     systemIndex = packedNull,
   ): void {
     const rows = this.#rows;
-    // 0 stands for an unknown number of attempts.
-    const stored = attempts === undefined ? 0 : Math.min(attempts, maxAttempts) + 1;
+    // The field holds the number of attempts plus 1, so that 0 can stand for an unknown number.
+    const storedAttempts = attempts === undefined ? 0 : Math.min(attempts, maxAttempts) + 1;
     rows.setTime(index, time.end, timeNs);
     rows.setInt(index, field.output, output);
     rows.setInt(index, field.error, error);
     rows.setInt(index, field.systemIndex, systemIndex);
     rows.setInt(index, field.returnEvent, this.#order.length);
-    rows.setInt(index, field.ending, (stored << 2) | outcomes.indexOf(outcome));
+    rows.setInt(index, field.ending, (storedAttempts << 2) | outcomes.indexOf(outcome));
     this.#order.push(2 * index + 1);
   }
 
@@ -339,6 +340,7 @@ export class History implements Sequence<Operation> {
 
   #timeAt(position: number): TimeNs {
     if (position < 0) return -Infinity;
+    // The lowest bit of `entry` is 0 for a call and 1 for a completion, which are also `time.call` and `time.end`.
     const entry = this.#order.get(position);
     return entry < 0 ? timeOf(this.others[~entry]) : this.#rows.time(entry >> 1, entry & 1);
   }
@@ -387,14 +389,14 @@ export class History implements Sequence<Operation> {
 
     const output = this.#value(index, field.output);
     const time = this.completedNs(index);
-    const end: Mutable<CompleteEvent> = { type: this.outcome(index), time, process, function: name, key, output };
+    const completed: Mutable<CompleteEvent> = { type: this.outcome(index), time, process, function: name, key, output };
     const attempts = this.attempts(index);
     const error = this.#value(index, field.error) as string | null;
     const systemIndex = this.#value(index, field.systemIndex) as number | null;
-    if (attempts !== null) end.attempts = attempts;
-    if (error !== null) end.error = error;
-    if (systemIndex !== null) end.systemIndex = systemIndex;
-    return end;
+    if (attempts !== null) completed.attempts = attempts;
+    if (error !== null) completed.error = error;
+    if (systemIndex !== null) completed.systemIndex = systemIndex;
+    return completed;
   }
 }
 

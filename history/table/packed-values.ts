@@ -12,9 +12,11 @@ import { IntList } from "./int-list.js";
 export type Packed = number;
 export const packedNull: Packed = ~0;
 
-/** Equal strings share one leaf, up to this many. Further ones are probably unique, and get a leaf for each use. */
+/**
+ * The most strings that share their leaf with equal ones. Further strings probably never repeat, and are not looked up.
+ */
 const maxSharedLeaves = 2 ** 16;
-/** With more cells, the index of one would not fit a `Packed`. */
+/** The most cells that a table may have. The index of a further cell would not fit into a `Packed`. */
 const maxCells = 2 ** 30;
 
 /** Turns a name such as "7" into its number, by which V8 sets a field much faster. 57 is the code of the digit 9. */

@@ -1,5 +1,7 @@
-// The table in which `History` keeps one row of 64 bytes for each operation. A row is one cache line. The operations of
-// one key lie far apart, so reading each of them costs only one cache miss.
+// The table in which `History` keeps one row of 64 bytes for each operation.
+//
+// Checkers read the operations of one key, which lie far apart in the table, so each read is likely a cache miss. A row
+// has the size of one cache line, so that all fields of an operation cost about one miss, and not one for each field.
 
 /**
  * The indices of the 32-bit fields within a row. The indices 0 to 3 are taken by the two 64-bit times. `key` and `kind`

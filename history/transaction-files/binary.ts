@@ -40,14 +40,14 @@ export function readDbcop(source: Source, sessions: Sessions): void {
 }
 
 /**
- * Reads one transaction. Each step ends with a flag for its success. Returns whether it committed although a step
- * failed.
+ * Reads one transaction. Each step ends with a flag for its success. Returns whether the transaction committed although
+ * one of its steps failed.
  */
 function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions): boolean {
   const start = file.offset;
   const transaction = sessions.begin(session, "fail", start);
   // The failed writes of a transaction are collected in a second transaction, which counts as aborted.
-  let aborted = -1;
+  let abortedTransaction = -1;
   let hasFailure = false;
 
   for (let left = file.length(); left > 0; left--) {
@@ -57,8 +57,8 @@ function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions)
     if (file.flag()) sessions.add(transaction, isWrite, key, value);
     else {
       hasFailure = true;
-      if (isWrite && aborted < 0) aborted = sessions.begin(session, "fail", start);
-      if (isWrite) sessions.add(aborted, true, key, value);
+      if (isWrite && abortedTransaction < 0) abortedTransaction = sessions.begin(session, "fail", start);
+      if (isWrite) sessions.add(abortedTransaction, true, key, value);
     }
   }
 
@@ -77,7 +77,7 @@ export function isCobraLog(head: Buffer): boolean {
   return /^S.{8}[RWC]/s.test(start) && start.includes("\0");
 }
 
-/** Cobra gives these as the id of the write in a read of the initial value, and in a read of an absent key. */
+/** The two ids that Cobra records in place of a write's id: for a read of the initial value, and of an absent key. */
 const cobraUnwritten = [0xbebeebee, 0xdeadbeef];
 
 /**
@@ -109,8 +109,8 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
         if (record === "C") break;
         // A read begins with the id of the transaction that wrote its value. The id of the write suffices, so skip it.
         if (record === "R") file.skip(8);
-        const write = file.integer();
-        sessions.add(transaction, record === "W", file.integer(), valueOf(write, file.integer()));
+        const writeId = file.integer();
+        sessions.add(transaction, record === "W", file.integer(), valueOf(writeId, file.integer()));
       }
       if (record !== "C") break;
       if (file.integer() !== id) throw file.malformed("the commit names another transaction than the open one", 8);
@@ -147,7 +147,9 @@ class Cursor {
     return this.offset === this.source.size;
   }
 
-  /** Passes some bytes, and returns their offset in `#view`. This may replace `#view`, so read that only afterwards. */
+  /**
+   * Passes some bytes, and returns their offset in `#view`. This may replace `#view`, so read `#view` only afterwards.
+   */
   skip(count: number): number {
     if (this.offset + count > this.source.size) throw this.malformed("the file ends inside a record", 0);
     if (this.offset + count > this.#viewStart + this.#view.byteLength) {

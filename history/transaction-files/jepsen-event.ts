@@ -15,7 +15,10 @@ import { isVersion, type Version } from "../transactions/micro-operation.js";
 /** The codes of a step's action. `readList` is a read that returns a list. */
 const actions = { r: 0, readList: 1, w: 2, append: 3 } as const;
 
-/** The parts of a step in `Steps.cells`, as offsets from its action. The values go on up to the next step. */
+/**
+ * The parts of a step in `Steps.cells`, as offsets from the step's first number, which is its action. A read of a list
+ * has several values, which fill the space from `valuePart` up to the next step.
+ */
 const keyPart = 1;
 const versionPart = 2;
 const nextStepPart = 3;
@@ -79,7 +82,10 @@ export class Steps {
   count = 0;
   /** False if the event has no list of steps, not even an empty one. */
   areRecorded = false;
-  /** For each step: its action, its key, its version, the index at which the next step begins, and its values. */
+  /**
+   * The steps as one list of numbers (not the scanner's cells). For each step: its action, its key, its version, the
+   * index at which the next step begins, and its values.
+   */
   readonly cells: Atom[] = [];
 
   /**
@@ -125,6 +131,7 @@ export class Steps {
     cells[size++] = hasList ? actions.readList : action;
     cells[size++] = atoms.at(forms, step + 2);
     cells[size++] = version;
+    // The index of the next step is filled in below.
     cells[size++] = 0;
     if (from === end) cells[size++] = nullAtom;
     for (let index = hasList ? from + 1 : from; index < to; index++) {
@@ -144,6 +151,7 @@ export class Steps {
    */
   include({ count, cells: fewer }: Steps): boolean {
     const { cells } = this;
+    // `found` counts the steps of the other list that have been matched, and `from` is the index of its next step.
     let found = 0;
     let from = 0;
     for (let step = 0, index = 0; step < this.count && found < count; index = cells[index + nextStepPart] ?? 0) {
@@ -194,8 +202,8 @@ export class Steps {
   }
 
   /**
-   * Adds the steps to the builder's latest completion. `rank` is the transaction's position in an order that the user
-   * has given. It serves as the version of each write of a register that has no version of its own.
+   * Adds the steps to the transaction that the builder has completed last. `rank` is the transaction's position in an
+   * order that the user has given. It serves as the version of each write of a register that has no version of its own.
    */
   addTo(builder: TransactionHistoryBuilder, rank?: Version): void {
     const { cells } = this;
@@ -219,8 +227,8 @@ export class Steps {
 
 const isRead = (action: Atom | undefined): boolean => action === actions.r || action === actions.readList;
 
-/** Whether `atom` matches `open`: the two are equal, or `open` is nil, which matches anything. */
-const fits = (atom: Atom | undefined, open: Atom | undefined): boolean => atom === open || open === nullAtom;
+/** Whether `atom` matches `pattern`: the two are equal, or `pattern` is nil, which matches anything. */
+const fits = (atom: Atom | undefined, pattern: Atom | undefined): boolean => atom === pattern || pattern === nullAtom;
 
 /**
  * Whether the step at `cells[index]` matches the one at `fewer[from]`, in which nil matches anything; see `include`.

@@ -16,23 +16,24 @@ import { Steps, type JepsenEvent } from "./jepsen-event.js";
 import { Places } from "./places.js";
 
 /**
- * If the first time is later than this, or negative, all times count from the first event. That keeps them exact and
- * positive.
+ * The latest first time, in seconds, that is kept as it is. If the first time is later, or negative, all times count
+ * from the first event. That keeps them positive, and small enough to be exact as doubles of nanoseconds.
  */
 const maxSeconds = 4_000_000;
 
 /**
- * A position is the number of an event in the file, from 1. The methods throw MalformedHistory without a line and a
- * column, which the caller adds.
+ * Takes the events of a file in turn. A *position* is the number of an event in the file, from 1. The methods throw
+ * MalformedHistory without a line and a column, which the caller adds.
  */
 export class JepsenPairing {
   readonly #pairing = new Pairing();
-  /** By client: the steps of its latest call. */
+  /** By the `id` of a client: the steps of its latest call. */
   readonly #called: Steps[] = [];
   /** By transaction t: the position of its call at `2 * t`, and that of its completion at `2 * t + 1`. */
   #positions = new Int32Array(16);
   /** The :index and the line of each completion, or else of its call. */
   readonly #places = new Places();
+  /** The line of the previous event. */
   #latestLine = 0;
   /** Whether two events stand on one line, so that a line number does not name an event. */
   #hasSharedLines = false;
@@ -44,7 +45,10 @@ export class JepsenPairing {
   #hasLoneCompletions = false;
   /** The number of the transaction that began last. */
   #latestCall = -1;
-  /** Whether a transaction ended after a later one began. If none did, the lines may be grouped by transaction. */
+  /**
+   * Whether a transaction ended after a later one began. If none did, the tool may have written each call together with
+   * its completion, so that the lines are not in the order of events.
+   */
   #hasOverlap = false;
   /** The position of an event that may have committed and whose writes the file lacks, or -1. */
   #unknownWritesPosition = -1;
@@ -110,7 +114,7 @@ export class JepsenPairing {
     if (event.index >= 0) this.#hasIndex = true;
 
     if (type === "invoke") {
-      // Keep the steps of the call, and give the event the client's old buffer to fill next.
+      // Keep the steps of the call. To avoid a copy, the event gets the client's previous `Steps` object to fill next.
       event.steps = called;
       this.#called[client.id] = steps;
     } else this.#complete(client, called, type, event, position);
@@ -205,13 +209,16 @@ export class JepsenPairing {
     const history = this.builder.finish(time, placeNames(this.#places, this.#hasSharedLines ? this.#positions : null));
     if (this.ranks !== null && history.version === null)
       throw new MalformedHistory("the order of transactions names no :index of a completion that writes a register");
+    // The position of a transaction whose writes may be missing from the file, or -1. The writes in a call are
+    // suspected of being incomplete only if some completion has shown more writes than its call.
     const unrecorded = Math.max(
       this.#unknownWritesPosition,
       this.#callsLackWrites ? this.#onlyCalledWritesPosition : -1,
     );
     if (unrecorded >= 0) requireWriters(history, `event ${unrecorded} of the file`);
 
-    // Replace sessions by process numbers, and times that cannot be trusted by positions.
+    // The builder got the numbers of sessions (jepsen/pairing.ts) as processes. Replace them by process numbers, and
+    // replace times that cannot be trusted by positions.
     const { process, callNs, returnNs } = history;
     const { processes } = this.#pairing.finish();
     for (let index = 0; index < history.count; index++) {

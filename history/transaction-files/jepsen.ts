@@ -42,8 +42,8 @@ export class JepsenReader {
   readonly #checkedValues: Set<number | string>[][] = [];
 
   /**
-   * `ranks` and `order` are those of `JepsenPairing`, and `meanings` are the user's names for fields. Throws
-   * MalformedHistory.
+   * `ranks` and `order` are passed on to `JepsenPairing`, which explains them. `meanings` are what the user has said
+   * about fields with `--field`. Throws MalformedHistory.
    */
   constructor(
     source: Source,
@@ -89,6 +89,7 @@ export class JepsenReader {
     if (index >= 0) this.#checkIndex(index);
 
     const { cells } = forms.scanner;
+    // The index of the cell at which the event's `:value` begins, or -1 if it has none.
     const position = shape.hasValue ? (map.starts[shape.slots[0] ?? 0] ?? 0) : -1;
     const hasSteps = event.steps.read(cells, position, this.#atoms);
     if (!shape.isClient || shape.hasKey || !this.#areFieldsKnown(cells)) this.#checkFields();
@@ -113,8 +114,9 @@ export class JepsenReader {
   }
 
   /**
-   * Whether each further field has a value like one that an earlier event of this shape had, so that the slow checks of
-   * the fields can be skipped. Remembers the new values.
+   * Whether the slow `#checkFields` can be skipped for the current event. It can if each field beside Jepsen's standard
+   * ones has a value like one that an earlier event of the same shape had, which passed the checks. Remembers the new
+   * values.
    */
   #areFieldsKnown(cells: Int32Array): boolean {
     const { shape, starts, process } = this.#map;
@@ -137,8 +139,9 @@ export class JepsenReader {
       const list = untagged(cells, index);
       if (isList(cells[list]) && list + 1 < end && isList(cells[untagged(cells, list + 1)])) areKnown = false;
 
-      // Remember the value as its one cell, as "any" if all values are alike to the checks, or else as all its cells.
-      // Nil, 0 and 1 are always told apart, because they may be flags.
+      // Choose the form in which the value is remembered. It is the value's only cell, or the text "any" if the checks
+      // treat all values of this field alike, or else all its cells as one text. Nil, 0 and 1 are always told apart,
+      // because they may be flags.
       const isSingleCell = cell === nilCell || cell === 0 || cell === 1 || (!isValueIrrelevant && end === index + 1);
       let value: number | string = cell;
       if (!isSingleCell) value = isValueIrrelevant ? "any" : cells.subarray(index, end).join();

@@ -74,6 +74,7 @@ export class Sessions {
 
   /** Builds the history. Transactions at the start of a session that only write the initial value are left out. */
   finish(): TransactionsRead {
+    // The sessions that have had a transaction other than such a set-up of the initial value.
     const begun = new Set<number>();
     let setUps = 0;
     for (let transaction = 0; transaction < this.outcomes.length; transaction++) {

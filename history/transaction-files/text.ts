@@ -35,9 +35,9 @@ export function readPlume(source: Source, sessions: Sessions): void {
     const name = text.skip(",").integer();
     text.skip(")");
 
-    // `transactions` numbers pairs of a session and a name. In most files each name is unique, and the lookup is
-    // fastest with the same session for all, so `nullAtom` is tried first. The real session is used only if another
-    // session has taken that name.
+    // A transaction is identified by its session and its name, and `transactions` gives each such pair a number. In
+    // most files the name alone is unique, and the lookup is fastest if all pairs have the same session. So the dummy
+    // session `nullAtom` is tried first. The real session is used only if another session has taken that name.
     let transaction = transactions.of(nullAtom, name);
     if (transaction < sessions.outcomes.length && sessions.sessionOf(transaction) !== session)
       transaction = transactions.of(session, name);
@@ -53,8 +53,8 @@ class Cursor {
   #nextByte = 0;
   #lineStart = 0;
   /**
-   * The whole lines that are in memory, and their offset in the source. `#nextByte` and `#lineStart` are offsets in
-   * them.
+   * The part of the source that is in memory, which consists of whole lines, and that part's offset in the source.
+   * `#nextByte` and `#lineStart` are offsets within the part.
    */
   #bytes: Buffer = Buffer.alloc(0);
   #offset = 0;

@@ -14,8 +14,8 @@ export function repeats([action, key, value, version]: MicroOperation, answer: M
 }
 
 /**
- * Whether `candidate`, a list of steps in some further field of an event, says more than the event's own `steps`: it
- * has a write or an answered read that they lack, or they are empty. A mere copy of the request does not say more.
+ * Whether `candidate`, a list of steps in some further field of an event, says more than the event's own `steps`. It
+ * does if `steps` is empty, or lacks one of its writes or answered reads. A mere copy of the request does not say more.
  */
 export function hasStepsBeyond(candidate: readonly MicroOperation[], steps: readonly MicroOperation[]): boolean {
   const known = new Set(steps.map((step) => canonical(step.slice(0, 3))));
@@ -25,8 +25,9 @@ export function hasStepsBeyond(candidate: readonly MicroOperation[], steps: read
 }
 
 /**
- * Throws MalformedHistory if a read returns a value that no step writes. That would normally be a violation. But the
- * caller knows of a transaction, named by `suspect`, that may have committed without saying what it writes.
+ * Throws MalformedHistory if a read returns a value that no step writes. Such a read would normally be a violation. But
+ * the caller knows of a transaction, named by `suspect`, that may have committed without saying what it writes, and so
+ * may have written that value.
  */
 export function requireWriters(history: TransactionHistory, suspect: string): void {
   const { isWrite, firstValue, values } = history;

@@ -40,11 +40,12 @@ export class TransactionHistoryBuilder {
    */
   #decidingRead: Atom | null = null;
   readonly #initial: Atom;
+  /** Gives each key its number, and (in `#distinctValues`) each value of a key. */
   readonly #keys = new Numbering();
   readonly #distinctValues = new Numbering();
   readonly #versions = new Versions();
 
-  // The fields from here on grow into the columns of the same names in `TransactionHistory`.
+  // Most fields from here on grow into the columns of the same names in `TransactionHistory`.
   #count = 0;
   #process = new Float64Array(8);
   #outcome = new Uint8Array(8);
@@ -52,6 +53,7 @@ export class TransactionHistoryBuilder {
   #returnNs = new Float64Array(8);
   /** By transaction: its position among the completions. Steps are stored in that order. */
   #completion = new Int32Array(8);
+  /** The number of completions so far. */
   #completed = 0;
   #firstStep = new Int32Array(8);
   /** Whether the latest completion is `ok`. The reads of a failed or indeterminate transaction are dropped. */
@@ -61,6 +63,7 @@ export class TransactionHistoryBuilder {
   #isWrite = new Uint8Array(16);
   #key = new Int32Array(16);
   #firstValue = new Int32Array(16);
+  /** The used length of `#values`. A value counts each time that a step has it. */
   #valueCount = 0;
   /** The number of the last step's value, or -1 if that step was dropped or has none. */
   #lastValue = -1;
@@ -230,7 +233,10 @@ export class TransactionHistoryBuilder {
   }
 }
 
-/** Returns a function that gives the value for a number. A closure inside the builder would keep its tables alive. */
+/**
+ * Returns a function that gives the key or the value that has a number. `column` has the atom of each number. The
+ * function is made outside of the builder, because a closure in there would keep all the builder's tables in memory.
+ */
 function lookUp(atoms: Atoms, column: Int32Array): (number: number) => JsonValue {
   return (number) => atoms.valueAt(column[number] ?? nullAtom);
 }
@@ -242,19 +248,19 @@ function reordered(stored: StepColumns, order: Int32Array): StepColumns {
   const key = new Int32Array(stored.key.length);
   const firstValue = new Int32Array(stored.firstValue.length);
   const values = new Int32Array(stored.values.length);
-  let steps = 0;
-  let filled = 0;
+  let stepCount = 0;
+  let valueCount = 0;
 
   for (let transaction = 0; transaction < order.length; transaction++) {
     const position = order[transaction] ?? 0;
     for (let step = stored.firstStep[position] ?? 0; step < (stored.firstStep[position + 1] ?? 0); step++) {
-      isWrite[steps] = stored.isWrite[step] ?? 0;
-      key[steps] = stored.key[step] ?? 0;
+      isWrite[stepCount] = stored.isWrite[step] ?? 0;
+      key[stepCount] = stored.key[step] ?? 0;
       for (let index = stored.firstValue[step] ?? 0, end = stored.firstValue[step + 1] ?? 0; index < end; index++)
-        values[filled++] = stored.values[index] ?? 0;
-      firstValue[++steps] = filled;
+        values[valueCount++] = stored.values[index] ?? 0;
+      firstValue[++stepCount] = valueCount;
     }
-    firstStep[transaction + 1] = steps;
+    firstStep[transaction + 1] = stepCount;
   }
   return { firstStep, isWrite, key, firstValue, values };
 }

@@ -64,7 +64,10 @@ export class Numbering {
     return this.#add(group, atom);
   }
 
-  /** Neighbouring atoms get neighbouring buckets, because values and names are often consecutive. */
+  /**
+   * The hash function. Values and names are often consecutive integers, so neighbouring atoms get neighbouring buckets,
+   * which makes the lookups read memory in order. Only the group and the atom's upper bits are mixed.
+   */
   #bucketOf(group: number, atom: Atom): number {
     const mixed = Math.imul(group ^ Math.imul(atom >> 10, 0x2c1b3c6d), 0x297a2d39);
     return ((mixed ^ (mixed >>> 15)) + (atom & 1023)) & (this.#buckets.length - 1);

@@ -35,8 +35,8 @@ export function isVersion(value: JsonValue | undefined): value is Version {
 }
 
 /**
- * The two kinds of keys: lists that transactions append to, and registers that they overwrite. Workloads have the same
- * names.
+ * The two kinds of keys: lists that transactions append to, and registers that they overwrite. The workloads that test
+ * them have the same two names.
  */
 export const transactionModels = ["list-append", "rw-register"] as const;
 

@@ -29,6 +29,7 @@ interface OperationOptions extends BuildOptions {
  */
 export function transactionsOf(operations: readonly Operation[], options: OperationOptions = {}): TransactionHistory {
   const builder = new TransactionHistoryBuilder(options);
+  // By process: the time before which it must not call again.
   const busyUntilNs = new Map<number, number>();
   /** Runs `work`, and makes its errors name the operation. */
   const withLocation = <Result>({ index, callEvent }: Operation, work: () => Result): Result => {

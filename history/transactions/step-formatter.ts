@@ -2,7 +2,7 @@
 import type { JsonValue } from "../operation.js";
 import type { MicroOperation } from "./micro-operation.js";
 
-/** A longer list shows only its end and the elements that matter. */
+/** The most elements of a list that are all shown. A longer list shows only its end, and the elements that matter. */
 const maxElements = 4;
 
 /** Returns functions that format steps. `valueText` formats one value, and may shorten it. */

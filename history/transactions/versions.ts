@@ -1,7 +1,8 @@
 // Collects the database's version numbers of values, for the `TransactionHistoryBuilder`.
 //
 // The checker only needs to compare versions, and wants them as doubles. But the timestamps of hybrid logical clocks
-// have more digits than a double holds. If any version is that long, all versions are replaced by their ranks.
+// have more digits than a double holds. If any version is that long, all versions are replaced by their ranks, that is,
+// their positions in ascending order.
 import { exactNumber } from "../exact-number.js";
 import { MalformedHistory } from "../malformed.js";
 import { withMoreCapacity } from "./column.js";
