@@ -2,6 +2,9 @@
 // (docs/faults.md#rules-for-schedules). A fault that cannot be injected, or a schedule under which no correct system
 // could serve, would waste a run or accuse the system wrongly. So Minos refuses such a plan before anything starts, and
 // names all its problems at once.
+//
+// A *group* is a set of nodes that hold copies of the same keys, and the *load* is the part of a run in which the
+// clients send their operations. `schedule.ts` explains the three timings: timetable, paced and overlapping.
 import type { Capabilities, GroupLayout, NodeName, AdminActions, System } from "../cluster/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { isStep } from "./faults/definition.js";
@@ -18,7 +21,7 @@ export interface ScheduleLimits {
   readonly workload?: Workload | undefined;
   /** Whether the cluster runs in virtual time. */
   readonly isVirtual?: boolean | undefined;
-  /** The kinds of faults that are loaded. */
+  /** The definitions of all kinds of faults that a schedule may use: those of Minos, and those of the user. */
   readonly kinds: FaultKinds;
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
@@ -39,20 +42,23 @@ export interface ScheduleLimits {
   readonly upgradeTo?: readonly string[] | undefined;
 }
 
-/** Time that drawn schedules reserve for confirming a fault's start and end. */
+/** A generator of schedules leaves this much time after a fault, for confirming the fault's start and its end. */
 export const confirmationMs = 1_200;
-/** The load continues this long after the last drawn fault, so that its end is seen under load. */
+/** The load continues this long after the last drawn fault, so that the fault's end is seen under load. */
 export const lastFaultBeforeEndMs = 600;
 
 /** The least length of a fault that is not marked as a `glitch`. */
 export const shortestFaultMs = (limits: Pick<ScheduleLimits, "operationTimeoutMs">): number =>
   3 * limits.operationTimeoutMs;
 
-/** The least time between two disturbances of one group in a fixed schedule. */
+/** The least time from the end of one fault to the start of the next in the same group, in a timetable. */
 export const shortestGapMs = (limits: Pick<ScheduleLimits, "electionTimeoutMs">): number =>
   4 * limits.electionTimeoutMs;
 
-/** The planned end of a fault, in ms since the load began. Some faults begin a while after their request. */
+/**
+ * The planned end of a fault, in ms since the load began. Some faults, such as a power cut, first prepare for a while
+ * (`beginsAfterMs`), and that time is added.
+ */
 export const endOf = (fault: Fault, kinds: FaultKinds): number =>
   fault.at_ms + (definitionOf(fault, kinds).beginsAfterMs?.(fault) ?? 0) + fault.for_ms;
 
@@ -174,10 +180,11 @@ function smallestGroupSize(group: number | "random", limits: ScheduleLimits): nu
 
 /**
  * Checks that each group has time to elect a leader and to serve between two disturbances. Faults that overlap, or
- * that belong to one series, count as one disturbance.
+ * that have the same name in their field `series`, count as one disturbance.
  */
 function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
-  // A fault that disturbs all groups is found once for each of them. The map keeps only one sentence about it.
+  // A fault that disturbs several groups may be too early in each of them. The problems are keyed by the fault's index,
+  // so that it is reported only once.
   const problemsByIndex = new Map<number, string>();
   const minGapMs = shortestGapMs(limits);
 
@@ -187,31 +194,31 @@ function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly s
       .filter(({ disturbed }) => disturbed === "all" || disturbed.has(group))
       .sort((one, other) => one.fault.at_ms - other.fault.at_ms);
 
-    // Of the faults so far, this one ends last.
-    let latest = { index: -1, endMs: Number.NEGATIVE_INFINITY };
+    // The fault that ends last among those that the loop below has passed. The next gap is measured from its end.
+    let lastToEnd = { index: -1, endMs: Number.NEGATIVE_INFINITY };
     const seenSeries = new Set<string>();
     for (const { fault, index } of faultsOfGroup) {
       const continuesSeries = fault.series !== undefined && seenSeries.has(fault.series);
       if (fault.series !== undefined) seenSeries.add(fault.series);
 
-      const gapMs = fault.at_ms - latest.endMs;
+      const gapMs = fault.at_ms - lastToEnd.endMs;
       if (gapMs >= 0 && gapMs < minGapMs && !continuesSeries) {
         problemsByIndex.set(
           index,
-          `faults[${index}]: starts ${gapMs} ms after faults[${latest.index}] ends in group ${group}, less than four election timeouts (${minGapMs} ms)`,
+          `faults[${index}]: starts ${gapMs} ms after faults[${lastToEnd.index}] ends in group ${group}, less than four election timeouts (${minGapMs} ms)`,
         );
       }
 
       const endMs = fault.at_ms + fault.for_ms;
-      if (endMs >= latest.endMs) latest = { index, endMs };
+      if (endMs >= lastToEnd.endMs) lastToEnd = { index, endMs };
     }
   }
   return [...problemsByIndex.values()];
 }
 
 /**
- * Checks that either all faults have `paced: true` and the schedule's timing is `paced`, or none has. A plan stores
- * that timing only in this field of the faults.
+ * Checks that either all faults have `paced: true` and the schedule's timing is `paced`, or none has. The two must
+ * agree, because a stored plan has no field for the timing, and Minos infers it from the faults' field `paced`.
  */
 function checkPace({ timing, faults }: Schedule): readonly string[] {
   const isPaced = timing === "paced";
@@ -225,7 +232,8 @@ function checkPace({ timing, faults }: Schedule): readonly string[] {
 
 /** Finds the faults whose kind cannot be in the same run as another kind of the schedule. */
 function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): readonly string[] {
-  // A fault may also count as other kinds than its own, and then excludes what those exclude.
+  // A fault may also count as another kind, as a `crash-point` with a power cut counts as a `power-cut`. It then also
+  // excludes the kinds that the other kind excludes.
   const usedKinds = faults.flatMap((fault) => [fault.kind, ...(definitionOf(fault, kinds).countsAs?.(fault) ?? [])]);
   const reasonsByExcludedKind = new Map(usedKinds.flatMap((kind) => Object.entries(kinds.get(kind)?.excludes ?? {})));
 
@@ -236,9 +244,9 @@ function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): r
 }
 
 /**
- * For a system that declares `needsSurvivor`, refuses file damage together with any other fault of nodes or links. A
- * node with a damaged file may stay down. One more fault could then leave no majority running, and such a system does
- * not claim to recover from that.
+ * For a system that declares `needsSurvivor`, refuses file damage together with any other fault, except faults of the
+ * clients. A node with a damaged file may stay down. One more fault could then leave no majority running, and such a
+ * system does not claim to recover from that.
  */
 function checkSurvivors(faults: readonly Fault[], { system, kinds }: ScheduleLimits): readonly string[] {
   if (system.needsSurvivor !== true || !faults.some(({ kind }) => kind === "damage-file")) return [];

@@ -23,17 +23,18 @@ interface Composition<F = unknown> {
   readonly example: PlanEntry;
   /**
    * Returns the single faults, which are not yet validated. `where` locates the composition in errors. `series` is a
-   * name that is unique in the schedule. Faults that carry it keep the targets of the first of them.
+   * name that is unique in the schedule. All faults that have this name in their field `series` hit the same targets
+   * as the first of them.
    */
   expand(fields: F, where: string, series: string): readonly JsonValue[];
 }
 
 const startField = v.pipe(number(0), v.description("Start, milliseconds after load began."));
 const durationField = number(1);
-/** The number of repetitions. No composition makes more than a thousand faults. */
+/** The field for the number of repetitions, from 1 to 1,000. */
 const times = whole(1, 1_000);
 
-/** A nested fault. It is validated later, when its times are known. */
+/** The field for the fault that a composition repeats. It is fully validated only after it has been given its times. */
 const nestedFault = v.looseObject({ kind: v.string() }, "expected a fault without at_ms and for_ms");
 
 /** The parsed fields of the composition with the name `K` and the schemas `E`. */
@@ -71,7 +72,7 @@ export const repeated = <F extends object>(
     ...(series === null ? {} : { series }),
   }));
 
-/** Stops and restarts the nodes one by one. */
+/** Makes the faults that stop and restart the nodes one by one. `kind` is `kill` or `terminate`. */
 export const rolling = (
   { kind, nodes, ...timing }: Omit<Repeats, "times"> & { kind: string; nodes: readonly string[] },
   series: string,
@@ -94,7 +95,7 @@ const swizzleFields = {
   at_ms: startField,
   /** The time from one cut to the next, and from one reconnection to the next. */
   step_ms: durationField,
-  /** The further time for which all of them stay cut off. */
+  /** How long all of `nodes` stay cut off after the last `step_ms` of cutting, before the first is reconnected. */
   hold_ms: durationField,
 };
 type Swizzle = Frozen<v.InferOutput<v.ObjectSchema<typeof swizzleFields, undefined>>>;

@@ -1,4 +1,5 @@
-// Validates the faults of a plan file, or of a workload's own schedule, and expands the compositions among them.
+// Validates the faults of a plan file, or of a schedule that a workload brings. It also expands the *compositions*
+// among them, which are shorthand for several faults, such as a crash loop (`compositions.ts`).
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import { expandComposition, isComposition } from "./compositions.js";

@@ -36,7 +36,10 @@ const connectivity = fields.object({
   scene: v.picklist(connectivityCases),
   ...commonFields,
   mode: fields.oneOf(cutModes),
-  /** For `constrained-election`: how long one node lags before the other links are cut. */
+  /**
+   * For `constrained-election`: the follower that all others will reach is first cut off from the leader for this long,
+   * so that its log falls behind. Only then are the other links cut.
+   */
   lag_ms: fields.number(0),
 });
 

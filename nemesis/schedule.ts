@@ -30,8 +30,8 @@ export interface Schedule {
 }
 
 /**
- * The name that a plan gives to the nemesis of a simulated *hunt*, a search through many short runs. It refers to swarm
- * testing, where each seed has its own mix of faults.
+ * The name that a plan gives to the nemesis of a simulated *hunt*, a search through many short runs. The word comes
+ * from swarm testing, where each seed has its own mix of faults.
  */
 export const huntNemesisName = "swarm";
 
@@ -49,7 +49,7 @@ export function storedSchedule(name: string, schedule: Schedule): StoredNemesis 
   return { name, options: { triggers, ...storedScenes, ...options }, faults };
 }
 
-/** Infers the timing of a stored schedule, or of a plain list of faults. No other code may infer it. */
+/** Infers the timing of a stored schedule, or of a plain list of faults. All code that needs the timing calls this. */
 export function timingOf(stored: Pick<StoredNemesis, "faults"> & Partial<StoredNemesis>): Schedule["timing"] {
   const { name, options = {}, faults } = stored;
   if (name === huntNemesisName || "triggers" in options) return "overlapping";

@@ -13,12 +13,15 @@ import { linksBetween } from "./faults/view.js";
 
 /** The most triggers that one plan may hold. */
 export const maxTriggers = 50;
-/** An event that a trigger can wait for as if it were a sent message: a node begins to sync a file that has grown. */
+/**
+ * The name of an event that a trigger can wait for as if it were a sent message: a simulated node begins to sync a file
+ * that has grown, such as a new snapshot.
+ */
 export const newFile = "new file";
 
 /**
  * Describes a message without knowing the protocol: a node sends a type of message that it has not sent for a while.
- * That often marks a change of its role.
+ * Such a message often marks a change of the node's role, as from follower to candidate.
  */
 const rareMessage = fields.object({
   /** Which type of message: 1 is the first type that was sent in the run, 2 the second, and so on. 0 is any type. */
@@ -49,8 +52,8 @@ const triggerSchema = fields.object({
   /** For `cut`: whether it drops only what the node sends (`out`), or only what it gets (`in`). Default: both. */
   way: v.exactOptional(fields.oneOf(["out", "in"])),
   /**
-   * How many further nodes get the fault too: those that follow the target in its group's list of members. A cut does
-   * not separate them from the target. Default: 0.
+   * How many further nodes get the fault too: those that come after the target in its group's list of members. A cut
+   * does not separate them from the target. Default: 0.
    */
   companions: v.exactOptional(fields.whole(0)),
   /** How long the fault lasts. */
@@ -67,7 +70,7 @@ export function parseTriggers(value: JsonValue = []): readonly Trigger[] {
   return fields.read(fields.listOf(triggerSchema, maxTriggers), value, "triggers");
 }
 
-/** The node that a trigger hits, and its companions: the members that follow it in the list, wrapping around. */
+/** The node that a trigger hits, and its companions: the members that come after it in the list, wrapping around. */
 export function targetsOfTrigger({ companions = 0 }: Trigger, node: NodeName, members: readonly NodeName[]) {
   const nextIndex = members.indexOf(node) + 1;
   const membersTwice = [...members, ...members];

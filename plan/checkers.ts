@@ -19,7 +19,10 @@ import type { Extension } from "./sources/source.js";
 /** The kinds of tests that bring their own command and models, such as `minos maelstrom` (see extensions.ts). */
 export const extensions: readonly Extension[] = Object.values(extensionExports);
 
-/** The models of the workloads that can validate an operation from a file, which is what `problemOfOperation` does. */
+/**
+ * The models of those workloads that have a `problemOfOperation`. That function validates an operation from a file, so
+ * only these workloads' checkers can judge a history that Minos did not record itself.
+ */
 const modelsOfWorkloads: readonly FileModel[] = [...workloads.values()].flatMap(({ checker, problemOfOperation }) =>
   problemOfOperation === undefined ? [] : [{ checker, validate: problemOfOperation }],
 );
@@ -46,8 +49,8 @@ const userCodeIsMissing = {
 } as const;
 
 /**
- * The header of a run that a user's own checker judged has `ownChecker` as its model. This checker stands in for that
- * one. The user's code is not in the file, so the result is always unknown.
+ * If a run was judged by a checker that the user wrote, the header of its history has `ownChecker` as the model. This
+ * checker stands in for the user's. The user's code is not in the file, so the result is always unknown.
  */
 const userCheckerStandIn: Checker = {
   name: ownChecker,
@@ -55,7 +58,10 @@ const userCheckerStandIn: Checker = {
   check: () => ({ valid: "unknown", unknown: [userCodeIsMissing] }),
 };
 
-/** Combines a checker with those that the extensions have for their own events, such as Maelstrom's protocol errors. */
+/**
+ * Combines a checker with the extensions' checkers for the events that only an extension records, such as a Maelstrom
+ * program's violations of the protocol.
+ */
 function withExtensionChecks(checker: Checker): Checker {
   const combined = all(checker, ...extensions.map(({ ofEvents }) => ofEvents));
   return Object.assign(combined, { model: checker.model });
@@ -78,7 +84,8 @@ export const fileModelNamed = (model: string): FileModel | null =>
 /** The checker of the workload with this name, if its runs write histories of that model. Otherwise null. */
 export function checkerOfWorkload(name: string, model: string): Checker | null {
   const workload = workloads.get(name);
-  // A workload may have a second form, for a system's native data type, with a checker of its own.
+  // A workload such as `set` may have a second version (`native`), which uses a system's built-in data type in place of
+  // registers. That version has a checker of its own.
   const checker = [workload?.checker, workload?.native?.checker].find((candidate) => candidate?.model === model);
   return checker === undefined ? null : withExtensionChecks(checker);
 }

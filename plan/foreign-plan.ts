@@ -1,6 +1,7 @@
-// Guards against plans from other people. A stored plan or a replay file looks like data, but it may name a module, a
-// command or an image, and repeating it would run that code with the user's rights. So Minos validates such a file like
-// a plan file, and runs code that it names only with `--allow-code` (docs/security.md).
+// Guards against plans from other people. A stored plan, or a replay file that holds the plan of a failed run, looks
+// like data. But it may name a module, a command or an image, and repeating it would run that code with the user's
+// rights. So Minos validates such a file as strictly as a handwritten plan file, and runs code that it names only with
+// `--allow-code` (docs/security.md).
 import * as v from "valibot";
 import { parseFaults, readSchedule } from "../nemesis/index.js";
 import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
@@ -34,8 +35,8 @@ export function codeOf(plan: NamesCode): readonly string[] {
       .flatMap(({ name }) => plan[name] ?? [])
       .map(String);
 
-  // The setting `bug` may name a patch file, which only the included store applies. It counts for any system, because a
-  // flag on the command line may replace the file's system by the store.
+  // The setting `bug` may name a patch file, which only the store that comes with Minos applies. It is listed for any
+  // system, because a flag on the command line may replace the file's system by that store.
   const bugSetting = String(bugOf(String(plan.settings)));
   const patches = [...valuesOfOptions("if-path"), bugSetting].filter(isPath);
   return [...commands, ...Object.values(paths), ...valuesOfOptions("always"), ...patches];
@@ -73,8 +74,8 @@ export function checkedPlan(value: unknown, path: string): Plan {
   const plan = value as Plan;
 
   const { nemesis, workload } = plan;
-  // Check the options as those of a plan file. A hunt, which makes many short runs, uses shorter time limits and larger
-  // seeds than a plan file may have. So those two fields are replaced by values that pass.
+  // The options are checked like those of a plan file. But a hunt, which makes many short runs, stores shorter time
+  // limits and larger seeds than a plan file may have. So those two fields are replaced by values that pass.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);
 
   return orUsageError(`${path} is damaged`, () => {

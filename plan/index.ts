@@ -1,6 +1,7 @@
-// Turns the command line's flags and plan files into tests. Only this folder knows the names of systems, workloads and
-// backends; the folders below it get values. `prepare.ts` is the place to begin. `sources/` loads a system from
-// wherever it comes, and `recorded/` chooses the checker for a history that was read from a file.
+// Turns the command line's flags and plan files into tests. This folder looks up systems, workloads and backends by
+// their names, so that the code which runs a test gets objects and needs no names. `prepare.ts` is the place to begin.
+// `sources/` loads a system from wherever it comes, and `recorded/` chooses the checker for a history that was read
+// from a file.
 export {
   checkerOfModel,
   checkerOfWorkload,

@@ -1,5 +1,5 @@
-// Loads a user's module, such as the description of a system. JavaScript is imported as it is. TypeScript is first
-// bundled into a temporary file, with source maps so that errors point at the user's own lines.
+// Loads a user's module, such as one that describes a system under test. JavaScript is imported as it is. TypeScript is
+// first bundled into a temporary file, with source maps so that errors point at the user's own lines.
 import { rmSync, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";

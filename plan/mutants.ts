@@ -1,10 +1,10 @@
 // Builds of a system that are known to have a bug. A regression, which is a failed run that `minos ci` repeats, is also
 // run on such a build, to show that the test can still fail.
 //
-// A *known-bad build* is named in one of three ways: by the id of a *mutant* (the included store with a deliberate
-// bug), by the path of a patch for the store, or by the path of a module that describes a faulty system. The first two
-// become the store's setting `bug`, and the third replaces `system`. So all other code sees only a system with
-// settings.
+// A *known-bad build* is named in one of three ways: by the id of a *mutant* (a deliberate bug in the *store*, the
+// key-value store that comes with Minos), by the path of a patch for the store, or by the path of a module that
+// describes a faulty system. The first two become the store's setting `bug`, and the third replaces the plan's
+// `system`. So all other code sees only a system with settings.
 import { basename, dirname, join } from "node:path";
 import { UsageError } from "../common/index.js";
 import { type Plan } from "../run/index.js";
@@ -15,7 +15,10 @@ import { isModule, isPath, type SystemChoice } from "./sources/source.js";
 /** The fields of a plan that choose a build. */
 export type BuildChoice = Pick<Plan, "system" | "settings">;
 
-/** `--mutant BUG` is a spelling of `--set bug=BUG`. Throws UsageError for another system than the store. */
+/**
+ * Turns `--mutant BUG` into the setting `bug=BUG`, for which it is short. Throws UsageError for another system than the
+ * store.
+ */
 export function settingOfMutant(system: string, mutant: string): string {
   if (system === "store") return withBug("", mutant);
   throw new UsageError("--mutant patches the store's sources", "to change your own system, edit its sources");

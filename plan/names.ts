@@ -1,6 +1,6 @@
-// Finds workloads, backends and nemeses by name: those that ship with Minos, and those that a system brings as its
-// `parts`. An unknown name is a UsageError. Its message begins with `errorPrefix`, such as `--on: `, which tells the
-// user where the name came from.
+// Finds workloads, backends and nemeses by name: those that ship with Minos, and those that a system brings in its
+// field `parts`. A *backend* is where the nodes run, such as `local` or `docker`. An unknown name is a UsageError. Its
+// message begins with `errorPrefix`, such as `--on: `, which tells the user where the name came from.
 import { isWeaker } from "../checker/index.js";
 import type { Backend, System } from "../cluster/index.js";
 import { unknownName, UsageError } from "../common/index.js";
@@ -18,7 +18,8 @@ export interface ClusterSettings {
 }
 
 /**
- * The functions that make the backends, sorted by name, because Node.js and bundlers list exports in different orders.
+ * The functions that make the backends. They are sorted by name, so that their order does not depend on whether Node.js
+ * or a bundler lists the exports.
  */
 const backendFactories: readonly ((settings: ClusterSettings) => Backend)[] = Object.entries(backends)
   .toSorted(([left], [right]) => (left < right ? -1 : 1))
@@ -57,7 +58,10 @@ function findByName<T extends { readonly name: string }>(
   throw unknownName(noun, name, knownNames, errorPrefix);
 }
 
-/** The workload of a run that names none: the system's default, or one that fits its client command, or `register`. */
+/**
+ * The workload of a run that names none. That is the system's default, or else one whose functions the user's client
+ * (`--client`) has, or else `register`.
+ */
 export function defaultWorkloadOf(system?: SystemWithParts, consistency = system?.defaults?.consistency): string {
   const fitting = system?.clientCommand === undefined ? undefined : fittingWorkload(workloadsOf(system), system)?.name;
   const name = system?.defaults?.workload ?? fitting ?? "register";
@@ -86,7 +90,7 @@ export function backendNamed(
 export const isVirtualBackend = (name: string | undefined): boolean =>
   backendsOf().some((backend) => backend.name === name && backend.isVirtual === true);
 
-/** One note for the user about each killed run that left nodes behind on this backend. */
+/** One note for the user about each earlier run that was killed, and has left nodes behind on this backend. */
 export async function leftoverNotes(backend: Backend): Promise<readonly string[]> {
   // An error of this search is ignored. Starting the cluster will then fail too, with a better message.
   const runs = (await backend.abandonedRuns?.().catch(() => [])) ?? [];

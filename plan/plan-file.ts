@@ -57,7 +57,8 @@ const planFileSchema = objectWithOnly({
     objectWithOnly({ time_ms: optionSchema("checker_time_ms"), memory_mb: optionSchema("checker_memory_mb") }),
     {},
   ),
-  // A stored plan has these fields for people to read. A rerun only checks that the version is not outdated.
+  // A stored plan also has these fields, which are for people to read. Of them, only `version` is checked, in
+  // `planFileOf`.
   ...v.entriesFromList(["version", "build", "requirements_not_asked"], v.optional(v.unknown())),
 });
 
@@ -122,8 +123,8 @@ function hintForField(field: string): string {
 }
 
 /**
- * Validates a list of faults, and returns it unchanged. Without `kinds`, any kind passes, because the system may bring
- * it. Throws a UsageError that begins with `errorPrefix`.
+ * Validates a list of faults, and returns it unchanged. Without `kinds`, a fault of an unknown kind passes, because the
+ * system may define that kind. Throws a UsageError that begins with `errorPrefix`.
  */
 export function validatedFaults(
   value: unknown,
@@ -131,6 +132,7 @@ export function validatedFaults(
   kinds: FaultKinds | null = null,
 ): PlanFile["faults"] {
   orUsageError(errorPrefix, () => parseFaults(value as JsonValue, kinds));
-  // Compositions stay as they are written, so that later errors name the entries of the file.
+  // The parsed list is dropped, because it has each shorthand such as `crash-loop` expanded into several faults. Later
+  // errors must count the entries as the file has them.
   return value as readonly JsonValue[];
 }

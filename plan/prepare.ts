@@ -2,7 +2,7 @@
 //
 // - A *request* is flags and perhaps a plan file, with many options left open. `testOf` turns its names into a system,
 //   a backend, a workload and a nemesis. `prepareRun` then also fills in the defaults and draws the faults.
-// - A stored plan has decided everything already. `storedTest` only finds the values for its names.
+// - A stored plan has decided everything already. `storedTest` only looks up its backend and its workload by name.
 import { isWeaker } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { transactionFunction } from "../history/index.js";
@@ -69,15 +69,17 @@ export async function testOf(
   const system = await source.load(isDryRun);
   const { workload, workloadOptions } = chooseWorkload(request, system);
 
-  // A canary falsifies some answers, to show that the test can fail. Not every canary suits every workload.
+  // A canary is a wrapper around the clients that falsifies some answers, to show that the test can fail. Not every
+  // canary suits every workload.
   const consistency = options.consistency ?? system.defaults?.consistency;
   const canaryProblem = canary === undefined ? null : whyNotApplicable(canary, workload.functions, consistency);
   if (canaryProblem !== null)
     throw new UsageError(`--canary ${canary}: ${canaryProblem} in ${workload.name} on ${system.name}`);
   const onViolation = options.on_violation ?? system.defaults?.on_violation ?? "end";
 
-  // If a system has transactions, one plan file may be used both for workloads with transactions and for others. The
-  // others ignore an isolation level in that file. A level that a flag names is never ignored.
+  // If a system has transactions, one plan file may be used both for workloads with transactions and for workloads
+  // without. A workload without transactions ignores an isolation level that the file gives as `consistency`. A level
+  // that a flag names is never ignored.
   const leavesTransactionsUnused = !hasTransactions(workload) && system.functions.includes(transactionFunction);
   const ignoresLevelOfFile = leavesTransactionsUnused && consistency !== "linearizable" && !isWeaker(consistency);
 
@@ -143,7 +145,7 @@ function clientCountOf(options: PlanRequest["flags"], system: SystemWithParts, w
   return Number(parseOption("concurrency", count, `--concurrency ${concurrency}`));
 }
 
-/** Chooses the nemesis. Undefined if the user chose none, so that a workload's own schedule applies. */
+/** Chooses the nemesis. Returns undefined if the user chose none, so that the default applies later. */
 function chooseNemesis(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
   const { file } = request;
   const { nemesis: chosenName } = givenOptions(request);
@@ -152,8 +154,8 @@ function chooseNemesis(request: PlanRequest, system: SystemWithParts): Nemesis |
     return system.parts?.nemesis?.(chosenName) ?? nemesisNamed(chosenName, system);
   }
 
-  // The plan file lists its faults. If it comes from a hunt, the list may be empty: a hunt shrinks a failing plan by
-  // removing faults, and the bug may need none.
+  // The plan file lists its faults. If it comes from a hunt, which is a search through many short runs, the list may be
+  // empty: a hunt shrinks a failing plan by removing faults, and the bug may need none.
   if (file.faults.length === 0 && chosenName === huntNemesisName) return faults("none");
   const name = chosenName ?? system.defaults?.nemesis ?? "standard";
   const options = file.nemesisOptions ?? {};

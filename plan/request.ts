@@ -17,11 +17,11 @@ export interface PlanRequest {
 export interface PlanFile {
   /** The fields that also exist as flags. */
   readonly options: OptionValues;
-  /** A validated schedule that replaces the drawn one, or null. The seed decides its random parts. */
+  /** A validated list of faults that replaces the drawn schedule, or null. The seed still picks any random targets. */
   readonly faults: readonly JsonValue[] | null;
   /** What a stored plan keeps beside these faults, such as its triggers, which are faults that wait for a message. */
   readonly nemesisOptions?: Plan["nemesis"]["options"];
-  /** The test-strength requirements that the file sets. */
+  /** The test-strength requirements that the file sets, such as how many leader changes a valid run must have had. */
   readonly requirements: Partial<Requirements>;
   readonly workloadOptions: Plan["workload"]["options"];
 }
@@ -31,7 +31,8 @@ export function givenOptions({ flags, file }: PlanRequest): OptionValues {
   const merged = { ...file?.options, ...flags };
   const systemName = sourceOf(merged).name;
 
-  // `--mutant` becomes one more setting. If a setting comes twice, its last value counts, so the flags come last.
+  // `--mutant`, which plants a deliberate bug, becomes one more setting. If a setting comes twice, its last value
+  // counts. So the flags' settings are put after the file's.
   const parts: string[] = [];
   for (const { settings, mutant } of [file?.options ?? {}, flags]) {
     if (settings != null) parts.push(settings);

@@ -74,7 +74,7 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
   if (!canRepeatWithFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
 
   const values = optionValuesOf(plan);
-  // The implied options follow from the way in which the system is named, so the command need not repeat them.
+  // Some options follow from others, as `--on` follows from `--compose`. The command need not name these implied ones.
   const { implied = [] } = sourceOf(plan);
   const words = ["minos run"];
   for (const { name, flag, type } of runOptions) {

@@ -28,8 +28,9 @@ export function parseSettingPairs(text = ""): readonly SettingPair[] {
 }
 
 /**
- * Returns the value of each declared setting. The last pair of a name wins. A free text may be a password, so it is
- * registered as a secret, which Minos hides in all that it stores. Throws UsageError for an unknown name or value.
+ * Returns the value of each declared setting. The last pair of a name wins. The value of a setting that takes any text
+ * may be a password. So it is registered as a secret, which Minos hides in all that it stores, unless it is the default
+ * of a setting with a harmless name. Throws UsageError for an unknown name or value.
  */
 export function chosenSettings(
   system: string,

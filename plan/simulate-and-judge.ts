@@ -32,7 +32,10 @@ export async function simulateAndJudge(
   return { plan, run, verdict };
 }
 
-/** A hash by which a replay shows that it is exact. It covers what happened in a run, and not what checkers found. */
+/**
+ * A hash of a history. If a replay gives the same hash, it has repeated the run exactly. The results of the checkers,
+ * which the last event holds as `findings`, are left out.
+ */
 export function historyHash(events: readonly HistoryEvent[]): string {
   const withoutFindings = events.map((event) => (event.type === "phase" ? { ...event, findings: undefined } : event));
   return createHash("sha256").update(jsonLines(withoutFindings)).digest("hex");

@@ -15,7 +15,7 @@ export const systemNamed = (system: string, choice: SystemChoice = {}): Promise<
 /** Names a system so that another thread can load it. A deliberate bug (a mutant) is named in its `settings`. */
 export interface Build extends SystemChoice {
   readonly system: string;
-  /** A folder in which another version of the included store was built. The store is then loaded from there. */
+  /** A folder in which another version of the store that comes with Minos was built. The store is loaded from there. */
   readonly directory?: string;
 }
 

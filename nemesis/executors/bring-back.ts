@@ -1,7 +1,9 @@
-// Brings the cluster back to health after the final heal, so that the final reads can be taken.
+// Brings the cluster back to health at the end of a run, so that the final reads can be taken. This is the last part
+// of the *final heal*, in which the executor undoes all faults that are still on.
 //
 // A node with an intact disk must get ready, and is started again for as long as it keeps exiting. A node whose disk a
-// fault has damaged need not: refusing to serve from bad data is correct. Such a node is listed as "refused".
+// fault has damaged need not get ready, because refusing to serve from bad data is correct. Such a node is listed as
+// "refused".
 import type { Cluster, NodeName } from "../../cluster/index.js";
 import type { Polling } from "../faults/confirm.js";
 import { mergeEvidence, type Confirmation } from "../faults/confirmation.js";
@@ -9,13 +11,14 @@ import type { NodeControl } from "../faults/node-control.js";
 import type { RefusedNode } from "./contract.js";
 
 /**
- * The wait before the first restart. It doubles each round, so that a node that cannot start does not flood its log.
+ * The wait before the first restart. The wait doubles after each attempt, so that a node that cannot start does not
+ * flood its log.
  */
 const firstWaitMs = 500;
 
 /**
  * Starts each of the nodes that has exited, again and again, until the signal aborts. One start may not be enough,
- * because some systems need their last leader before another node can serve.
+ * because in some systems a node exits again unless the last leader is back already.
  */
 export async function keepRestarting(
   cluster: Cluster,
@@ -38,8 +41,8 @@ export async function keepRestarting(
 }
 
 /**
- * Watches the nodes with damaged disks for up to `settleMs`. Returns those that exit or never get ready, in the order
- * of `allNodes`.
+ * Watches the nodes with damaged disks for up to `settleMs`. Returns the nodes that refuse to serve, because they exit
+ * or never get ready. The result is in the order of `allNodes`.
  */
 export async function refusedNodes(
   control: NodeControl,
@@ -49,6 +52,7 @@ export async function refusedNodes(
 ): Promise<readonly RefusedNode[]> {
   const giveUpMs = nowMs() + settleMs;
   const refused: RefusedNode[] = [];
+  /** The damaged nodes that have neither got ready nor refused so far. */
   const undecided = new Set(control.damaged.keys());
 
   while (undecided.size > 0) {
@@ -59,7 +63,8 @@ export async function refusedNodes(
     for (const node of nodes) {
       const process = sample.processes.get(node);
       const afterDamage = `after ${control.damaged.get(node) ?? "damage"} of its disk`;
-      // On damaged files, any exit is a refusal. On other damage, only an exit with an error code is.
+      // If `damage-file` has damaged the node's files (`corrupt`), any exit is a refusal. After a wiped disk or an
+      // unreadable sector, only an exit with an error code is.
       const isRefusal = (process?.exitCode ?? 0) !== 0 || control.corrupt.includes(node);
 
       if (sample.ready.get(node)) {
@@ -81,8 +86,8 @@ export async function refusedNodes(
 }
 
 /**
- * Confirms that the nodes run and are ready, and that `links` confirms too. The evidence lists the nodes that are not
- * ready. It includes the evidence of the links only while those are unconfirmed.
+ * Confirms that the nodes run and are ready, and that the confirmation `links` succeeds too. The evidence lists the
+ * nodes that are not ready. It includes the evidence of `links` only while that confirmation fails.
  */
 export function confirmAllHealthy(nodes: readonly NodeName[], links: Confirmation): Confirmation {
   return {

@@ -3,7 +3,8 @@
 // A test whose faults silently fail to happen passes without showing anything. So every fault goes through these
 // stages, and each stage is recorded in the history:
 //
-//   requested        The fault is due. `planner.ts` has resolved its targets, and they were sampled as a baseline.
+//   requested        The fault is due. `planner.ts` has resolved its targets, and their state before the fault has
+//      |               been sampled, as a baseline for comparison.
 //      |               The action's `begin` is called, and the targets are sampled until they show the fault.
 //   confirmed-on     The fault now lasts for its `for_ms`.
 //      |
@@ -48,7 +49,10 @@ import { confirmFlowing, type Observation, type Confirmation } from "../faults/c
 import { confirmOnUsedLinks } from "../faults/unused-links.js";
 import type { ClusterView } from "../faults/view.js";
 
-/** The time between two looks at the load. It is this short because many operations take hardly longer. */
+/**
+ * The time between two checks of the clients' operations in `#waitForLoad`. It is this short because an operation may
+ * be in flight for only a millisecond or two, and a longer interval would miss it.
+ */
 const loadPollMs = 1;
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
@@ -65,7 +69,7 @@ interface OpenFault {
   /** The samples of the targets from before the fault began. */
   readonly before: readonly Sample[];
   stage: ActiveFault["stage"];
-  /** How many operations the load had called when the wait for the fault's start ended. */
+  /** How many operations the clients had called by the time when the fault's start was confirmed, or given up on. */
   calledBefore: number;
   /** The error message of the action's `begin`, or null if that call succeeded. */
   beginError?: string | null;
@@ -84,14 +88,15 @@ class ConfirmingExecutor implements Executor {
   /** The faults that were requested and are not over, by their index in the schedule. */
   readonly #openFaults = new Map<number, OpenFault>();
   /**
-   * The action of each fault, from the moment at which it is planned until it ends. A fault thereby claims its nodes
-   * and links: later faults are planned as if it had taken effect already.
+   * The action of each fault, by the fault's index, from the moment at which it is planned until it ends. A fault
+   * thereby *claims* its nodes and links: later faults are planned as if it had taken effect already.
    */
   readonly #claims = new Map<number, FaultAction>();
-  /** The links that any fault has acted on, by name. After the final heal, each must deliver again. */
+  /** The links that any fault has acted on, by name. After `finalHeal`, each must deliver bytes again. */
   readonly #touchedLinks = new Map<string, DirectedLink>();
-  /** One sentence for each fault that was not seen to end, and that the final heal cannot undo. */
+  /** One sentence for each fault that was not seen to end, and that `finalHeal` cannot undo. */
   readonly #maybeStillOn: string[] = [];
+  /** The helpers and the shared state that each action's `begin` and `end` get. */
   readonly #control: NodeControl;
   readonly #planner: Planner;
   /**
@@ -117,7 +122,8 @@ class ConfirmingExecutor implements Executor {
   }
 
   active(): readonly ActiveFault[] {
-    // A step of a sequence that has ended stays open until its end is confirmed, but it has given up its claim.
+    // A step of a sequence stays in `#openFaults` after its heal, until all steps are over. It has given up its claim
+    // by then, so the claims tell which faults are really on.
     const open = [...this.#openFaults.values()].filter(({ fault }) => this.#claims.has(fault));
     return open.map(({ fault, spec, targets, stage }) => ({ fault, kind: spec.kind, targets, stage }));
   }
@@ -142,6 +148,8 @@ class ConfirmingExecutor implements Executor {
       pending.delete(index);
       if (this.#control.points.hasNoCrashPoint(spec)) return this.#recordSkipped(index, spec, noCrashPointEvidence);
 
+      // The nodes have recovered from the last fault, so the crash points that they reach from now on belong to normal
+      // service, and no longer to a start or an admin action (`../faults/points/coverage.ts`).
       this.#control.points.markAllServing();
       const open = await this.#request(spec, index, signal);
       if (open === null) return;
@@ -200,6 +208,7 @@ class ConfirmingExecutor implements Executor {
       leaderOf: this.#options.leaderOf,
       request: (spec, index, mayWait) => {
         pending.delete(index);
+        // A step that may wait for its target, such as the first one, is treated like a single fault in `run`.
         if (mayWait) this.#control.points.markAllServing();
         return this.#requestStep(spec, index, mayWait, signal);
       },
@@ -207,8 +216,8 @@ class ConfirmingExecutor implements Executor {
   }
 
   /**
-   * Deals with the faults that never became due. A paced schedule may drop them, so only the others are counted. With
-   * fixed times, each is recorded as skipped.
+   * Deals with the faults that never became due. A paced schedule is drawn longer than the run, so its leftover faults
+   * are simply not counted. In a schedule with fixed times, each is recorded as skipped.
    */
   #accountForPending(pending: ReadonlyMap<number, Fault>): void {
     const { faults, pace } = this.#options;
@@ -263,13 +272,13 @@ class ConfirmingExecutor implements Executor {
     return {
       action,
       begin: (over) => {
-        // If the fault is a request to the system, its `begin` returns only with the answer. So `end`, which gives up
-        // that wait, must be called as soon as the step's time is over.
+        // `over` aborts when the step's time is up. If the fault is a request to the system, its `begin` returns only
+        // with the answer. The action's `end` gives up that wait, so it is called as soon as `over` aborts.
         if (action.isRequest === true)
           over.addEventListener("abort", () => void action.end(this.#cluster, this.#control));
 
-        // A step can be seen only while it lasts, so its confirmation ends with it. A step that stops nodes is the
-        // exception: they must have exited before they can be started again.
+        // A step's fault can be seen only while it lasts, so the wait for its confirmation also ends with `over`. A
+        // step that stops nodes is the exception: they must be seen to exit before they can be started again.
         return this.#begin(open, action.startsNodes === true ? undefined : over);
       },
       end: () => this.#end(open, signal),
@@ -296,7 +305,8 @@ class ConfirmingExecutor implements Executor {
     const sampleCount = mayWait ? (action.probesBeforeTimes ?? 1) : 1;
     const before = await this.#sampleBaseline(action, sampleCount, signal);
 
-    // A fault finds more if it meets an operation in flight. A step must keep to its time, and does not wait for one.
+    // A fault exposes more bugs if it meets an operation in flight, so it waits briefly for one. A step of a sequence
+    // must keep to its time, and does not wait.
     if (!isStep(spec)) await this.#waitForLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
 
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
@@ -330,7 +340,10 @@ class ConfirmingExecutor implements Executor {
     return isStep(spec) ? spec.for_ms : 0;
   }
 
-  /** Plans a fault and claims its targets. If a target may yet appear, such as a leader, retries for up to `waitMs`. */
+  /**
+   * Plans a fault and claims its targets. If the obstacle may go away, as when there is no leader yet, this retries for
+   * up to `waitMs`.
+   */
   async #planWithRetries(spec: Fault, index: number, signal: AbortSignal, waitMs: number): Promise<PlannedFault> {
     const giveUpMs = this.#nowMs() + waitMs;
     for (;;) {
@@ -400,7 +413,8 @@ class ConfirmingExecutor implements Executor {
 
   /**
    * Makes a call that changes the cluster. Returns the error message if it fails or hangs, and otherwise null. An error
-   * is only evidence, because the call may have taken effect all the same.
+   * is only recorded as evidence, because the call may have taken effect all the same. `hasSteps` gives the call the
+   * longer time limit of an action that does several things in a row.
    */
   async #callAndCatch(description: string, call: () => Promise<unknown>, hasSteps = false): Promise<string | null> {
     try {
@@ -416,21 +430,27 @@ class ConfirmingExecutor implements Executor {
     return confirm(confirmation, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
   }
 
-  /** Lets a fault of links be confirmed without those links that carry no traffic (`../faults/unused-links.ts`). */
+  /**
+   * Lets a fault of links be confirmed without the links that carry no traffic (`../faults/unused-links.ts`). `healed`
+   * says whether the confirmation is that of the fault's end.
+   */
   #skippingUnusedLinks({ action, spec }: OpenFault, healed: boolean, confirmation: Confirmation): Confirmation {
     if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return confirmation;
 
-    // A step may be over before the usual time has passed.
+    // A step of a sequence may be over before the usual `unusedMs` have passed, so it uses a shorter time.
     const unusedMs = isStep(spec) ? this.#limits.observationMs : this.#limits.unusedMs;
     return confirmOnUsedLinks(action.links, confirmation, { unusedMs, healed });
   }
 
-  /** Lets a fault last until it has met enough operations, and then heals it. `loadEnded` aborts with the load. */
+  /**
+   * Lets a fault last until the clients have called enough operations during it, and then heals it. `loadEnded` aborts
+   * when the load ends.
+   */
   async #prolongAndHeal(open: OpenFault, loadEnded: AbortSignal): Promise<void> {
     const { spec, stage, calledBefore, action } = open;
 
     // While all clients wait for another group that is down, a short fault may meet no operation, so it is prolonged.
-    // That does not apply to the faults of a `series`, which are short on purpose and count as one disturbance.
+    // The faults of a `series`, such as the repetitions of a flapping link, are short on purpose, and stay so.
     const hasMetEnoughCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.minCalled;
     if (stage === "confirmed-on" && spec.series === undefined)
       await this.#waitForLoad(hasMetEnoughCalls, this.#limits.prolongMs, loadEnded);
@@ -455,7 +475,8 @@ class ConfirmingExecutor implements Executor {
     const end = () => action.end(this.#cluster, this.#control);
     const callError = await this.#callAndCatch("the heal", end, action.hasSteps);
 
-    // The next step of the sequence may need these targets before this end is confirmed.
+    // A step gives up its claim at once, because the next step of its sequence may need the same targets before this
+    // end is confirmed.
     if (isStep(open.spec)) this.#claims.delete(open.fault);
     return () => this.#confirmEnd(open, beforeHeal, callError, signal);
   }
@@ -469,13 +490,13 @@ class ConfirmingExecutor implements Executor {
   ): Promise<string | null> {
     const { action } = open;
     const confirmOff = action.confirmOff(this.#baselineOf(open.before), beforeHeal);
-    // A node with damaged files may rightly fail to start, so the confirmation is told which nodes have them.
-    const strict: Confirmation = {
+    // A node with damaged files may rightly fail to start, so each sample is extended by the list of such nodes.
+    const onAllTargets: Confirmation = {
       probes: () => confirmOff.probes(),
       evaluate: (sample) => confirmOff.evaluate({ ...sample, corrupt: this.#control.corrupt }),
     };
-    // After a heal that failed, a silent link may well be a cut one, and must not pass as unused.
-    const confirmation = callError === null ? this.#skippingUnusedLinks(open, true, strict) : strict;
+    // If the heal's call has failed, a silent link may well be still cut. So no link is then excused as unused.
+    const confirmation = callError === null ? this.#skippingUnusedLinks(open, true, onAllTargets) : onAllTargets;
     const mayWaitForBoot = action.startsNodes === true || isStep(open.spec);
     const { confirmed, evidence } = await this.#confirm(confirmation, signal, mayWaitForBoot ? this.#limits.bootMs : 0);
 
@@ -528,7 +549,7 @@ class ConfirmingExecutor implements Executor {
     return {
       healed: problems.length === 0,
       problems,
-      // The evidence has `links` only if some link does not deliver.
+      // `confirmAllHealthy` puts `links` into the evidence only if some link does not deliver.
       linksHealed: healError === null && evidence.links === undefined,
       refused,
       ...(corrupt.length === 0 ? {} : { corrupt }),

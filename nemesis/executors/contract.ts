@@ -1,7 +1,8 @@
 // The interface of an executor, which carries out a schedule of faults on a cluster.
 //
-// A run calls `run` while its load goes on, and `finalHeal` before its final reads. There are two executors:
-// `confirming.ts` and `overlapping.ts`. This file has what both share: their options, time limits and final report.
+// A run calls `run` during its *load*, the time in which the clients send operations, and `finalHeal` before its final
+// reads. There are two executors: `confirming.ts` and `overlapping.ts`. This file has what both share: their options,
+// time limits and final report. A *group* is a set of nodes that hold copies of the same keys.
 import type { Checker } from "../../checker/index.js";
 import type { PointsChecker } from "../faults/points/checker.js";
 import type { PointMemory } from "../faults/points/memory.js";
@@ -13,36 +14,36 @@ import type { Fault, FaultKinds } from "../faults/index.js";
 import type { Pace } from "./pace.js";
 import type { Schedule } from "../schedule.js";
 
-/** A fault event without its time. The executor records it as soon as the stage is reached. */
+/** A fault event without its time, which the run adds when it writes the event to the history. */
 export type FaultRecord = Omit<FaultEvent, "time">;
 
 export const defaultExecutorLimits = {
   /** Longest wait for the confirmation that a fault has begun, or that it has ended. */
   confirmMs: 10_000,
-  /** Longest wait for a started node to get ready, if longer than `confirmMs`. */
+  /** Longest wait for a started node to get ready. It applies only if it is longer than `confirmMs`. */
   bootMs: 0,
-  /** Longest wait for a process to exit after the stop signal, if longer than `confirmMs`. */
+  /** Longest wait for a process to exit after the stop signal. It applies only if it is longer than `confirmMs`. */
   stopMs: 0,
   /** Time between two samples of a target. */
   pollMs: 25,
   /** A link without traffic for this long cannot show a fault, so its confirmation skips it. */
   unusedMs: 2_000,
-  /** How long a paused process's CPU time, or a cut link's byte count, must stay unchanged. */
+  /** To confirm a fault, a paused process's CPU time or a cut link's byte count must stay unchanged for this long. */
   observationMs: 150,
   /** Longest wait for a fault's target to exist, such as a leader. After that, the fault is skipped. */
   resolveMs: 3_000,
   /**
-   * If a fault ends later than planned, the next fault of its group still waits after it: for this long, or for the
-   * planned gap between the two if that is shorter.
+   * If a fault ends later than planned, the next fault of its group is postponed, so that a gap stays between the two.
+   * The gap is this long, or as long as was planned if that is shorter.
    */
   gapMs: 2_000,
   /** How long a fault waits for an operation in flight before it starts anyway. */
   inFlightMs: 500,
-  /** How much longer a fault may last until enough operations were called during it. */
+  /** A fault during which too few operations were called is prolonged by at most this time. */
   prolongMs: 1_500,
-  /** A running node with a damaged disk counts as refused if it is not ready after this time. */
+  /** A running node with a damaged disk counts as refusing to serve if it is not ready after this time. */
   settleMs: 5_000,
-  /** How long a majority may take until it serves again: the plan's bound of recovery. */
+  /** How long a majority of the nodes may take until it serves again. A run passes its plan's `recovery_bound_ms`. */
   recoveryMs: 10_000,
 };
 export type ExecutorLimits = Readonly<typeof defaultExecutorLimits>;
@@ -75,7 +76,7 @@ export interface ExecutorOptions {
   readonly pace?: Pace | undefined;
   /** The clients of the load. Without them, client faults are never confirmed. */
   readonly clients?: ClientControl;
-  /** Takes note of the crash points, and knows which of them earlier runs have tried. */
+  /** Records which crash points this run sees and tries, and knows the same about earlier runs. */
   readonly pointMemory?: PointMemory | undefined;
   /** Milliseconds of one monotonic clock; default `performance.now`. */
   readonly nowMs?: () => number;
@@ -92,7 +93,7 @@ export interface ExecutorRun extends ExecutorOptions {
   readonly delay: Runtime["delay"];
   /** Calls the listener with each later event of the history. */
   readonly subscribe: (listener: (event: HistoryEvent) => void) => unknown;
-  /** Brings `groups` and `leaderOf` up to date at once. */
+  /** Asks the nodes for their statuses at once, so that `groups` and `leaderOf` are up to date. */
   readonly askStatuses: () => void;
 }
 
@@ -102,7 +103,7 @@ export interface LoadWatch {
   readonly underWay: () => number;
   /** Operations called so far. */
   readonly called: () => number;
-  /** A fault is prolonged, by at most `prolongMs`, until so many operations were called during it. */
+  /** A fault is prolonged, by at most `prolongMs`, until this many operations were called during it. */
   readonly minCalled: number;
 }
 
@@ -117,11 +118,11 @@ export interface ActiveFault {
 
 /** The state in which the final heal has left the cluster. */
 export interface HealReport {
-  /** All faults are confirmed off, all nodes are ready, and all touched links deliver. */
+  /** Whether all faults are confirmed off, all intact nodes are ready, and all links that had a fault deliver. */
   readonly healed: boolean;
-  /** One sentence for each remaining problem. */
+  /** One sentence for each problem that the final heal has left. */
   readonly problems: readonly string[];
-  /** All touched links deliver again. If not, the network may be why the system does not serve. */
+  /** Whether all links that had a fault deliver again. If not, the network may be why the system does not serve. */
   readonly linksHealed: boolean;
   /** One sentence for each fault that may still be on, and so may be why the system does not serve. */
   readonly stillOn?: readonly string[];
@@ -141,7 +142,8 @@ export interface RefusedNode {
 export interface Executor {
   /**
    * Counts the faults that began, and those that were skipped for lack of a target. It is set only if the schedule does
-   * not tell how many faults there are, because that depends on how fast the system recovers or on what it sends.
+   * not tell how many faults the run has had: their number may depend on how fast the system recovers (paced faults),
+   * or on the messages that it sends (triggers).
    */
   readonly tally?: { readonly faults: number; readonly skipped: number } | undefined;
   /** A checker for what only the executor knows, such as the crash points at which it has injected faults. */

@@ -21,7 +21,7 @@ export interface Injection {
 
 /**
  * Starts and records a fault, and returns the function that ends it. `cause` tells the reader of the history what has
- * set the fault off. With null, neither function does anything.
+ * set the fault off. If `injection` is null, nothing is started, and the returned function does nothing.
  */
 export type BeginInjection = (injection: Injection | null, cause: string) => Promise<() => Promise<void>>;
 
@@ -34,8 +34,12 @@ export interface Moment {
   readonly forMs: number;
 }
 
-/** In these methods, the parameter `open` holds the faults that were requested and are not yet seen to be over. */
+/**
+ * A cluster on which faults can be injected and observed at once. In these methods, the parameter `open` holds the
+ * faults that were requested and are not yet seen to be over.
+ */
 export interface FaultHost extends Pick<Executor, "checker"> {
+  /** The cluster's current time in nanoseconds. */
   nowNs(): number;
   /** The cluster as it is now, for planning this fault. */
   view(spec: Fault, open: Iterable<Injection>): ClusterView;
@@ -47,11 +51,11 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   listen(notice: Notice | null): void;
   /** Looks at the targets of a built-in fault, after the `begin` or the `end` of its action was called. */
   observe(injection: Injection, step: "begin" | "end"): Observation | Promise<Observation>;
-  /** One sentence for each problem that the final heal has left. */
+  /** One sentence for each problem that is left after all faults were healed at the end of the run. */
   problemsAfterHeal(): Promise<readonly string[]>;
   /** The fault to inject in place of a planned one. By default, the planned fault is injected as it is. */
   substituteFor?(spec: Fault): Fault;
-  /** Whether these nodes can take the fault, beyond what the view shows. Default: true. */
+  /** Whether the fault may be injected at these nodes now, given what only the host knows. Default: true. */
   allows?(spec: Fault, nodes: readonly NodeName[]): boolean;
   /**
    * Plays the scenes, which are scripts of several faults (`../scenes.ts`), during the load. Resolves to the number of
@@ -62,5 +66,8 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   control?(options: NodeControlOptions): NodeControl;
 }
 
-/** Unlike the other faults, a membership change takes time, and may have to wait for the final heal. */
+/**
+ * Whether the fault adds, removes or replaces a member of a group. Unlike the other faults, such a change takes time,
+ * and may be completed only when the run heals all faults at its end.
+ */
 export const isChangeOfMembers = ({ kind }: Fault): boolean => kind.startsWith("member-");

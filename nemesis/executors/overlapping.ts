@@ -1,15 +1,16 @@
 // The executor of overlapping faults, which the simulation and the network of Maelstrom programs use.
 //
-// The confirming executor (`confirming.ts`) keeps faults apart, and polls for a part of a second to see one. Here,
-// faults may overlap freely and last a millisecond. This executor calls the same actions, but asks its host
-// (`fault-host.ts`) for their effect at once. Faults come from three sources, which run side by side:
+// The confirming executor (`confirming.ts`) keeps faults apart, and polls for a fraction of a second until it sees each
+// take effect. Here, faults may overlap freely and last a millisecond. This executor calls the same actions
+// (`../faults/actions.ts`), but reads their effect at once from its *host*, a cluster whose whole state Minos can see
+// (`fault-host.ts`). Faults come from three sources, which run side by side:
 //
 // - timed faults, each at its `at_ms`;
 // - triggers, which inject a fault when a certain message passes (`../triggers.ts`);
 // - scenes, which are scripts of several faults that the host plays (`../scenes.ts`).
 //
-// A membership change is the exception, because it takes time. If it is not done when the load ends, it stays open,
-// and the final heal completes and undoes it.
+// A membership change is the one fault that does not take effect at once. If it is not done when the load ends, it
+// stays open, and the *final heal* (`finalHeal`) completes and undoes it.
 import { ClusterError, type NodeName } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { FaultEvidence, FaultStage } from "../../history/index.js";
@@ -45,8 +46,9 @@ interface Hold {
   release(): Promise<void>;
 }
 
-/** The first wait of a fault that has no target yet. Each further wait is longer by half, up to `retryMaxMs`. */
+/** A fault without a target is planned again after this wait. Each further wait is longer by half. */
 const retryMs = 20;
+/** The longest wait between two such attempts. */
 const retryMaxMs = 250;
 const neverAborted = new AbortController().signal;
 
@@ -54,6 +56,7 @@ const notSeenToEnd = ({ fault, spec }: OpenFault): string => `fault ${fault} (${
 
 export class OverlappingExecutor implements Executor {
   readonly tally = { faults: 0, skipped: 0 };
+  /** The faults that were requested and are not over. */
   readonly #open = new Set<OpenFault>();
   /** One sentence for each fault that was not seen to end, and that the final heal cannot undo. */
   readonly #stillOn: string[] = [];
@@ -64,7 +67,7 @@ export class OverlappingExecutor implements Executor {
   readonly #holds = new Map<Trigger, Hold>();
   /** The host's time at which the load began. */
   #originNs = 0;
-  /** Aborts when the load ends. It is null once the final heal has begun. */
+  /** The signal that aborts when the load ends. This field is null once the final heal has begun. */
   #loadEnded: AbortSignal | null = neverAborted;
 
   constructor(
@@ -99,8 +102,9 @@ export class OverlappingExecutor implements Executor {
     this.#loadEnded = signal;
 
     const timedFaults = faults.map((fault) => this.#runTimedFault(fault, signal));
-    const timed = Promise.all([...timedFaults, this.#playScenes(signal)]);
+    const timedFaultsAndScenes = Promise.all([...timedFaults, this.#playScenes(signal)]);
 
+    /** One promise for each fault that a trigger has injected, which resolves when that fault is over. */
     const triggered: Promise<void>[] = [];
     if (triggers.length > 0) {
       const inject = (trigger: Trigger, node: NodeName, message: string): void => {
@@ -111,7 +115,7 @@ export class OverlappingExecutor implements Executor {
       this.host.listen(null);
     }
 
-    await timed;
+    await timedFaultsAndScenes;
     await Promise.all(triggered);
   }
 
@@ -192,7 +196,8 @@ export class OverlappingExecutor implements Executor {
     for (let attempt = 0; !signal.aborted; attempt += 1) {
       const hostView = this.host.view(spec, this.#open);
       const view = isChangeOfMembers(spec) ? { ...hostView, ...this.#diskAndMemberState } : hostView;
-      // The label seeds the draws. It has the fault's time and not its index, so that removing others changes no draw.
+      // The label selects the random stream from which the targets are drawn. It has the fault's time and not its
+      // index, so that the fault keeps its targets when shrinking removes other faults from the plan.
       const planned = this.#planner.plan(spec, `swarm ${spec.kind} at ${spec.at_ms}/try ${attempt}`, view);
       if (planned.type === "planned" && this.#allows(spec, planned.action))
         return this.#carryOut({ ...planned, spec }, signal, null);
@@ -224,7 +229,7 @@ export class OverlappingExecutor implements Executor {
   async #carryOut(injection: Injection, signal: AbortSignal, cause: string | null): Promise<void> {
     const open = await this.#begin(injection, cause);
 
-    // A membership change is left to the final heal if it did not come about, or if the load ends while it lasts.
+    // A membership change is left to the final heal if its start was not confirmed, or if the load ends while it lasts.
     const isChange = isChangeOfMembers(open.spec);
     if (isChange && open.stage === "requested") return;
 
@@ -279,7 +284,7 @@ export class OverlappingExecutor implements Executor {
 
     try {
       const result = await call;
-      // A membership change confirms itself, and resolves to its evidence.
+      // The action of a membership change waits until the change is seen, and resolves to its evidence.
       if (isChange) return { confirmed: true, evidence: result as FaultEvidence };
     } catch (error) {
       if (isUserDefined || isChange) return notYet({ call_error: messageOf(error) });
@@ -289,7 +294,7 @@ export class OverlappingExecutor implements Executor {
     }
     if (!isUserDefined) return this.host.observe(injection, step);
 
-    // The host knows nothing of a user's fault, so that fault's own confirmation is polled.
+    // The host cannot observe a fault that a user has defined, so the user's own confirmation is polled.
     const observer = createObserver(this.options.cluster, this.#polling.nowMs);
     const last = await observer.poll({});
     const baseline = { before: [last], last, observationMs: 0 };
@@ -308,7 +313,8 @@ export class OverlappingExecutor implements Executor {
 
     const hostProblems = this.host.problemsAfterHeal();
     const faultProblems = [...this.#open].map(async (open) => {
-      // A membership change that did not come about may still do so. It must be completed before it can be undone.
+      // A membership change whose start was not confirmed may still take effect later. So it is completed first, and
+      // only then undone.
       const isIncomplete = open.stage === "requested" && isChangeOfMembers(open.spec);
       const canEnd = !isIncomplete || (await this.#callAndRecord(open, "begin"));
       const hasEnded = canEnd && (await this.#end(open));

@@ -12,7 +12,10 @@ import type { TimetableOptions } from "./timetable.js";
 export interface Pace {
   /** No droppable fault begins later than this after the start of the load. */
   readonly timeLimitMs: number;
-  /** Waits until the system has served. Returns false if it has not done so in time, or if the run is to end. */
+  /**
+   * Waits until the system has answered the clients' operations again. Returns false if it has not done so in time, or
+   * if the run is to end.
+   */
   untilServed(signal: AbortSignal): Promise<boolean>;
   /** Keeps the load from starting operations for this long. */
   holdLoad?(forMs: number): void;
@@ -23,7 +26,10 @@ export interface Pace {
  * (`../faults/crash-point.ts`) are known, and a bug that needs no fault has had the chance to show without one.
  */
 const warmUpMs = 3_000;
-/** A fault takes effect within this time once it is due. With `idle_ms`, the load rests for this time too. */
+/**
+ * About how long a fault needs to take effect once it is due. If the clients rest before a fault (`idle_ms`), their
+ * rest is extended by this time, so that the fault still meets an idle system.
+ */
 const timeToBeginMs = 150;
 
 /** Carries out the faults in the order of their list, until the time is up or the system stops serving. */
@@ -34,15 +40,18 @@ export async function runPaced(
   pace: Pace,
   signal: AbortSignal,
 ): Promise<void> {
-  const lastRequired = faults.findLastIndex(({ droppable }) => droppable !== true);
-  const isDropped = (index: number): boolean => index > lastRequired && nowMs() >= pace.timeLimitMs;
+  // Only the faults after the last one that is not `droppable` may be left out.
+  const lastRequiredIndex = faults.findLastIndex(({ droppable }) => droppable !== true);
+  const isDropped = (index: number): boolean => index > lastRequiredIndex && nowMs() >= pace.timeLimitMs;
 
   await sleepUntil(warmUpMs);
   if (!(await pace.untilServed(signal))) return;
 
+  /** The index of the first fault after the last sequence that was carried out. */
   let nextIndex = 0;
   for (const [index, fault] of faults.entries()) {
-    // A sequence is a list of overlapping faults (`sequence.ts`). Its later steps were carried out with its first.
+    // A sequence is a list of overlapping faults, its steps (`sequence.ts`). All steps are carried out when the loop
+    // comes to the first, so the later ones are skipped here.
     if (index < nextIndex) continue;
 
     await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.quiet_before_ms ?? 0)));

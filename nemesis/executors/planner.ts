@@ -1,7 +1,9 @@
 // Turns a fault of the schedule, such as "kill the leader of group 0", into an action on concrete nodes or links.
 //
-// The definition of each kind plans a single fault. The planner adds what spans several: the faults of one `series` hit
-// the same targets, and each role (`../faults/roles.ts`) means the same node throughout a series. It does no I/O.
+// The definition of each kind plans a single fault. The planner adds what spans several faults. A *series* is the
+// faults that have the same name in their field `series`, and they hit the same targets. A *role*, such as
+// "role-1-of-0", stands for a node (`../faults/roles.ts`), and means the same node throughout a series. The planner
+// does no I/O.
 import type { Random } from "../../common/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import { isStep } from "../faults/definition.js";
@@ -29,9 +31,12 @@ const nodesHeldBy = (action: FaultAction) => ("nodes" in action && action.isRequ
 
 /** Plans the faults of a schedule, and remembers what those of one series have in common. */
 export class Planner {
-  /** The nodes behind the roles of each series. */
+  /** The node that each role stands for. The key is the number of the group and the name of the series. */
   readonly #roleAssignments = new Map<string, RoleAssignment>();
-  /** How an earlier fault of each series was planned. Later faults take its targets, and so pass them on. */
+  /**
+   * How the latest fault of each series was planned. Each fault takes the targets of the one before it, so these are
+   * the targets of the first.
+   */
   readonly #firstOfSeries = new Map<string, Planned>();
 
   constructor(
@@ -40,11 +45,12 @@ export class Planner {
   ) {}
 
   /**
-   * Resolves a fault's targets against the view, or says why it cannot start now. Its random choices
-   * depend only on `label`, not on when it is planned.
+   * Resolves a fault's targets against the view, which is a snapshot of the cluster, or says why the fault cannot start
+   * now. `label` selects the random stream for its choices, so they do not depend on what was planned before.
    */
   plan(fault: Fault, label: string, view: ClusterView): PlannedFault {
     const roles = this.#rolesFor(fault, view);
+    // Only a `NoTarget` has a `type`. It says why the roles could not be assigned.
     if ("type" in roles) return roles;
 
     // The steps of a sequence share a series too, but each has targets of its own.
@@ -60,7 +66,8 @@ export class Planner {
 
   /**
    * Like `plan`, for a step of a sequence, whose faults overlap (`sequence.ts`). `others` are the actions of the steps
-   * that are on. A step must not act on their nodes, because two steps on one node would undo each other.
+   * that are on. The new step must not act on a node that one of those holds, because two steps on one node would undo
+   * each other.
    */
   planStep(step: Fault, label: string, view: ClusterView, others: readonly FaultAction[]): PlannedFault {
     const planned = this.plan(step, label, { ...view, isForStep: true });

@@ -7,8 +7,9 @@
 //                                                                    ^ all ends are confirmed here
 //
 // Each step keeps to its time, whether or not the system serves. A step may also wait for an event (`when`), or end
-// early at one (`until`). The end of a step is confirmed only when all have ended, because another step may keep its
-// links silent. Only then does the run wait for the system to serve.
+// early at one (`until`). A heal is confirmed by bytes that flow again, and another step may still keep the same links
+// silent. So the ends are confirmed only when all steps have ended. Only then does the run wait for the system to
+// serve.
 //
 // Many sequences depend on how long an election takes, which the plan can only guess (`election_ms`). So elections are
 // measured as they happen, and the times of later steps are scaled to fit.
@@ -40,6 +41,7 @@ export interface SequenceOptions {
   readonly stopped: AbortSignal;
   /** The groups that a fault disturbs. */
   readonly groupsOf: (fault: Fault) => ReadonlySet<number> | "all";
+  /** The leader that a group's members agree on, or null. */
   readonly leaderOf: (group: number) => NodeName | null;
   /** Resolves the targets of a step. Returns null if it has none. Only with `mayWait` does it wait for a target. */
   readonly request: (spec: Fault, index: number, mayWait: boolean) => Promise<Step | null>;
@@ -50,11 +52,12 @@ export interface SequenceOptions {
 /** The steps of the sequence that begins at `index`; none if that fault is no step. */
 export function stepsStartingAt(faults: readonly Fault[], index: number): readonly Fault[] {
   const series = faults[index]?.series;
-  const end = faults.findIndex((fault, other) => other >= index && (!isStep(fault) || fault.series !== series));
+  const end = faults.findIndex((fault, position) => position >= index && (!isStep(fault) || fault.series !== series));
   return faults.slice(index, end < 0 ? undefined : end);
 }
 
-// The scale of a step's times is limited, so that odd elections do not make later sequences endless or too short.
+// The factor by which a step's times are multiplied stays between these two values. Otherwise a few unusually slow or
+// fast elections could make all later sequences endless or too short.
 const minScale = 0.25;
 const maxScale = 4;
 /** The fields of a step that scale with the length of an election. */
@@ -66,7 +69,7 @@ type CurrentLeader = () => NodeName | null;
 export class Sequences {
   /** How long each election took, from the moment at which a step silenced the leader. */
   readonly #electionsMs: number[] = [];
-  /** The length of an election to which the latest step was scaled. */
+  /** How long an election is expected to take. This is the estimate with which the latest step was scaled. */
   #expectedElectionMs = Infinity;
 
   constructor(private readonly options: SequenceOptions) {}
@@ -80,16 +83,20 @@ export class Sequences {
     const first = steps[0];
     if (first === undefined) return;
 
+    // All steps of a sequence disturb the same group, so its leader is looked up by the first step.
     const groups = this.options.groupsOf(first);
     const [group = 0] = groups === "all" ? [] : groups;
     const currentLeader: CurrentLeader = () => leaderOf(group);
 
+    /** One promise for each step that has begun. It resolves when the step has been healed. */
     const running: Promise<ConfirmEnd>[] = [];
     /** The actions of the steps that have ended, the latest last. */
     const ended: FaultAction[] = [];
     /** The time from which `start_ms` counts. */
     let originMs = nowMs();
+    /** The last leader that was known. A step that waits for a new leader waits for another node than this one. */
     let lastLeader = currentLeader();
+    /** The length of the step before, or 0 if it was skipped. The wait for an event may last as long as that step. */
     let previousForMs = 0;
 
     const scaledSteps = steps.map((step) => this.#scaleToElections(step));
@@ -108,6 +115,8 @@ export class Sequences {
       }
       if (stopped.aborted) break;
 
+      // The first step, and a step that lasts until there is a new leader, may wait for a target such as the leader.
+      // Any other step is skipped if it has no target at once.
       const mayWaitForTarget = position === 0 || spec.until !== undefined;
       const step = await request(spec, firstIndex + position, mayWaitForTarget);
       lastLeader = currentLeader() ?? lastLeader;
@@ -125,7 +134,8 @@ export class Sequences {
           : control.pollUntil(() => stopped.aborted || hasNewLeader(), spec.for_ms);
       const lasted = lasting.then(() => over.abort());
 
-      // A later step with `when: "catch-up"` must watch the node of this step, so the earlier steps are forgotten.
+      // A later step with `when: "catch-up"` watches the nodes of the step that ended last. After a step with `until`,
+      // it must wait for that very step to end, so the steps that have ended before are forgotten.
       if (spec.until !== undefined) ended.length = 0;
       if (silencesLeader(spec, step.action, currentLeader())) void this.#timeElection(spec, currentLeader, over.signal);
 
@@ -138,14 +148,14 @@ export class Sequences {
   }
 
   /**
-   * Scales the times of a step to the median of the elections so far. The history keeps the scaled times without
-   * `election_ms`, so that a repeat of the run has the same times.
+   * Scales the times of a step to the median length of the elections so far. The result has no `election_ms`. The
+   * history stores the step in this form, so that a repeat of the run uses the same times without scaling them again.
    */
   #scaleToElections({ election_ms: plannedMs, ...spec }: Fault): Fault {
     if (plannedMs === undefined) return spec;
 
-    // The statuses lag behind, so a single election may look far too short or too long. That is why the median is
-    // taken, with the planned length as one more value, and only once two elections have been measured.
+    // The nodes report their leader with a delay, so a single election may look far too short or too long. That is why
+    // the median is taken, with the planned length as one more value, and only once two elections have been measured.
     const lengthsMs = [plannedMs, ...this.#electionsMs].toSorted((one, other) => one - other);
     const medianMs = lengthsMs.length < 3 ? plannedMs : (lengthsMs[Math.floor(lengthsMs.length / 2)] ?? plannedMs);
     const scale = Math.min(maxScale, Math.max(minScale, medianMs / plannedMs));
@@ -168,7 +178,8 @@ export class Sequences {
     const sinceMs = nowMs();
     await control.pollUntil(() => over.aborted || hasNewLeader(), spec.for_ms);
 
-    // If the step was long enough for the expected election and none came, an election takes at least this long.
+    // If no new leader came although the step lasted longer than an election was expected to, the expectation was too
+    // short. The time so far is then recorded too, as a lower bound.
     if (hasNewLeader() || spec.for_ms > this.#expectedElectionMs) this.#electionsMs.push(nowMs() - sinceMs);
   }
 
@@ -208,11 +219,12 @@ function watchForNewLeader(oldLeader: NodeName | null, currentLeader: CurrentLea
 
 /**
  * Whether the followers hear nothing from the leader during this step, and so must wait for their timeouts. A kill or a
- * reset does not count, because it closes the connections.
+ * reset does not count, because it closes the connections, which the followers notice at once.
  */
 function silencesLeader(spec: Fault, action: FaultAction, leader: NodeName | null): boolean {
   if ("nodes" in action) return spec.kind === "pause" && action.nodes.some((node) => node === leader);
 
+  // A cut of only one link from the leader does not count, because the other followers still hear it.
   const isSilentCut = "mode" in spec && spec.mode !== "reset";
   return isSilentCut && action.links.filter(({ from }) => from === leader).length > 1;
 }

@@ -1,7 +1,7 @@
 // Decides when each fault of a schedule with fixed times begins. Times are milliseconds since the load began.
 //
 // A fault lasts for its `for_ms` only once it is confirmed, so it often ends later than planned. The next fault of the
-// same group then waits, so that faults that were planned apart do not overlap:
+// same group (the nodes that replicate the same keys) then waits, so that faults that were planned apart stay apart:
 //
 //   planned   |-- A --|   gap   |-- B --|
 //   actual    |...confirming...|-- A --|   gap   |-- B --|
@@ -24,7 +24,7 @@ export interface TimetableOptions {
 
 type Groups = ReadonlySet<number> | "all";
 
-/** A fault that has its place in the timetable. */
+/** A fault that has been scheduled, with the times that later faults may have to wait for. */
 interface Entry {
   readonly fault: Fault;
   readonly groups: Groups;
@@ -41,7 +41,7 @@ const shareGroup = (first: Groups, second: Groups): boolean =>
 export async function runTimetable(faults: readonly Fault[], options: TimetableOptions): Promise<void> {
   const { groupsOf, gapMs, nowMs, sleepUntil, carryOut } = options;
   const entries: Entry[] = [];
-  /** Faults that are due at once share a timer, so that nothing happens between their starts. */
+  /** The timers by their due times. Faults that are due together share one, so nothing happens between their starts. */
   const timers = new Map<number, Promise<void>>();
 
   /** Waits until the fault may begin, and returns that time. */
@@ -49,6 +49,7 @@ export async function runTimetable(faults: readonly Fault[], options: TimetableO
     let dueMs = plannedMs;
     for (const earlier of entries) {
       const startDistanceMs = plannedMs - earlier.fault.at_ms;
+      // The entries are sorted by their starts, so all further ones are planned for the same time as this fault.
       if (startDistanceMs <= 0) break;
       if (!shareGroup(groups, earlier.groups)) continue;
 

@@ -3,8 +3,9 @@
 //
 //   sample the targets -> begin -> confirmOn -> the fault lasts -> sample the targets -> end -> confirmOff
 //
-// `begin` and `end` change the cluster or its clients. That such a call has succeeded confirms nothing, so `confirmOn`
-// and `confirmOff` give the confirmations that judge samples of the targets (`confirmation.ts`).
+// `begin` and `end` change the cluster or its clients. The success of such a call does not prove that the fault is on
+// or off. So `confirmOn` and `confirmOff` each return a *confirmation* (`confirmation.ts`), which judges *samples*:
+// readings of the targets' processes and links (`observe.ts`).
 import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { NodeControl } from "./node-control.js";
@@ -22,15 +23,21 @@ export interface Baseline {
   readonly observationMs: number;
 }
 
-/** What one fault does to its targets. A call throws if the cluster does not support it. */
+/** What one fault does to its targets. `begin` and `end` throw if the cluster does not support what they need. */
 export interface Action {
   /** Injects the fault. */
   begin(cluster: Cluster, control: NodeControl): Promise<unknown>;
   /** Heals the fault. It is also called if `begin` has failed, or was not confirmed. */
   end(cluster: Cluster, control: NodeControl): Promise<unknown>;
-  /** The fields that `begin` has chosen. The history adds them to the fault, so that a plan can repeat it. */
+  /**
+   * The fields of the fault that the plan left open and `begin` has chosen, such as the file to damage. The history
+   * adds them to the fault, so that a later run can repeat it exactly.
+   */
   chosen?(): Readonly<Record<string, JsonValue | undefined>>;
-  /** What the samples from before the fault and before the heal hold. Default: the target processes, or all links. */
+  /**
+   * What is read for the samples from before the fault and before the heal. Default: the state of the target nodes'
+   * processes or, for a fault of links, the counts of all links.
+   */
   readonly probesBefore?: Probes;
   /** How many samples are taken before the fault. Default: 1. */
   readonly probesBeforeTimes?: number;
@@ -43,7 +50,7 @@ export interface Action {
   readonly beginsSlowly?: boolean;
   /** `end` starts nodes, so its confirmation may take as long as a boot. */
   readonly startsNodes?: true;
-  /** `begin` and `end` take several steps, and may wait for a boot and an election. They get a longer time limit. */
+  /** `begin` and `end` do several things in a row, and may wait for a boot and an election. So they get more time. */
   readonly hasSteps?: true;
   /** The end of the fault can be seen only while the clients send operations. */
   readonly endsWithLoad?: true;
@@ -56,7 +63,8 @@ export interface Action {
   /** The start counts as confirmed only if `begin` has succeeded too, because the samples cannot show all of it. */
   readonly callMustSucceed?: true;
   /**
-   * Whether the final heal cannot undo the fault. If so, the system need not recover unless the fault is seen to end.
+   * Whether the fault would survive the final heal, in which the cluster undoes the usual faults at the end of a run.
+   * If so, and if the fault's own end was not confirmed, the system is not blamed for failing to recover.
    */
   readonly outlastsFinalHeal?: () => boolean;
   /**

@@ -3,8 +3,8 @@
 // Operators do these things to a system under load, but they hardly ever happen by themselves in a short test. So this
 // fault reaches bugs in code that rewrites a node's files or hands over its role while clients go on.
 //
-// A `System` lists its actions in `adminActions`, with the code that performs each. The fault is confirmed when that code
-// has returned its evidence for every target. There is nothing to heal.
+// The `System` object that describes a system lists its actions in `adminActions`, with the code that performs each.
+// The fault is confirmed when that code has returned its evidence for every target. There is nothing to heal.
 import { allOrFirstError } from "../../common/index.js";
 import { needsLeader, partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
@@ -43,7 +43,7 @@ export const adminAction = defineKind("operation", {
 /** The reasons why the target cannot be asked for this admin action. Empty if it can. */
 export function problemsOfAdminAction(actionName: string, { by }: Target, limits: ScheduleLimits): readonly string[] {
   const { adminActions = [] } = limits;
-  // A system without any admin action is refused elsewhere, because it lacks that capability.
+  // If the system has no admin action at all, `checkSchedule` already reports the missing capability.
   if (adminActions.length === 0) return [];
 
   const action = adminActions.find((offered) => offered.name === actionName);
@@ -52,6 +52,7 @@ export function problemsOfAdminAction(actionName: string, { by }: Target, limits
     return [`there is no admin action "${actionName}": choose one of ${choices}`];
   }
 
+    // A target that names its nodes is accepted, because nobody knows yet whether one of them will lead.
   const mayBeLeader = by === "leader" || by === "name";
   if (needsLeader[action.on] && !mayBeLeader) return [`only the leader takes "${actionName}": aim at it by "leader"`];
   return [];
@@ -66,7 +67,8 @@ function performAdminAction(actionName: string, nodes: readonly NodeName[]): Act
     begin: (cluster, control) =>
       allOrFirstError(
         nodes.map(async (node) => {
-          // The crash points (`crash-point.ts`) that the node reaches from now on are counted under this admin action.
+          // The crash points (`crash-point.ts`) that the node reaches from now on are noted as those of this admin
+          // action, so that a later fault can crash the node in the middle of it.
           control.points.enter(node, `operation ${actionName}`);
           results.set(node, await partOf(cluster, "adminActions").perform(actionName, node, faultEnded.signal));
         }),

@@ -7,7 +7,7 @@ import type { NodeName, RequestRepeat } from "../../cluster/index.js";
 
 /** Counters of one node's clients since the run began. */
 export interface ClientCounts {
-  /** Operations with a recorded call. */
+  /** Operations that the clients have called, and whose invocation is in the history. */
   readonly called: number;
   /** How many of the called operations only read. */
   readonly readsCalled: number;
@@ -16,7 +16,7 @@ export interface ClientCounts {
    * server has answered it, or has closed the connection.
    */
   readonly broken: number;
-  /** Operations that went through their relay, and succeeded or were broken there. */
+  /** Operations that went through their relay, and either succeeded or had their connection broken by the relay. */
   readonly relayed: number;
   /** Operations that should have gone through a relay, but succeeded without it or could not use one. */
   readonly bypassed: number;
@@ -37,7 +37,7 @@ export const minBypassing = 20;
 
 /**
  * Whether the clients are unable to use their relays: they have reported a problem, and none of their many operations
- * went through one. For such clients a relay is nothing but an outage, and so tests nothing.
+ * went through a relay. A fault of connections then only keeps such clients from connecting, and so tests nothing.
  */
 export const cannotUseRelays = (counts: Pick<ClientCounts, "relayed" | "bypassed" | "relayProblem">): boolean =>
   counts.relayProblem !== null && counts.relayed === 0 && counts.bypassed >= minBypassing;
@@ -53,7 +53,7 @@ export type ClientTrouble =
   | { readonly how: "repeat"; readonly repeat: RequestRepeat };
 
 export interface ClientControl {
-  /** While this is set, the load is asked to write nothing. */
+  /** A fault sets this to ask the workload to pause its writes. Not every workload obeys it. */
   writesRest: boolean;
   /**
    * Disturbs the clients of these nodes; `null` ends this.

@@ -5,7 +5,7 @@
 // - `duplicate-requests` and `retry-storm` stand for clients that resend. They find systems that apply one request
 //   twice, although they promise to recognise a repeat.
 //
-// The load carries these faults out itself (`client-control.ts`), and its counters confirm them.
+// The run's clients carry these faults out themselves (`client-control.ts`), and their counters confirm them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { ClientCounts, ClientTrouble } from "./client-control.js";
@@ -48,7 +48,8 @@ export const clientFaults = [
     plan: planOnNodes((nodes, { copies, every_ms }) =>
       troubleClients(nodes, { how: "repeat", repeat: { copies, everyMs: every_ms, untilAnswered: false } }),
     ),
-    // With these values, the last copy arrives long after the answer to most requests, when the client has moved on.
+    // The drawn values are large enough that the last copy often arrives after the answer to its request, when the
+    // client has moved on. `between` takes the mildest value first, and the roughest second.
     draw: ({ target, between }) => ({
       target: target(singleNodeRoles),
       copies: between(1, 4),
@@ -66,12 +67,12 @@ export const clientFaults = [
         repeat: { copies: maxRetries, everyMs: every_ms, untilAnswered: true },
       }),
     ),
-    // Operations take about 2 ms, so a longer interval would cause no retries.
+    // The drawn interval is 1 or 2 ms. Operations take about 2 ms, so a longer one would cause no retries.
     draw: ({ target, between }) => ({ target: target(singleNodeRoles), every_ms: between(2, 1) }),
   }),
 ] as const;
 
-/** The faults of this file. Broken connections have their own action, in `connections.ts`. */
+/** What the faults of this file do to clients. Broken connections are left out, as `connections.ts` handles them. */
 type Trouble = Exclude<ClientTrouble, { readonly how: "break" }>;
 
 /** The action that lets the clients of these nodes die, or repeat their requests. */
@@ -116,7 +117,10 @@ const confirmAnswered = (nodes: readonly NodeName[]): Confirmation => ({
   },
 });
 
-/** Confirms that operations were called for `observationMs`, in which no copy was sent or no connection was broken. */
+/**
+ * Confirms the end of a fault of clients: operations were called for `observationMs`, and `counter` did not grow in
+ * that time. So no copy of a request was sent, or no connection was broken.
+ */
 export function confirmQuiet(
   counter: "copies" | "broken",
   nodes: readonly NodeName[],
@@ -124,6 +128,7 @@ export function confirmQuiet(
   observationMs: number,
 ): Confirmation {
   const evidenceKey = counter === "broken" ? "without_a_break_for_ms" : "without_a_copy_for_ms";
+  /** The sample since which the counter has not grown. */
   let quietSince = beforeHeal;
 
   return {

@@ -4,9 +4,9 @@
 //   They find systems that order writes or let leases expire by that clock.
 // - `clock-rate` lets the monotonic clock run fast or slow. It finds leases that leave too little margin for that.
 //
-// A system may state how much of this it tolerates (`ClockTolerance`). Drawn faults stay within that, and the evidence
-// says whether a fault did. The node's own readings confirm a fault: they show how far its clocks were ahead of those
-// of the machine.
+// A system may state how much of this it tolerates (`ClockTolerance`). Faults that Minos draws stay within that
+// tolerance, and the evidence of each fault says whether it was within it. A fault is confirmed by the times that the
+// node itself reads: they show how far its clocks were ahead of those of the machine on which it runs.
 import {
   partOf,
   type ClockReading,
@@ -56,15 +56,15 @@ export const offsetWithin = (wantedMs: number, { offsetMs = 0 }: ClockTolerance 
   Math.floor(offsetMs >= minOffsetMs ? Math.min(wantedMs, offsetMs) : wantedMs);
 
 /**
- * The slowest (`sign` -1) or the fastest (`sign` 1) rate that the system tolerates, since a milder one would only show
- * fewer bugs. If the system tolerates no drift, the rate is a half or double.
+ * The slowest (`sign` -1) or the fastest (`sign` 1) rate that the system tolerates. The extreme is taken because a
+ * milder rate would expose fewer bugs. If the system tolerates no drift, the rate is a half or double.
  */
 export const rateWithin = (sign: number, { drift = 0 }: ClockTolerance = {}): number =>
   drift >= minDrift ? Math.round((1 + sign * drift) * 1e6) / 1e6 : 2 ** sign;
 
 /**
  * Whether the system must stay correct under this fault. Unless it states limits, it must tolerate any time of day,
- * because administrators set that, but it need not tolerate any wrong rate.
+ * because administrators may set that clock, but it need not tolerate any wrong rate.
  */
 function isTolerated(trouble: ClockTrouble, { offsetMs = Infinity, drift = 0 }: ClockTolerance = {}): boolean {
   // `rateWithin` rounds rates to millionths, so a rate may exceed the limit by one millionth.
@@ -151,9 +151,13 @@ type ClockCheck = (reading: ClockReading) => { readonly confirmed: boolean; read
 
 /** The action that gives the nodes' clocks this fault, and sets them right at its end. */
 function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
+  /** Whether the fault is within the system's tolerance. `begin` finds that out, and the evidence tells it. */
   let tolerated = false;
 
-  /** Gives each node a check of its own. At the end of the fault, the node must also be ready. */
+  /**
+   * Confirms when each node's readings pass a check that `createCheck` makes for that node. `isEnd` says that the end
+   * of the fault is to be confirmed, for which the node must also be ready.
+   */
   function confirmClocks(createCheck: () => ClockCheck, isEnd: boolean): Confirmation {
     const checks = new Map(nodes.map((node) => [node, createCheck()]));
     const observeNode = (node: NodeName, { clocks, ready }: Sample): ObservedNode => {
@@ -193,7 +197,8 @@ const roundToTenths = (ms: number): number => Math.round(ms * 10) / 10;
 /** The check that a clock has this fault. */
 function checkTrouble(trouble: ClockTrouble): ClockCheck {
   if (trouble.how === "rate") return checkRate(trouble.rate);
-  // A drift moves the time of day in steps, and so needs a longer measurement and a wider margin.
+  // A drift moves the time of day in small jumps and not smoothly, so it needs a longer measurement and a wider margin
+  // than a rate.
   if (trouble.how === "drift") return checkGain("wallAheadMs", trouble.msPerS, { minMs: 500, marginMs: 5 });
   if (trouble.how === "strobe") return checkStrobe(trouble.offsetMs);
 
@@ -211,7 +216,7 @@ const checkRate = (rate: number): ClockCheck =>
 interface Measurement {
   /** The gain is measured for at least this long. */
   readonly minMs: number;
-  /** The error that is allowed in addition to `gainTolerance`. A smaller gain proves nothing. */
+  /** The error that is allowed in addition to `gainTolerance`. A gain that is smaller than this proves nothing. */
   readonly marginMs: number;
 }
 

@@ -25,6 +25,7 @@ export async function confirm(
   signal: AbortSignal,
 ): Promise<Observation> {
   const giveUpMs = nowMs() + forMs;
+  /** For each node, the reasons why it was not ready in the samples so far, with how often each came. */
   const reasons = new Map<string, ReasonTally>();
 
   for (;;) {

@@ -52,7 +52,7 @@ export interface ObservedLink extends LinkDoubts {
 
 /** Judges the samples that are taken during one wait for the start or the end of a fault. */
 export interface Confirmation {
-  /** What the next sample must hold. */
+  /** What the executor must read for the next sample. */
   probes(): Probes;
   /** Judges the latest sample. A confirmation may remember earlier ones, and so serves only one wait. */
   evaluate(sample: Sample): Observation;
@@ -103,6 +103,7 @@ export function mergeEvidence(first: FaultEvidence, second: FaultEvidence): Faul
   return { ...merged, nodes };
 }
 
+/** Like `{ ...first, ...second }`, but it also merges the two fields `extra`, which hold free-form evidence. */
 function withBothExtras<Evidence extends FaultEvidence | NodeEvidence>(first: Evidence, second: Evidence): Evidence {
   if (first.extra === undefined || second.extra === undefined) return { ...first, ...second };
   return { ...first, ...second, extra: { ...first.extra, ...second.extra } };
@@ -175,6 +176,7 @@ export function deliveredSince(before: Sample, sample: Sample, name: string): nu
 
 /** Confirms that each link has delivered bytes since the heal. */
 export function confirmFlowing(links: readonly DirectedLink[], beforeHeal: Sample): Confirmation {
+  /** The sample from which the delivered bytes are counted. */
   let first = beforeHeal;
 
   return confirmLinks(links, (name, sample) => {
@@ -191,7 +193,8 @@ export function confirmFlowing(links: readonly DirectedLink[], beforeHeal: Sampl
  * null if that is unknown. The evidence is empty unless that sum is 0.
  */
 export function evidenceOfCut(links: readonly DirectedLink[], deliveredBytes: number | null): FaultEvidence {
-  // Only a sum of 0 says what each single link has delivered.
+  // The history wants a count for each link, and only the sum is known. A sum of 0 means that each link delivered 0,
+  // but no other sum can be split up.
   if (deliveredBytes !== 0) return {};
   return observationOfLinks(links.map((link) => [linkName(link), seenOnLink(true, { delivered_bytes: 0 })])).evidence;
 }

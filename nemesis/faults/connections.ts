@@ -4,8 +4,9 @@
 // Such faults test the client library as much as the server. They find libraries that repeat a write that has already
 // taken effect, that report a failure when the outcome is unknown, or that hand an answer to the wrong request.
 //
-// Each client of a target connects anew, through a relay that breaks its connections (`client-control.ts`). The fault
-// is confirmed when a relay has broken one, and most operations went through the relays and not around them.
+// Each client of a target node connects anew, through a *relay*: a small TCP proxy that breaks the client's connections
+// (`client-control.ts`). The fault is confirmed when a relay has broken a connection, and most operations went through
+// the relays and not around them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { cannotUseRelays, minBypassing, type ConnectionFault } from "./client-control.js";

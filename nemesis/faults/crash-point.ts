@@ -4,15 +4,17 @@
 // rename. This fault aims there, and so finds recovery code that cannot handle a half-finished change of the disk. It
 // can also make the call fail, which finds code that ignores an error of the disk.
 //
-// A crash point is a kind of call and a file, such as "sync wal/#.log". Each node runs behind an interceptor, which
-// reports the points that the node reaches, and can hold a call before it has any effect.
+// A crash point is a kind of system call and a file, such as "sync wal/#.log", where `#` stands for any number. Each
+// node runs behind an *interceptor*, which sees the node's calls. It reports the points that the node reaches. Once it
+// is *armed* for a point, it holds the next such call before the call has any effect.
 //
 //   interceptor   armed ... reports the call | holds it, or makes it fail |
 //   target        ------------ runs --------------------------------------x killed         | starts again
 //
-// With `behind_ms`, the other members are killed around this (`peers.ts`). `points/coverage.ts` chooses the point and
-// the failure mode if the plan leaves them open, and `points/wait-at-point.ts` waits for the node. The fault is
-// confirmed when the process has exited and, if the plan names an exact point, the interceptor has reported that.
+// With `behind_ms`, some other members of the group are killed before this, and the rest after it (`peers.ts`).
+// `points/coverage.ts` chooses the point and what happens to the call (the *failure mode*) if the plan leaves them
+// open, and `points/wait-at-point.ts` waits for the node. The fault is confirmed when the process has exited and, if
+// the plan names an exact point, the interceptor has reported that point.
 import * as v from "valibot";
 import { allOrFirstError } from "../../common/index.js";
 import { callErrors, partOf, pointCalls, type CapabilityName } from "../../cluster/index.js";
@@ -131,7 +133,8 @@ function describeMoment({ how, point: pattern, starting, operation }: PlannedSpe
 
 /**
  * Settles what the plan leaves open: the failure mode, and whether the fault comes while the node serves, starts or
- * performs an admin action. `points/coverage.ts` explains these choices, and what a tier is.
+ * performs an admin action. The choices are made for the node's tier, which is the nodes that run the same service.
+ * `points/coverage.ts` explains them.
  */
 function completeSpec(planned: PlannedSpec, node: NodeName | undefined, cluster: Cluster, points: PointCoverage) {
   const { how } = planned;
@@ -147,9 +150,11 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
   const nodes = [...targeted, ...behind, ...upToDate];
   /** The fields of the fault. `begin` completes them. */
   let spec = planned;
+  /** For each target, the object that waits until the node reaches the point. */
   const waits = new Map<NodeName, PointWait>();
   /** The point at which each target got the fault, or null if it came to none. */
   const reached = new Map<NodeName, Point | null>();
+  /** What each target's disk showed after its power cut. The map stays empty for a plain kill. */
   const powerCuts = new Map<NodeName, CutResult>();
 
   const atPoint = confirmNodes(targeted, {}, (node) => {
@@ -170,7 +175,8 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
       const completed = completeSpec(planned, targeted[0], cluster, control.points);
       spec = completed;
 
-      // Some nodes are down for a while, and so miss writes: with `starting` the targets, and otherwise a minority.
+      // Some nodes are down for a while, and so miss writes. With `starting` these are the targets, and otherwise the
+      // minority `behind`. With `starting`, that minority is killed only afterwards, just before the targets start.
       const absent = spec.starting === true ? targeted : behind;
       const killedAfterAbsence = spec.starting === true ? behind : [];
       await allOrFirstError(absent.map((node) => control.stopAndWait(node, "kill")));

@@ -81,7 +81,8 @@ export const damageFile = defineKind("damage-file", {
   }),
   onlyByName: true,
   plan(spec, nodes, view, random) {
-    // With `undo`, the action first revives a node that has exited on earlier damage, so that node counts as running.
+    // With `undo`, the action first restores the file of a node that has exited on earlier damage, and starts that
+    // node. So such a node is planned as if it were running.
     const processes = new Map(view.processes);
     for (const node of nodes)
       if (spec.undo && view.lost?.has(node) && processes.get(node) === "exited") processes.set(node, "running");
@@ -118,7 +119,7 @@ async function undoAndStart(node: NodeName, control: NodeControl): Promise<void>
 /** The action that stops each node and damages one of its files, and starts the node on that file at its end. */
 function damageFiles(nodes: readonly NodeName[], spec: DamageSpec, random: Random): Action {
   const damages = new Map<NodeName, Damage>();
-  /** The nodes that did not get ready on their damaged file, and so got it back. */
+  /** The nodes that did not get ready on their damaged file, and whose file was therefore restored. */
   const refused = new Set<NodeName>();
   /** The nodes that did not get ready even before this damage. */
   const downBefore = new Set<NodeName>();
@@ -149,7 +150,7 @@ function damageFiles(nodes: readonly NodeName[], spec: DamageSpec, random: Rando
     begin: (cluster, control) => allOrFirstError(nodes.map((node) => stopAndDamage(node, cluster, control))),
     end: (_, control) => allOrFirstError(nodes.map((node) => startOnDamage(node, control))),
     chosen() {
-      // The history names the file only if it is the same for all targets.
+      // The history names the pattern of the damaged file only if it is the same for all targets.
       const [file, ...others] = new Set([...damages.values()].map(({ pattern }) => pattern));
       return file === undefined || others.length > 0 ? {} : { file };
     },

@@ -6,7 +6,7 @@
 //
 // The definition is the only place that knows a kind. The fault's type, parser and JSON Schema, its entry in
 // docs/faults.md, its random draws and its title in the report all follow from it. `packet-loss.ts` is a short example,
-// and `index.ts` lists all kinds.
+// and `index.ts` lists all kinds. A *group* is a set of nodes that hold copies of the same keys.
 import * as v from "valibot";
 import type { CapabilityName, ClockTolerance, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
@@ -64,7 +64,7 @@ export const minStepMs = 200;
 /** The first few targets, for a sentence about a fault. */
 export const listTargets = (targets: readonly string[]): string => targets.slice(0, 4).join(", ");
 
-/** What a fault acts on. Faults of some layers may overlap in one group. */
+/** The part of the cluster that a kind of fault acts on. */
 export type Layer = "links" | "clocks" | "clients" | "processes";
 
 /**
@@ -106,24 +106,27 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   begins?(fault: F, targets: readonly string[]): string;
   /** Describes the fault's end in the account of a violation. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
-  /** The weaknesses that such a fault can expose. A run counts as a test of one only if the situation really arose. */
+  /**
+   * The weaknesses that such a fault can expose. The verdict calls a weakness tested only if the run also had the
+   * situation in which it would show.
+   */
   readonly tests?: readonly TestedByFault[];
   /**
-   * The kinds whose `tests`, and whose weaknesses in a system's documentation, apply to this fault. For example, a
-   * `kill-after` also counts as a `kill`. Default: only the fault's own kind.
+   * The kinds that this fault counts as, when Minos asks which weaknesses a run has tested, or which faults the
+   * system's documentation warns of. For example, a `kill-after` also counts as a `kill`. Default: only its own kind.
    */
   countsAs?(fault: F): readonly string[];
   readonly layer: Layer;
 
   /** All capabilities that a fault of this kind may need. */
   readonly needs: readonly CapabilityName[];
-  /** What the description of the system must have, in Markdown. */
+  /** For docs/faults.md: which fields a `System` object must have to get this fault, in Markdown. */
   readonly needsOfSystem?: string;
   /** The capabilities that one fault needs, if they depend on its fields. */
   needsOf?(fault: F): readonly CapabilityName[];
   /** Kinds that cannot be in the same run, with the reason. */
   readonly excludes?: Readonly<Record<string, string>>;
-  /** Finds conflicts between fields that are each valid, or with the cluster. */
+  /** Returns a sentence for each conflict between the fault's fields, or between the fault and the cluster. */
   problems?(fault: F, limits: ScheduleLimits): readonly string[];
 
   /** Resolves the action and its targets in the cluster's current state. */
@@ -141,9 +144,15 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly canFlap?: true;
 }
 
-/** How a target picks nodes within a group, such as "leader" or "minority". */
+/**
+ * How a target picks nodes within a group, such as "leader" or "minority". This is not the `Role` of `roles.ts`, which
+ * is a placeholder for one node.
+ */
 export type Role = Extract<Target, { readonly group: unknown }>["by"];
-/** The roles that mean one node. With such a target the group still answers, so that the fault can be confirmed. */
+/**
+ * The roles that mean one node. With such a target the rest of the group still answers, so the traffic that confirms
+ * the fault keeps flowing.
+ */
 export const singleNodeRoles = ["leader", "follower"] as const satisfies readonly Role[];
 
 /** The inputs for drawing one fault. */
@@ -156,16 +165,17 @@ export interface Draw {
   readonly adminActions: AdminActions["offered"];
   /** How wrong the system allows its clocks to be. */
   readonly clockTolerance?: ClockTolerance | undefined;
-  /** Draws one of the enabled modes of a cut. */
+  /** Draws one of the modes of a cut that the preset allows in this run. */
   readonly mode: () => CutMode;
-  /** Draws one of the enabled shapes of a partition. */
+  /** Draws one of the shapes of a partition that the preset allows in this run. */
   readonly shape: () => PartitionShape;
   /**
    * Draws a whole number between the value that disturbs the system least (`mild`) and the one that disturbs it most
-   * (`rough`). Either may be the greater. If the seed has fixed one roughness for the whole run, the number is near it.
+   * (`rough`). Either may be the greater. The preset `varied` fixes one roughness between the two for a whole run, and
+   * the number is then near the value of that roughness.
    */
   readonly between: (mild: number, rough: number) => number;
-  /** Draws a target whose role is among `possible`. It prefers the roles that are enabled for this run. */
+  /** Draws a target whose role is among `possible`. It prefers the roles that the preset allows in this run. */
   readonly target: (possible?: readonly Role[]) => Target;
 }
 

@@ -1,5 +1,5 @@
-// Faults that cost a node its whole disk: `latent-error` makes a sector of its log unreadable, and `wipe-disk` stands
-// for a disk that was replaced by an empty one.
+// Faults after which a node cannot use its disk's data: `latent-error` makes a sector of its log unreadable, and
+// `wipe-disk` stands for a disk that was replaced by an empty one.
 //
 //   kill the target -> damage or wipe its disk -> the fault lasts -> start the target
 //
@@ -54,7 +54,8 @@ const damageDisks = (nodes: readonly NodeName[], kind: "latent-error" | "wipe-di
   end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
   harmsDisks: true,
-  // An exited process does not prove the damage. Only `begin` reads the disk back, so it must have succeeded.
+  // An exited process does not prove the damage. `begin` checks the disk after it has damaged it, and throws if the
+  // damage is missing. So the fault counts only if `begin` has succeeded.
   callMustSucceed: true,
   confirmOn: ({ last }) => confirmStopped(nodes, last, kind === "wipe-disk"),
   confirmOff: ({ last }) => confirmStartAttempted(nodes, last),

@@ -57,7 +57,7 @@ const fillDisk = (nodes: readonly NodeName[]): Action => ({
 
 /** The allocation unit of a file system. */
 const pageBytes = 4096;
-/** Free space that confirms the heal. */
+/** The heal is confirmed once the disk has at least this much free space, 1 MiB. */
 const roomBytes = 1 << 20;
 
 const confirmDiskFull = (nodes: readonly NodeName[]): Confirmation =>
@@ -80,8 +80,8 @@ function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
   // The test write has half a second's worth of bytes, and never less than a page.
   const bytes = Math.max(pageBytes, Math.round(bytesPerS / 2));
   const probes = { writes: { nodes, bytes } };
-  // The kernel lets the first bytes through at once. So a write counts as slow if it takes half of the time that the
-  // rate implies, which is 500 ms for each second's worth of bytes.
+  // The kernel lets the first bytes through at once, so a throttled write is faster than the rate implies. A write
+  // therefore counts as slow if it takes half of the implied time, which is 500 ms for each second's worth of bytes.
   const slowMs = (bytes / bytesPerS) * 500;
 
   /** Times a test write. `isExpected` is told whether the write is slow now, and whether it was before the fault. */

@@ -1,8 +1,8 @@
 // A kill or a partition in the middle of a membership change. Plans ask for it with the field `amid` of the change, and
 // this file calls it the nested fault.
 //
-//   membership change   |-- asked for until it is acknowledged and listed --|
-//   nested fault          afterMs |-- confirmed --|-- amid_ms --|
+//   membership change   |-- repeated until it is acknowledged, and the members list it --|
+//   nested fault        |-- afterMs --|-- injected and confirmed --|-- amid_ms --|
 //
 // While the members change, nodes may disagree on what a majority is. Losing the leader just then finds bugs such as
 // two leaders with different lists of members. A schedule could not place an ordinary fault there, because a plan
@@ -24,12 +24,18 @@ import { stop } from "./processes.js";
 const unusedMs = 1_000;
 /** A used link counts as cut if it delivers nothing for this long. */
 const observationMs = 150;
-/** The longest `amid_ms`. The nested fault must fit into the time limit of the change. */
+/** The longest `amid_ms`. It is limited because the nested fault must fit into the time limit of the change. */
 export const maxNestedFaultMs = 12_000;
 const defaultNestedFaultMs = 200;
-/** The possible delays of a fault at the start of a change, whose request takes milliseconds. */
+/**
+ * The values of `afterMs` for a nested fault while the change is made. They are short, because the request for a change
+ * takes only milliseconds.
+ */
 const delaysAtStartMs = [5, 10, 30, 120];
-/** The possible delays of a fault while a change is undone. The boot of a new member takes up to a second. */
+/**
+ * The values of `afterMs` for a nested fault while the change is undone. They are longer, because a member that returns
+ * takes up to a second to boot.
+ */
 const delaysAtEndMs = [20, 100, 400, 1_000];
 
 /** The fields with which a membership change asks for a nested fault. */
@@ -71,7 +77,7 @@ export interface NestedFault {
 
 /**
  * Plans the nested fault, or returns null if the change asks for none. `staying` are the members that no change
- * affects. Only one of them is killed, because it must start again.
+ * affects. A kill hits only such a member, because the node must be able to start again, which a removed one may not.
  */
 export function planNestedFault(
   { amid, amid_ms: forMs = defaultNestedFaultMs, amid_end: isAtEnd = false }: AmidFields,
@@ -91,8 +97,8 @@ export function planNestedFault(
     amid === "kill"
       ? planProcessFault([victim], view, stop([victim], "kill"))
       : planCut(linksAround(victim, members), random.pick(["drop", "stall"]), view);
-  // Right after a `member-shrink` has ended, the latest statuses may still list only one member. That obstacle goes
-  // away by itself, so it is marked as transient, and the executor tries again.
+  // Right after the fault `member-shrink` has ended, the nodes may still report a group of one, which has no link to
+  // cut. That obstacle goes away by itself, so it is marked as transient, and the executor tries again.
   if (planned.type === "void") return { ...planned, transient: planned.transient || members.length < 2 };
 
   const delaysMs = isAtEnd ? delaysAtEndMs : delaysAtStartMs;
@@ -121,7 +127,8 @@ export async function injectNestedFault(
     await control.wait(forMs);
     await action.end(cluster, control);
 
-    // The links of a removed node stay silent, so it is left to the final heal to confirm that all deliver again.
+    // The end of a partition is not confirmed here, because the links of a removed node stay silent. The executor
+    // checks at the end of the run that all links deliver again.
     if ("links" in action) return atStart;
     const atEnd = await control.confirm(action.confirmOff(baseline, last));
     return atEnd.confirmed ? atStart : atEnd;

@@ -63,7 +63,10 @@ export function listOf<S extends v.GenericSchema>(item: S, max: number) {
   return v.pipe(v.array(item, message), v.maxLength(max, message));
 }
 
-/** An object with exactly these fields. A missing field gives that field's own error. */
+/**
+ * An object with exactly these fields. If a field is missing, the error is the one that the field's schema gives for
+ * `undefined`, which says what is expected there.
+ */
 export function object<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E, Message> {
   return v.strictObject(entries, ({ expected: wanted, path }) => {
     // Valibot expects "Object" for a value of another type, and "never" for a field that the schema does not have.
@@ -78,7 +81,7 @@ export function object<E extends v.ObjectEntries>(entries: E): v.StrictObjectSch
   });
 }
 
-/** Targets within a group, and the nodes that each means. */
+/** The targets within a group of replicas, each with a description of the nodes that it means. */
 export const groupTargets = {
   leader: "the leader, if more than half of the members agree on it",
   follower: "one of the others",
@@ -93,7 +96,7 @@ export const groupTargetNames = Object.keys(groupTargets) as (keyof typeof group
 /** The number of a group, or "random". */
 export const group = v.union([whole(0), v.literal("random")], expected('a whole number of at least 0, or "random"'));
 
-/** The nodes that a fault targets; resolved when it starts. */
+/** The field that says which nodes a fault hits. It is resolved to nodes only when the fault starts. */
 export const target = v.variant(
   "by",
   [

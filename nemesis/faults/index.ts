@@ -128,11 +128,12 @@ export { group, target, type Target } from "./fields.js";
 export type { PartitionShape } from "./partition-shapes.js";
 
 /**
- * The fault of an event, with the types of all its fields. The executor records each fault as it was parsed, so this
- * holds for the events of a run. Use `parseFaults` for a file that someone may have changed.
+ * The fault of an event of the history, typed as a `Fault`. The cast is safe for the events of a run, because the
+ * executor records each fault as it was parsed. Use `parseFaults` for a file that someone may have changed.
  */
 export function faultOf({ spec }: Pick<FaultEvent, "spec">): Fault {
-  // The checkers read some fields through `FaultSpec`. This line does not compile if one of those is renamed here.
+  // The checkers read some fields of a fault through the type `FaultSpec`. The first cast makes this line fail to
+  // compile if `TargetedFault` no longer has one of those fields.
   return spec as Pick<TargetedFault, keyof FaultSpec> as Fault;
 }
 

@@ -5,8 +5,8 @@
 //   target                                            x killed        | starts again
 //
 // A follower may then be in the last steps of the same action, so the fault finds actions that leave a node's disk
-// inconsistent for a moment. The load is asked to pause its writes, because a later write can repair what the action
-// has left. The fault is confirmed when the action has succeeded and the process has exited.
+// inconsistent for a moment. The workload is asked to pause its writes, because a later write could repair that
+// inconsistency before the kill. The fault is confirmed when the action has succeeded and the process has exited.
 import { allOrFirstError } from "../../common/index.js";
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
@@ -49,6 +49,7 @@ export const killAfter = defineKind("kill-after", {
 });
 
 function waitUntilWritesStop(control: NodeControl, nodes: readonly NodeName[]): Promise<boolean> {
+  /** The number of acknowledged writes at the last poll. It begins as -1, so that the first poll sees a change. */
   let writes = -1;
   const isUnchanged = (): boolean => {
     const before = writes;

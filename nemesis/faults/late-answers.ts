@@ -8,8 +8,8 @@
 //   clients of the leader           read 1                                         read 2
 //   the other members                        elect a leader, write   |-- for_ms --|
 //
-// Each step waits for what it sees, and not for a fixed time. The fault is confirmed if answers were held, none
-// arrived, and the other members have had a write acknowledged under a new leader.
+// Each of these stages waits until its effect is seen, and not for a fixed time. The fault is confirmed if answers were
+// held, none arrived, and the other members have had a write acknowledged under a new leader.
 import { partOf, type Cluster, type GroupLayout, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
@@ -20,10 +20,11 @@ import { confirmFlowing, confirmGathered, evidenceOfCut, mergeEvidence } from ".
 import { defineKind } from "./definition.js";
 
 /**
- * The longest wait for a read at the leader. None may come: a workload may lack reads, or the leader close its port.
+ * The longest wait for a client to send the leader a read. The wait needs a limit, because the workload may have no
+ * reads, or the leader may have closed its port.
  */
 const maxReadWaitMs = 500;
-/** A request reaches the leader, and the leader's question its followers, within this time. */
+/** Within this time, a client's request reaches the leader, and the leader's question reaches its followers. */
 const travelMs = 25;
 
 export const lateAnswers = defineKind("late-answers", {
@@ -51,6 +52,7 @@ export const lateAnswers = defineKind("late-answers", {
 });
 
 function holdAnswers(leader: NodeName, group: GroupLayout): Action {
+  // `questions` are the links from the leader to the other members, and `answers` are the links back.
   const questions = linksFrom(leader, group.members);
   const answers = questions.map(({ from, to }) => ({ from: to, to: from }));
   const others = questions.map(({ to }) => to);
@@ -113,6 +115,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
         await partOf(cluster, "links").heal([...answers, ...questions]);
       }
     },
+    // The start is confirmed by `findings`, which need no traffic on each link. The end needs bytes that flow.
     isSeenOnUnusedLinks: (healed) => !healed,
     confirmOn: () =>
       confirmGathered(() => {

@@ -1,7 +1,8 @@
 // The faults `latency` and `link-latency` delay every byte on some links, as a distant or congested network does.
 //
 // Such faults find timeouts that are too tight, and nodes that act on a message as if it had just been sent. The proxy
-// on each link adds the delay. It does not time single bytes, so the proof comes from its byte counts at two moments:
+// on each link adds the delay. It does not time single bytes, but counts those that have entered the link (*offered*)
+// and those that have left it (*delivered*). So the proof of a delay comes from these counts at two moments:
 //
 //   reading 1   offered 500, delivered 300
 //   reading 2   offered 900, delivered 450   (100 ms later)
@@ -135,6 +136,7 @@ function withByteLimit(
 function combine(delayed: ObservedLink, limited: ObservedLink | undefined): ObservedLink {
   if (limited === undefined) return delayed;
 
+  // Whether the link has carried too little is taken from the part that is not confirmed yet.
   const undecided = delayed.confirmed ? limited : delayed;
   const isRefuted = delayed.isRefuted === true || limited.isRefuted === true;
   const isTooLittle = undecided.isTooLittle === true;
@@ -144,7 +146,8 @@ function combine(delayed: ObservedLink, limited: ObservedLink | undefined): Obse
 
 /**
  * Returns the longest time that some byte provably spent in the link. Such a byte was offered by the end of one
- * reading, and not yet delivered at the start of a later one. `lostBytes` will never arrive, and so prove nothing.
+ * reading, and not yet delivered at the start of a later one. `lostBytes` is the number of offered bytes that will
+ * never arrive. They are subtracted, because their absence proves no delay.
  */
 export function provedDelayMs(
   readings: readonly Pick<LinkReading, "startedMs" | "endedMs" | "offered" | "delivered">[],
@@ -158,7 +161,10 @@ export function provedDelayMs(
   return longestMs;
 }
 
-/** The proved delay of a link. Bytes that ended with their connection, or were stuck before the fault, do not count. */
+/**
+ * The proved delay of a link. Two sorts of bytes do not count as delayed: those that were lost when their connection
+ * closed, and those that were stuck already in the samples from `before` the fault.
+ */
 function delayIn(readings: readonly LinkReading[], link: DirectedLink, before: readonly Sample[]): number {
   const lostAsDelivered = readings.map((reading) => ({ ...reading, delivered: reading.offered - reading.waiting }));
   return provedDelayMs(lostAsDelivered, waitingBefore(before, link));
@@ -175,6 +181,7 @@ export function confirmDelayed(delay: Delay, before: readonly Sample[]): Confirm
   const readings = new LinkReadings();
   /** The links that some byte has crossed faster than the fault allows. */
   const tooFast = new Set<string>();
+  /** Whether the delay has been proved on at least one link. */
   let isAnyProved = false;
 
   const observeLink = (name: string, sample: Sample, link: DirectedLink): ObservedLink => {
@@ -200,7 +207,10 @@ export function confirmDelayed(delay: Delay, before: readonly Sample[]): Confirm
   return confirmLinks(delay.links, stayConfirmed(observeLink));
 }
 
-/** Confirms that bytes entered and left each link within the time of the delay, that none was late, and none waits. */
+/**
+ * Confirms that the delay is over. In a window as long as the delay, some bytes must have both entered and left each
+ * link, none of them may have been late, and no more may be waiting at its end than before the fault.
+ */
 function confirmNoLongerDelayed(delay: Delay, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
 

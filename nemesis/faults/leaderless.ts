@@ -19,7 +19,8 @@ export function partThatNeedsLeader(fault: Fault): string | null {
 /**
  * Rewrites faults of one group so that they need no leader. The same stand-in takes the leader's place in all of them.
  * The stand-in is drawn from `tier`, which is a part of the group whose members run the same service, such as its
- * storage nodes. The node that takes the place of "a follower" is from that tier too, if possible.
+ * storage nodes. The node that takes the place of "a follower" is from that tier too, if possible. Placeholders such as
+ * "role-1-of-0" (`roles.ts`) are replaced by nodes too.
  */
 export function withoutLeader(faults: readonly Fault[], group: GroupLayout, random: Random, tier = group): Fault[] {
   const standIn = random.pick(tier.members);

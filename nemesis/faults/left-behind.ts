@@ -74,8 +74,8 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
         return findings.missed_writes;
       };
       await control.pollUntil(() => countMissedWrites() >= writes, maxWaitMs);
-      // The target may have been the leader of a group that no status shows. The others must then hold an election
-      // before they can write, so the first missed write gets more time.
+      // The target may have been a leader without Minos knowing it, for example of an internal group that the system
+      // does not report. The others must then hold an election before they can write, so the first write gets longer.
       await control.pollUntil(() => countMissedWrites() > 0, control.recoveryMs);
 
       await allOrFirstError(others.map((other) => control.restart(other, "kill")));
@@ -83,6 +83,7 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
       findings.delivered_bytes = (await deliveredBytes()) - before.bytes;
     },
     end: (cluster) => partOf(cluster, "links").heal(links),
+    // The start is confirmed by `findings`, which need no traffic on each link. The end needs bytes that flow.
     isSeenOnUnusedLinks: (healed) => !healed,
     confirmOn: () =>
       confirmGathered(() => {

@@ -1,8 +1,9 @@
-// Carries out the membership changes of `members.ts`, for both executors.
+// Carries out the membership changes that the faults of `members.ts` ask for.
 //
-// A request that timed out may still take effect at any time. So no change is ever given up: it is asked for until it
-// is acknowledged and the members list it, and only then undone. Each changing node has a list of the steps that are
-// still to do. The fault's start works off the first part, its end the rest, and the final heal whatever is left.
+// A request that timed out may still take effect at any time. So no change is ever given up: it is requested again and
+// again until it is acknowledged and the nodes' lists of members show it, and only then undone. Each changing node has
+// a list of the steps that are still to do. The fault's start does the first part of them, and its end the rest.
+// Whatever is left is done in the *final heal*, when the run undoes all faults after its load.
 //
 // The steps (see `Step`) depend on what the system does with a node that is removed from its group:
 //
@@ -68,8 +69,8 @@ const retryMs = 50;
 const retryIfStoppingMs = 200;
 
 /**
- * The time limit of a request. At first it is short, because the node that is asked may be cut off. It doubles with
- * every third failure, because all nodes may be slow.
+ * The time limit of a request, after this many failed ones. At first it is short, because the node that is asked may be
+ * cut off, and the next attempt asks another. It doubles with every third failure, because all nodes may be slow.
  */
 const timeoutMsAfter = (failures: number): number => Math.min(4_000, 500 * 2 ** Math.floor(failures / 3));
 
@@ -138,7 +139,8 @@ export class MemberChanges {
           observation = await this.#requestChange({ how: step, node }, pending.group, timeoutMsAfter(failures));
         else await this.#prepareNode(step, node, pending);
 
-        // If removed nodes stop, these are the last steps of a fault's start and of its end.
+        // If removed nodes stop, `stop` is the last step of a fault's start, and `add` the last step of its end. So
+        // after either, another node may change.
         if (step === "stop" || step === "add") this.#exclusiveNode = null;
         pending.steps.shift();
       } catch (error) {
@@ -187,14 +189,15 @@ export class MemberChanges {
       throw new Error(`through ${through}: ${messageOf(error)}`);
     });
 
-    // Some systems list their members on request. For the others, `list` gives undefined, and the status counts.
+    // Some systems have a command that lists their members. For the other systems, `members.list` gives undefined, and
+    // the list from the node's status is used.
     const fromStatuses = await this.#memberLists(group);
     const lists = fromStatuses.map(async (fromStatus) => ({
       ...fromStatus,
       members: (await members.list(fromStatus.node).catch(() => [])) ?? fromStatus.members,
     }));
-    // An acknowledgement is not enough. After a wipe, the group may have added the node under the identity of its old
-    // disk. The lists then lack the change, and the error below makes the caller repeat the request.
+    // An acknowledgement is not enough. After a wipe, the group may have added the node under the id that it had with
+    // its old disk. The lists then lack the change, and the error below makes the caller repeat the request.
     const observation = observeChange(change, await Promise.all(lists));
     if (!observation.confirmed)
       throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence.extra)}`);

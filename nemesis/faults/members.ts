@@ -81,6 +81,7 @@ const sharedByMemberFaults = {
 
 /** The capabilities that each kind of nested fault needs. The field `amid` of a change names that kind. */
 const needsOfAmid = { kill: ["kill"], partition: ["cut-drop", "cut-stall"] } as const;
+
 /**
  * The parts of a definition that depend on the nested fault, which is the kill or partition during the change. `needs`
  * are the capabilities for the change itself.
@@ -174,8 +175,10 @@ type Half = NestedFault["during"];
 /** The action that makes the change at its start and undoes it at its end, with `nested` during one of the two. */
 function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, nested: NestedFault | null): Action {
   const { how, nodes } = change;
-  // `begin` and `end` confirm each step before the next, so they have the evidence, and no later sample is needed.
+  // The action's `begin` and `end` return only when the nodes list the change. They leave their evidence here, so the
+  // confirmations need no further sample.
   const observations: Record<Half, Observation> = { begin: notYet(), end: notYet() };
+  /** Whether the system stops a node that is removed. This is known only once the action has been called. */
   let stopsNodes = false;
 
   const callFor = (half: Half) => async (cluster: Cluster, control: NodeControl) => {
@@ -194,8 +197,8 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
   };
   const confirmHalf = (half: Half) => confirmGathered(() => ({ ...observations[half], isFinal: true }));
 
-  // The action lists the links of a nested partition as its own. So no other fault uses them meanwhile, and the final
-  // heal checks that they deliver again.
+  // The action lists the links of a nested partition as its own. So no other fault uses them meanwhile, and the
+  // executor checks at the end of the run that they deliver again.
   const claimedLinks =
     nested !== null && "links" in nested.action ? { links: nested.action.links, isSeenOnUnusedLinks: () => true } : {};
 
@@ -204,7 +207,8 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
     end: callFor("end"),
     hasSteps: true,
     changes: change,
-    // If removed nodes stop, the final heal cannot bring back one that was not added again.
+    // If removed nodes stop, a node that was not added again stays down. Healing the cluster at the end of the run,
+    // which only starts and reconnects nodes, does not bring it back.
     outlastsFinalHeal: () => stopsNodes,
     ...claimedLinks,
     confirmOn: () => confirmHalf("begin"),

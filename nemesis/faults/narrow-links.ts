@@ -69,13 +69,16 @@ const throttle = (links: readonly DirectedLink[], shape: LinkShape, rateKbPerS: 
   confirmOff: () => confirmUnthrottled(links),
 });
 
-/** How long a link is measured. */
+/** How long a link is measured. The readings of that time are called a window. */
 const windowMs = 500;
-/** The proxy delivers its bytes in portions, one in this time. So a window may have one portion more than the rate. */
+/**
+ * The proxy delivers the bytes of a throttled link in portions, one per this time. So a measurement may include one
+ * portion more than the rate implies.
+ */
 const portionMs = 100;
-/** A margin for one TCP segment that was under way at the start or the end of a window. */
+/** A margin for the few bytes that were under way at the start or the end of a measurement. */
 const slackBytes = 200;
-/** The share of a busy link's bytes that may be under way at an edge of a window. */
+/** A further margin for a busy link: this share of its bytes may be under way at the start or the end. */
 const underWayShare = 0.02;
 
 /** Confirms that some link had a backlog for a whole window, and that no link carried more than the rate. */

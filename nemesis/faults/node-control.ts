@@ -1,4 +1,5 @@
-// The toolbox of the actions. Every `begin` and `end` gets the run's one `NodeControl` beside the cluster.
+// The helpers that the actions of faults (`actions.ts`) share. Each action's `begin` and `end` get the run's one
+// `NodeControl` as their second argument, after the cluster.
 //
 // The class offers what takes more than one call to the cluster, such as stopping a node and waiting until it has
 // exited, or waiting for an election. Its waits use the executor's clock, which is virtual in a simulation. It also
@@ -23,7 +24,7 @@ export const callTimeoutMs = 10_000;
 /** Longest wait for a node to tell its status. */
 const statusTimeoutMs = 2_000;
 const statusPollMs = 100;
-/** The time that a new leader gets for its first writes. */
+/** `waitForLeaderAmong` waits this much longer once there is a leader, so that it can make its first writes. */
 const firstWritesMs = 300;
 
 export interface NodeControlOptions
@@ -55,7 +56,7 @@ export class NodeControl {
     start: (node) => this.cluster.processes.start(node),
     wait: (ms) => this.wait(ms),
   });
-  /** The crash points that the nodes have reached, and the faults that each has had. */
+  /** The crash points that the nodes have reached, and how many faults were injected at each. */
   readonly points: PointCoverage;
   /** Takes samples of nodes and links. */
   readonly observer: Observer;
@@ -69,7 +70,10 @@ export class NodeControl {
     this.files = new Damager(options.cluster);
   }
 
-  /** The nodes whose files were damaged. Even a ready one may not have read the damage yet. */
+  /**
+   * The nodes that have had the fault `damage-file`. Such a node stays in the list even if it is ready, because it may
+   * not have read the damaged bytes yet.
+   */
   get corrupt(): readonly NodeName[] {
     return [...this.damaged.keys()].filter((node) => this.damaged.get(node) === "damage-file");
   }
@@ -105,12 +109,14 @@ export class NodeControl {
   }
 
   /**
-   * Calls `work` with the membership changes and a deadline, and returns its evidence. Throws if a change stays open.
+   * Calls `work` with the object that carries out membership changes, and with a function that tells when to give up.
+   * Returns the evidence of `work`. Throws if a change was not completed in time.
    */
   async changeMembers(
     work: (changes: MemberChanges, isPastDeadline: IsPastDeadline) => Promise<Observation>,
   ): Promise<FaultEvidence> {
     const { nowMs, deadline } = this.options;
+    // Give up one `callTimeoutMs` before the executor would, so that the error can say which step has failed.
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
     const isPastDeadline = deadline?.() ?? (() => nowMs() >= giveUpMs);
     const { confirmed, evidence } = await work(this.members, isPastDeadline);
@@ -214,7 +220,7 @@ export class NodeControl {
     return this.pollUntil(hasState, Math.max(callTimeoutMs / 2, timeoutMs));
   }
 
-  /** Polls `isElected` for as long as a slow election takes. The polls are far enough apart to ask for statuses. */
+  /** Polls `isElected` for as long as a slow election takes. It polls only as often as nodes are asked for statuses. */
   waitForElection(isElected: () => Promise<boolean>): Promise<boolean> {
     return this.pollUntil(isElected, this.options.resolveMs + callTimeoutMs / 2, statusPollMs);
   }
@@ -239,7 +245,8 @@ export class NodeControl {
   }
 
   /**
-   * The time limit of an action's `begin` or `end`. With `hasSteps`, it allows for a recovery, a boot and an election.
+   * The time limit of an action's `begin` or `end`. An action with `hasSteps` does several things in a row, so its
+   * limit also allows for a recovery, a boot and an election.
    */
   callLimitMs(hasSteps: boolean): number {
     const { stopMs, bootMs, resolveMs } = this.options;
@@ -247,12 +254,12 @@ export class NodeControl {
   }
 
   /**
-   * Waits until the nodes are ready and all follow one of themselves. A timeout is no error, because a system may
-   * rightly wait for the other nodes. The wait also ends if one of the nodes has exited.
+   * Waits until the nodes are ready and all name one of `nodes` as their leader. A timeout is no error, because a
+   * system may rightly wait for its remaining members. The wait also ends if one of the nodes has exited.
    */
   async waitForLeaderAmong(nodes: readonly NodeName[]): Promise<void> {
     const { nowMs, bootMs, resolveMs } = this.options;
-    // A status without `leader` is that of a system that has none.
+    // A system without leaders leaves `leader` undefined in its status, and that counts as having found one.
     const followsOneOfThem = ({ groups }: NodeStatus): boolean =>
       groups.some(({ members, leader }) =>
         nodes.some((node) => members.includes(node) && (leader === undefined || leader === node)),
@@ -266,8 +273,8 @@ export class NodeControl {
       if (readyStatuses.length < nodes.length) {
         const exits = await Promise.all(nodes.map((node) => this.hasExited(node)));
         if (exits.includes(true)) return;
-        // A node may need one of the absent nodes even to get ready, as a standby needs its primary. To avoid a long
-        // wait in vain, the time limit is shortened once one node has booted.
+        // A node may need a member outside of `nodes` even to get ready, as a standby needs its primary. To avoid a
+        // long wait in vain, the time limit is shortened once one node has booted.
         if (readyStatuses.length > 0) giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs + callTimeoutMs);
       } else if (readyStatuses.every(followsOneOfThem)) {
         return this.wait(firstWritesMs);

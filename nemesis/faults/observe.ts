@@ -4,7 +4,7 @@
 // fails or hangs does not fail the sample: its entry is missing, and `failures` says why.
 //
 // Reads take time, so a sample records when they began and when they ended. Code that measures the time between two
-// samples must use the ends that weaken its claim. "At least this long" is `later.startedMs - earlier.endedMs`.
+// samples must use the bounds that weaken its claim. "At least this long" is `later.startedMs - earlier.endedMs`.
 import { messageOf } from "../../common/index.js";
 import {
   linkName,
@@ -37,7 +37,7 @@ export interface Probes {
   readonly clocks?: readonly NodeName[];
   /** Nodes on whose disks a test write is timed, and the size of that write. */
   readonly writes?: { readonly nodes: readonly NodeName[]; readonly bytes: number };
-  /** Whether the packet counters are read, of the links that have a rule that drops packets. */
+  /** Whether the packet counters are read. Only links with the fault `packet-loss` have them. */
   readonly packets?: boolean;
   /** Nodes whose free disk space is read. */
   readonly disks?: readonly NodeName[];
@@ -60,6 +60,7 @@ export interface Sample {
   /** The reason for each node that is not ready. */
   readonly notReady?: ReadonlyMap<NodeName, string>;
   readonly links: ReadonlyMap<string, LinkObservation>;
+  /** Whether each link of `Probes.attempts` accepted a new connection. */
   readonly attempts: ReadonlyMap<string, "accepted" | "refused">;
   /** The clocks as the nodes see them. */
   readonly clocks?: ReadonlyMap<NodeName, ClockReading>;
@@ -68,6 +69,7 @@ export interface Sample {
   readonly writes?: ReadonlyMap<NodeName, WriteProbe>;
   /** Absent if the counters were not asked for, or could not be read. */
   readonly packets?: ReadonlyMap<string, PacketCounts>;
+  /** The result of `Probes.custom`. */
   readonly custom?: Observation | undefined;
   /** One sentence for each failed read. */
   readonly failures: readonly string[];
@@ -102,8 +104,8 @@ export function withTimeLimit<T>(promise: Promise<T>, limitMs: number, descripti
 }
 
 /**
- * Lets concurrent callers share a read. A caller that arrives during a read shares the next one,
- * because the running read may have begun before its fault.
+ * Lets concurrent callers share a read. A caller that arrives during a read does not get that read's result, because
+ * the read may have begun before the caller's fault. All such callers share the next read instead.
  */
 function shareReads<T>(read: () => Promise<T>): () => Promise<T> {
   /** Settles when the read under way has ended. It is null if there is none. */
@@ -131,8 +133,8 @@ function shareReads<T>(read: () => Promise<T>): () => Promise<T> {
 }
 
 export function createObserver(cluster: Cluster, nowMs: () => number, clients: ClientControl | null = null): Observer {
-  // The time limit is applied around `readLinks`, so a read that has timed out still counts as the running one.
-  // Otherwise new reads would begin meanwhile, queue up behind it, and all be late too.
+  // `readEach` puts its time limit around `readLinks`, and not inside it. So a read that has timed out still counts as
+  // running, and no new one begins meanwhile. Otherwise the new reads would queue up behind it, and all be late too.
   const readLinks = shareReads(() => partOf(cluster, "links").observe());
   const statusOf = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(readTimeoutMs));
 
@@ -162,7 +164,8 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
 
       const dialled = uniqueLinks(probes.attempts ?? []);
       const startedMs = nowMs();
-      // Packets and bytes are read for all links in one call, whose only target is called "links".
+      // Packets and bytes are read for all links in one call. So `readEach` gets a single dummy target for them, which
+      // is called "links".
       const [processes, readiness, clocks, packets, writes, disks, links, attempts] = await Promise.all([
         readEach("process", probes.processes, (node) => cluster.processes.observe(node)),
         // A node that does not answer is not ready. That is not a failed read.

@@ -1,8 +1,8 @@
 // The fault `packet-loss` drops packets below TCP, as a bad cable or an overloaded switch does.
 //
-// TCP sends them again, so the system sees no loss, but sudden stalls of varying length. That finds bugs around nodes
-// that are suspected to be dead and are not. A rule in the kernel drops the packets, and its counters confirm the
-// fault. The links' byte counts confirm the heal.
+// TCP sends them again, so the system sees no loss, but sudden stalls of varying length. That finds bugs that show when
+// a node is suspected to be dead and is not. A firewall rule in the kernel drops the packets, and its counters confirm
+// the fault. The links' byte counts confirm the heal.
 import { partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksFrom, planOnLinks } from "./planning.js";
@@ -28,8 +28,8 @@ export const packetLoss = defineKind("packet-loss", {
 });
 
 /**
- * By chance, a working rule may drop none of a few packets. If that chance is greater than this, the link has carried
- * too few packets to be judged.
+ * By chance, a working rule may drop none of a few packets. If the probability of that is greater than this value, the
+ * link has carried too few packets to be judged.
  */
 const minChance = 0.001;
 
@@ -55,6 +55,7 @@ const confirmPacketsPass = (links: readonly DirectedLink[], beforeHeal: Sample):
   confirmLinks(
     links,
     (name, sample) => {
+      // This is null if the counters could not be read.
       const hasRule = sample.packets?.has(name) ?? null;
       const delivered = deliveredSince(beforeHeal, sample, name);
       return seenOnLink(

@@ -2,8 +2,9 @@
 //
 // - `pause-program` pauses one of the node's programs, such as the agent that manages a database. It finds a database
 //   that goes on as the primary when its agent can no longer demote it.
-// - `slow-call` holds the calls at a crash point (`crash-point.ts`), by default each sync, as a stalled disk does. It
-//   finds a node that still sends heartbeats or answers, although it cannot store anything.
+// - `slow-call` holds the node's calls at a crash point, which is a kind of call and a file (`crash-point.ts`). By
+//   default it holds each sync, as a stalled disk does. It finds a node that still sends heartbeats or answers,
+//   although it cannot store anything.
 //
 // The state of the program's processes confirms `pause-program`. A `slow-call` is confirmed by the node's interceptor,
 // which watches the node's calls and reports when it holds one.
@@ -59,10 +60,14 @@ const confirmEachIn = (evidence: ReadonlyMap<NodeName, JsonValue>, nodes: readon
     evidence: { extra: Object.fromEntries(evidence) },
   }));
 
-/** `programIndex` counts through each node's programs in the order of their names, and wraps around. */
+/**
+ * The action that pauses one program of each node. `programIndex` counts through the node's programs in the order of
+ * their names, and wraps around.
+ */
 function pauseProgram(nodes: readonly NodeName[], programIndex: number): Action {
   /** The program of each node. It is chosen once, so that the heal resumes the one that was paused. */
   const chosen = new Map<NodeName, string>();
+  // The evidence for each node whose program was seen paused, and for each whose program was seen resumed.
   const paused = new Map<NodeName, JsonValue>();
   const resumed = new Map<NodeName, JsonValue>();
 
@@ -93,6 +98,7 @@ function pauseProgram(nodes: readonly NodeName[], programIndex: number): Action 
 
 /** The action that holds the nodes' calls at the crash points that match `pattern`, until its end. */
 function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
+  /** The point at which each node's interceptor has held a call. */
   const held = new Map<NodeName, Point>();
   const released = new Map<NodeName, JsonValue>();
   let stopListening = (): void => undefined;

@@ -1,7 +1,8 @@
 // The shapes of partitions. A shape, such as "halves" or "bridge", says which directed links of a group are cut.
 //
-// Most shapes are those of Jepsen. The last three cut links without splitting the group, so that some node still hears
-// a majority. Each function returns the links to cut, and draws only from the `random` that it gets.
+// Most shapes are those of Jepsen. `quorum-loss`, `constrained-election` and `chained` are cases of partial
+// connectivity, in which some nodes reach each other only through a third. Each function returns the links to cut, and
+// draws only from the `random` that it gets.
 import { nodeName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { linksAmong, linksBetween, majoritySize, uniqueLinks } from "./view.js";
@@ -43,6 +44,7 @@ const leaderOrAnyNode = ({ members, leader, random }: ShapeContext): NodeName =>
 function majoritiesRing({ members, random }: ShapeContext): readonly DirectedLink[] {
   const ring = random.shuffle(members);
   const window = majoritySize(ring.length);
+  // A node hears this many nodes before it in the ring. The rest of its window is itself and the nodes after it.
   const reachBack = Math.floor(window / 2);
   const hears = (listener: number, speaker: number): boolean => {
     const distance = (speaker - listener + reachBack + ring.length) % ring.length;

@@ -22,7 +22,10 @@ import { group, names, object, oneOf, type Frozen } from "./fields.js";
 import { customLinks, needsLeader, partitionShapes, shapeLinks, type PartitionShape } from "./partition-shapes.js";
 import { hasCarried, readLink, type LinkReading } from "./shaping.js";
 
-/** Two texts for each mode: `bytes` is for the docs, and `description` for the account of a violation. */
+/**
+ * Two texts for each mode. `bytes` says in docs/faults.md what happens to the bytes, and `description` is used where a
+ * report describes the faults around a violation.
+ */
 export const modes = {
   reset: { bytes: "connections end, and new ones are refused", description: "which ends connections" },
   drop: { bytes: "bytes are discarded; the connection ends with the fault", description: "which discards messages" },
@@ -156,6 +159,8 @@ function describeSides(targets: readonly string[]): string | null {
     return [...peers];
   }
 
+  // If there are two sides, the right one is all that the first node cannot reach, and the left one is all that a node
+  // of the right side cannot reach.
   const right = cutOffFrom(firstNode);
   const left = cutOffFrom(right[0]);
   const isComplete = left.every((node) => right.every((peer) => cutOffFrom(node).includes(peer)));
@@ -169,7 +174,7 @@ function describeSides(targets: readonly string[]): string | null {
 function confirmSilenced(links: readonly DirectedLink[], before: Sample, observationMs: number): Confirmation {
   /** For each link, the reading since which it has delivered nothing. */
   const quietSince = new Map<string, LinkReading>();
-  /** The links that some byte has entered and left since the cut. */
+  /** The links that some byte has both entered and left since the cut, which proves that they are not cut. */
   const leaking = new Set<string>();
 
   return confirmLinks(links, (name, sample, link) => {
@@ -187,8 +192,9 @@ function confirmSilenced(links: readonly DirectedLink[], before: Sample, observa
       return seenOnLink(false, { offered_bytes: 0, delivered_bytes: delivered }, { isRefuted });
     }
 
-    // A proxy that stalls a link stops reading, so its count of offered bytes may grow only once, even before the first
-    // reading. That is why the growth of the backlog since before the cut also counts as offered bytes.
+    // A proxy that stalls a link soon stops reading from it. So its count of offered bytes may grow only once, even
+    // before the first reading here. That is why the growth of the backlog (offered minus delivered) since before the
+    // cut also counts as offered bytes.
     const beforeCut = readLink(before, link) ?? current;
     const backlogGrowth = current.offered - current.delivered - (beforeCut.offered - beforeCut.delivered);
     const offered = Math.max(current.offered - start.offered, backlogGrowth);
@@ -202,7 +208,9 @@ function confirmSilenced(links: readonly DirectedLink[], before: Sample, observa
 
 /** Confirms a cut by `reset`: the old connections of each link have ended, and a new one was refused. */
 function confirmReset(links: readonly DirectedLink[], before: Sample): Confirmation {
+  /** The links that have refused a test connection. */
   const refused = new Set<string>();
+  /** The links that had no open connection in the latest sample. */
   const withoutConnections = new Set<string>();
 
   const confirmation = confirmLinks(links, (name, sample) => {
@@ -220,7 +228,7 @@ function confirmReset(links: readonly DirectedLink[], before: Sample): Confirmat
     return seenOnLink(open === 0 && refused.has(name), { refused: refused.has(name), extra });
   });
 
-  // An attempt is costly, so it is made only once the old connections have ended, and only until one is refused.
+  // A test connection is costly, so it is tried only once the old connections have ended, and until one is refused.
   const needsAttempt = (link: DirectedLink): boolean =>
     withoutConnections.has(linkName(link)) && !refused.has(linkName(link));
   return { ...confirmation, probes: () => ({ links: true, attempts: links.filter(needsAttempt) }) };

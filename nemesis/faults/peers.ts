@@ -24,8 +24,9 @@ export interface Peers {
 }
 
 /**
- * Splits the other members of the targets' groups. Each group can serve on without those `behind`, and its leader is
- * not among them. If the members run different services, only those that run the service of a target count.
+ * Splits the other members of the targets' groups into those that fall behind and those that stay up to date. The nodes
+ * that fall behind are a minority without the leader, so that their group can serve on. If the members run different
+ * services, only those that run the service of a target count.
  */
 export function peersOf(targeted: readonly NodeName[], view: ClusterView, random: Random): Peers {
   const tiers = view.groups.flatMap((layout) => tiersOf(layout, view.services));
@@ -50,8 +51,8 @@ export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
   allOrFirstError(nodes.map((node) => cluster.processes.kill(node)));
 
 /**
- * Starts all nodes again. Those that are up to date start only after the others have elected a leader, because one of
- * them would otherwise win the election, and repair what the target has lost.
+ * Starts all nodes again. The nodes that are up to date start only after the targets and the nodes `behind` have
+ * elected a leader. Otherwise a node that is up to date would win the election, and repair what the target has lost.
  */
 export async function startUpToDateLast(
   control: NodeControl,

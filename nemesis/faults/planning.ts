@@ -35,7 +35,7 @@ export function planProcessFault(nodes: readonly NodeName[], view: ClusterView, 
 
 /**
  * The view as it will be when these planned actions have taken effect on disks and members. Without this, two faults
- * that are due at once could each take a minority.
+ * that are due at once could each harm a minority of a group, and together its majority.
  */
 export function withClaims(view: ClusterView, actions: readonly FaultAction[]): ClusterView {
   const lost = new Set(view.lost);
@@ -87,8 +87,8 @@ export function planLinkFault(links: readonly DirectedLink[], view: ClusterView,
 }
 
 /**
- * Builds the `plan` of a kind that targets nodes. Harm to disks stays with a minority of each group.
- * No system has to serve after losing more, so such a run would show nothing.
+ * Builds the `plan` of a kind that targets nodes. An action that harms disks is void if more than a minority of a group
+ * would then be harmed. No system has to serve after losing more, so such a run would show nothing.
  */
 export const planOnNodes =
   <F>(actionOf: (nodes: readonly NodeName[], fault: F) => Action) =>
@@ -98,8 +98,8 @@ export const planOnNodes =
 
     const reason = whyDisksMustBeSpared(nodes, view);
     if (reason === null) return plan;
-    // Damage to a disk is permanent, but a membership change is undone. So waiting can help only while one is under
-    // way.
+    // Damage to a disk is permanent, but a membership change is undone later. So waiting can help only while a
+    // membership change is under way.
     return { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
   };
 

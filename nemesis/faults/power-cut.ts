@@ -4,9 +4,9 @@
 // unnoticed. A power cut kills the node and also drops that data. It finds systems that acknowledge a write before it
 // is durable. `unsynced-names` also takes back new file names whose folder was not synced.
 //
-// The cut is confirmed by a marker: a file that is written just before it and not synced, and that must have lost its
-// content afterwards. With `behind_ms`, the other members are killed around the cut, so that they cannot hide the loss
-// (`peers.ts`).
+// The cut is confirmed by a *marker*: a file that Minos writes just before the cut without syncing it, and that must
+// have lost its content afterwards. With `behind_ms`, some other members are killed before the cut and the rest after
+// it, so that they cannot hide the loss (`peers.ts`).
 import { allOrFirstError, type Random } from "../../common/index.js";
 import { partOf, unsyncedFates, type CutResult, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
@@ -64,6 +64,7 @@ export const powerCut = defineKind("power-cut", {
   beginsAfterMs: ({ behind_ms = 0, hang_ms = 0 }) => behind_ms + hang_ms,
 });
 
+/** The default of `watch_ms`: file names that were made this long before the cut may be taken back. */
 const defaultWatchMs = 1_000;
 
 export const unsyncedNames = defineKind("unsynced-names", {

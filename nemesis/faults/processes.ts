@@ -5,8 +5,8 @@
 // - `pause` stands for a long garbage collection or a suspended machine. The node goes on as if no time had passed, so
 //   the fault finds leaders that trust a lease or a role that they have lost meanwhile.
 //
-// The operating system or the container engine confirms these faults. Each start of a node has its own `incarnation`,
-// by which a new process is told from the old one.
+// The operating system or the container engine confirms these faults. Each start of a node gets a new identifier, its
+// `incarnation`, by which a new process is told from the old one.
 import * as v from "valibot";
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
@@ -174,13 +174,15 @@ export function confirmRestarted(
 }
 
 /**
- * A node that is down for this long counts as down for good. The cluster restarts sooner one that is allowed to exit.
+ * A node that stays exited for this long counts as down for good. If a system is allowed to exit by itself, the cluster
+ * starts its node again in less time than this.
  */
 const downForGoodMs = 3_000;
 
 /** Like `confirmRestarted`, but it gives up early if a node has exited and stays down. */
 export function confirmRecovered(nodes: readonly NodeName[], before: Sample): Confirmation {
   const confirmation = confirmRestarted(nodes, before);
+  /** Since when some node has been exited in every sample, or Infinity if none is exited now. */
   let downSinceMs = Infinity;
 
   function evaluate(sample: Sample): Observation {

@@ -77,14 +77,14 @@ function confirmOutOfMemory(nodes: readonly NodeName[], before: Sample): Confirm
   };
 }
 
-/** Over how long CPU time is measured: several periods of the kernel's quota. */
+/** The time over which CPU use is measured. It spans several periods of the kernel's quota. */
 const windowMs = 400;
 /**
- * The kernel grants CPU time once in each such period. A measurement may include one grant more than its length
- * implies.
+ * The length of the period in which the kernel grants a quota of CPU time once. A measurement may include one grant
+ * more than its length implies, so one period is added to what is allowed.
  */
 const quotaPeriodMs = 100;
-/** Allows for the rounding of the CPU times in /proc. */
+/** A margin for the rounding of the CPU times in /proc. */
 const roundingMs = 20;
 
 /** The CPU counters of a node, and when they were read. */

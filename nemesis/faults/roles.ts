@@ -1,8 +1,10 @@
-// Roles let a series of faults name the same nodes again and again, without knowing in advance who will lead.
+// Roles let several faults name the same nodes, without knowing in advance who will lead. These faults form a *series*:
+// they have the same name in their field `series`.
 //
 // A plan may write "role-1-of-0" wherever it could name a node. Role 1 is the leader of group 0 when the first fault of
 // the series begins, and the other members get the roles 2, 3 and so on at random. A role then means the same node for
-// the whole series, even if the leader changes. This file also has the other helpers for the names in a fault.
+// the whole series, even if the leader changes. This file also has the helpers that list and replace the names in a
+// fault.
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { Fault } from "./index.js";
@@ -66,8 +68,8 @@ export function renamed(fault: Fault, nameOf: (name: string) => string | undefin
 
 /**
  * Takes finished jobs out of a fault's targets. A job is a node that exits when its work is done, such as one that
- * creates a schema, and no plan knows which nodes those are. If no target would be left, the first node that is no job
- * takes the place of the first job.
+ * creates a schema. A plan is drawn before anyone knows which nodes are jobs, so it may name them. If no target would
+ * be left, the first node that is no job takes the place of the first job that the fault names.
  */
 export function avoidFinishedJobs(fault: Fault, nodes: readonly NodeName[], jobs: readonly string[]): Fault {
   const job = namesOf(fault).find((name) => jobs.includes(name));
@@ -80,7 +82,8 @@ export function avoidFinishedJobs(fault: Fault, nodes: readonly NodeName[], jobs
   const substitute = nodes.find((node) => !jobs.includes(node));
   const [withSubstitute] = renamed(fault, (name) => {
     if (name === job) return substitute;
-    // The substitute is dropped where it was named itself, because a link to the job would now lead to the same node.
+    // If the fault also names the substitute itself, that mention is dropped. Otherwise a link between the substitute
+    // and the job would become a link from the substitute to itself.
     return name === substitute ? undefined : dropJobs(name);
   });
   return withSubstitute ?? fault;

@@ -1,8 +1,8 @@
-// What the faults that shape traffic share: how they begin and end, and the readings of links that confirm them.
+// Shared code for the faults that shape traffic: their `begin` and `end`, and the readings of links that confirm them.
 //
-// To shape a link is to let its proxy delay, throttle or cut short what passes. The proxy counts the bytes that were
-// offered to each link and those that it has delivered. No single reading shows a fault, so confirmations keep a series
-// of readings (`LinkReadings`), and compare them.
+// To *shape* a link is to let its proxy delay, throttle or cut short what passes. The proxy counts the bytes that have
+// entered each link (*offered*) and those that have left it (*delivered*). No single reading of these counts shows a
+// fault, so confirmations keep a series of readings (`LinkReadings`), and compare them.
 import { linkName, partOf, type DirectedLink, type LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
@@ -57,11 +57,14 @@ export function readLink(sample: Sample, link: DirectedLink): LinkReading | null
   };
 }
 
-/** Whether some byte both entered and left the link between two readings. */
+/**
+ * Whether some byte both entered and left the link between two readings. That is so if more bytes were delivered than
+ * had been waiting at the first reading.
+ */
 export const hasCarried = (early: LinkReading, late: LinkReading): boolean =>
   late.offered > early.offered && late.delivered - early.delivered > Math.max(0, early.waiting);
 
-/** The bytes that waited all the time before the fault, and so not because of it. */
+/** How many bytes were waiting on the link in all samples from before the fault. The fault has not caused that wait. */
 export function waitingBefore(before: readonly Sample[], link: DirectedLink): number {
   const readings = before.map((sample) => readLink(sample, link)).filter((reading) => reading !== null);
   return readings.length === 0 ? 0 : Math.min(...readings.map(({ waiting }) => waiting));

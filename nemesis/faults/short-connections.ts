@@ -14,7 +14,7 @@ import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { readLink, shaping, type LinkReading } from "./shaping.js";
 
-/** The longest `after_ms`. When the fault is healed, the proxy is blocked for as long as that. */
+/** The longest `after_ms`. It is limited because removing the fault blocks the proxy for as long as `after_ms`. */
 const longestResetMs = 1_000;
 
 export const shortConnectionFaults = [
@@ -45,7 +45,7 @@ export const shortConnectionFaults = [
   }),
 ] as const;
 
-/** A shape without `limitBytes` is that of `reset`, whose connections deliver 0 bytes. */
+/** The action of both faults. The shape of `reset` has no `limitBytes`, and is confirmed like a limit of 0 bytes. */
 const shortenConnections = (links: readonly DirectedLink[], shape: LinkShape): Action => ({
   ...shaping(links, shape),
   confirmOn: () => confirmConnectionsKeepEnding(links, shape.limitBytes ?? 0),
@@ -54,18 +54,19 @@ const shortenConnections = (links: readonly DirectedLink[], shape: LinkShape): A
 
 /** This many new connections between two nodes show that connections keep ending. */
 const minConnections = 2;
-/** How long the same connections must stay after the heal. */
+/** The heal is confirmed only once no new connection was opened for this long. */
 const settledMs = 300;
 
 /**
- * Whether connections may have lost bytes between two readings, as they do when a fault ends them. Some systems open a
- * connection for each request, but that loses no bytes.
+ * Whether connections may have lost bytes between two readings, as they do when a fault ends them. This tells the fault
+ * from a system that opens a new connection for each request, which loses no bytes.
  */
 const mayHaveLost = (earlier: LinkReading, later: LinkReading): boolean =>
   later.lostBothWays === null || later.lostBothWays !== earlier.lostBothWays;
 
 /** Confirms that connections keep being opened, and that they deliver at most `limitBytes` each. */
 export function confirmConnectionsKeepEnding(links: readonly DirectedLink[], limitBytes: number): Confirmation {
+  /** For each link, the reading from which its bytes and connections are counted. */
   const firstReadings = new Map<string, LinkReading>();
   /** How often each link has delivered more than the limit allows. Only a second time refutes the fault. */
   const excesses = new Map<string, number>();
@@ -98,6 +99,7 @@ export function confirmConnectionsKeepEnding(links: readonly DirectedLink[], lim
 
 /** Confirms that no connection was opened for a while, and that the open ones have delivered more than the limit. */
 export function confirmConnectionsLast(links: readonly DirectedLink[], limitBytes: number): Confirmation {
+  /** For each link, the first reading since its last new connection. */
   const firstReadings = new Map<string, LinkReading>();
 
   const observeLink = stayConfirmed((name: string, sample: Sample, link: DirectedLink) => {
@@ -115,7 +117,8 @@ export function confirmConnectionsLast(links: readonly DirectedLink[], limitByte
     const overMs = current.startedMs - first.endedMs;
     const delivered = current.delivered - first.delivered;
     const confirmed = overMs >= settledMs && delivered > limitBytes * first.open;
-    // As long as no connection has ended with a loss, the link does not contradict the heal.
+    // A link that is not confirmed may just have too little traffic, as long as none of its connections has ended and
+    // lost bytes. `isTooLittle` then lets the executor skip it.
     const isTooLittle = current.open >= first.open || !mayHaveLost(first, current);
     const extra = { same_connections: first.open, over_ms: Math.round(overMs) };
     return seenOnLink(confirmed, { delivered_bytes: delivered, extra }, { isTooLittle });

@@ -32,10 +32,10 @@ export const simulatedDiskFaults = [
 ] as const;
 
 function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
-  /** The disks are known once the fault has begun. */
+  /** The cluster's disks. `begin` stores them here, because a confirmation gets no access to the cluster. */
   let disks: Disks | undefined;
 
-  /** With null, confirms that the disk has no fault, and that the node runs. */
+  /** Confirms that each disk has the fault `wanted`. With null, it must have no fault, and its node must run. */
   const confirmDiskHas = (wanted: DiskFault | null) =>
     confirmNodes(nodes, { processes: nodes }, (node, sample) => {
       const fault = disks?.faultOf?.(node) ?? null;

@@ -5,9 +5,9 @@
 // connection on each link, from the dialling node's side, and checks whether the proxy still holds it. Such a test
 // takes at least three samples:
 //
-//   1. count the closed connections that the proxy holds
+//   1. count the connections that one side has closed, and that the proxy still holds open for the other
 //   2. open and close a test connection
-//   3. count again, until half the delay has passed
+//   3. count again, until half the delay has passed: the fault is on if the count is still higher than at first
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";

@@ -15,7 +15,7 @@ export interface NoTarget {
   readonly reason: string;
   /** Waiting may help, for example until there is a leader. */
   readonly transient: boolean;
-  /** The cause for the history, if the verdict's advice depends on it. The default is `no-target`. */
+  /** The cause that the history records, from which the verdict chooses its advice. Default: `no-target`. */
   readonly cause?: NoEffect["cause"];
 }
 

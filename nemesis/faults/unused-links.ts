@@ -29,11 +29,14 @@ export function confirmOnUsedLinks(
   confirmation: Confirmation,
   { unusedMs, healed }: UnusedOptions,
 ): Confirmation {
-  /** For each link, the bytes offered to it at the last sample, and since when it has had no traffic that counts. */
+  /**
+   * For each link, how many bytes had entered it at the last sample, and since when it has been silent. Traffic that is
+   * too little to show the fault (`isTooLittle`) counts as silence.
+   */
   const silences = new Map<string, { readonly offered: number; readonly sinceMs: number }>();
   /** The links that have accepted a test connection. */
   const accepting = new Set<string>();
-  /** After a heal, the unused links that have yet to accept one. */
+  /** After a heal, the unused links that have yet to accept a test connection. The next sample tries them. */
   let untested: readonly DirectedLink[] = [];
 
   /** Takes note of the link's latest reading, and returns whether the link counts as unused now. */

@@ -1,6 +1,6 @@
 // The fault `upgrade-node` replaces a node with another version, as one step of a rolling upgrade does.
 //
-//   stop the target in order -> the fault lasts -> start the new version on the same disk
+//   stop the target with its own stop signal -> the fault lasts -> start the new version on the same disk
 //
 // The fault finds versions that misread the files of an older one, or that misunderstand each other while both run. The
 // start is confirmed when the old process has exited. The end is confirmed when the new one is ready and names its
@@ -44,7 +44,8 @@ function replaceVersion(nodes: readonly NodeName[], to: string): Action {
   return {
     async begin(cluster, control) {
       const clusterVersions = partOf(cluster, "versions");
-      // No system has to survive a mix of versions that skips a step of the upgrade, so such a fault is refused.
+      // An upgrade may pass through several versions. No system has to survive a node that gets one of them too early,
+      // so such a fault is refused.
       for (const node of nodes) {
         const obstacle = clusterVersions.whyNotNext(node, to) ?? null;
         if (obstacle !== null) throw new Error(obstacle);
@@ -79,7 +80,10 @@ function confirmThenProbe(first: Confirmation, probe: () => Promise<Observation>
   };
 }
 
-/** Confirms that the nodes run the version `to` and, if they were the last, that the system has completed the step. */
+/**
+ * Confirms that the nodes run the version `to`. If they were the last nodes to get it, the system must also have
+ * completed its upgrade to that version.
+ */
 async function observeVersions(versions: Versions, nodes: readonly NodeName[], to: string): Promise<Observation> {
   try {
     const running = await allOrFirstError(nodes.map(async (node) => [node, await versions.observe(node)] as const));

@@ -42,7 +42,7 @@ export interface OwnFault<F extends Fields> {
   readonly kind: string;
   /** The parameters of such a fault, by name. The seed draws a value for each. */
   readonly fields?: F;
-  /** Whom a drawn fault targets in its group (docs/faults.md). Default: one member. */
+  /** Which nodes of its group a drawn fault targets, such as "leader" (docs/faults.md). Default: one random member. */
   readonly target?: (typeof groupTargetNames)[number];
   /** Starts the fault at the targets, which are running. */
   start(cluster: Cluster, targets: readonly NodeName[], fields: ValuesOf<F>): Active | Promise<Active>;
@@ -133,8 +133,8 @@ function userAction(start: (cluster: Cluster) => Active | Promise<Active>): Acti
   /** The result of `start`. It is kept even if it comes after the time limit. */
   let started: Promise<Active> | undefined;
   /**
-   * What the probes need. It is null unless the latest call of `start` or `heal` has succeeded, because nothing that is
-   * seen after a failed call may confirm the fault.
+   * What `probe` needs to call `seenOn` or `seenOff`. It is null unless the latest call of `start` or `heal` has
+   * succeeded, because nothing that is seen after a failed call may confirm the fault.
    */
   let afterSuccess: { readonly active: Active; readonly control: NodeControl } | null = null;
 
@@ -163,7 +163,7 @@ function userAction(start: (cluster: Cluster) => Active | Promise<Active>): Acti
     async end(_, control) {
       afterSuccess = null;
       const active = await control.callWithTimeout("heal", async () => {
-        // A start that came too late must be healed all the same.
+        // If `start` has exceeded its time limit, it may have injected the fault later, so its result is still awaited.
         const result = await started?.catch(() => undefined);
         if (typeof result?.heal !== "function") throw new Error("start gave nothing to heal");
         await result.heal();
@@ -171,8 +171,8 @@ function userAction(start: (cluster: Cluster) => Active | Promise<Active>): Acti
       });
       afterSuccess = { active, control };
     },
-    // This extends the executor's time limit, so that the limits of `callWithTimeout` above run out first. Only their
-    // errors say which of the user's functions has hung.
+    // `hasSteps` extends the executor's time limit, so that the limits of `callWithTimeout` above run out first. Only
+    // their errors say which of the user's functions has hung.
     hasSteps: true,
     outlastsFinalHeal: () => true,
     confirmOn: () => confirmWith("seenOn"),

@@ -13,13 +13,14 @@ import {
 
 export interface ClusterView {
   readonly nodes: readonly NodeName[];
+  /** The groups, each of which is a set of nodes that hold copies of the same keys. */
   readonly groups: readonly GroupLayout[];
   /** The service that each node runs, if the system has several, such as gateways and storage nodes. */
   readonly services?: System["services"];
   /** The leader that a group's members agree on; absent or null where they do not. */
   readonly leaders: ReadonlyMap<number, NodeName | null>;
   readonly processes: ReadonlyMap<NodeName, ProcessObservation["state"]>;
-  /** Links ("n1>n2") that an active fault cuts or shapes. */
+  /** Links ("n1>n2") that an active fault cuts, delays or throttles. */
   readonly busyLinks: ReadonlySet<string>;
   /** Nodes with damaged files, and those that have lost a disk and are not ready now. They may never serve again. */
   readonly lost?: ReadonlySet<NodeName>;
@@ -44,7 +45,10 @@ export const majoritySize = (members: number): number => Math.floor(members / 2)
 export const tiersOf = (layout: GroupLayout, services: System["services"]): readonly GroupLayout[] =>
   [...groupBy(layout.members, (node) => services?.[node]).values()].map((members) => ({ ...layout, members }));
 
-/** For the `problems` of a fault that needs a group with a minority. `reason` says why it does. */
+/**
+ * Returns one problem if no group has three members or more, and otherwise none. `reason` says why the fault needs so
+ * many.
+ */
 export function problemsUnlessThreeMembers({ groups }: Pick<ClusterView, "groups">, reason: string): readonly string[] {
   return groups.some(({ members }) => members.length >= 3) ? [] : [`${reason}, so use three nodes or more`];
 }
@@ -86,8 +90,8 @@ export const stayingIn = ({ members, spares = [] }: GroupLayout, changing: Reado
 
 /**
  * Why a group might lose its majority for good if the disks of the `harmed` nodes are damaged. Null if it cannot.
- * A node that is being replaced counts as a member that never votes. The group may first add it under the identity of
- * its old disk, which is gone.
+ * A node that is being replaced counts as a member that never votes. The reason is that the group may first add it
+ * again under the id that it had with its old disk, and no node has that id any more.
  */
 export function whyNoMajority(
   layout: GroupLayout,

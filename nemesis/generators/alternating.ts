@@ -37,14 +37,14 @@ export const programKinds: Readonly<Record<string, ProgramFaultKind>> = {
   "power-cut": { minNodes: 1, draw: () => ({ target: oneRandomNode }) },
 };
 
-/** Maelstrom's mean time between the start and the end of a partition, and until the next. */
+/** The mean length of a fault, and of the quiet time after it. The value is the one that Maelstrom uses. */
 const defaultIntervalMs = 10_000;
 const shortestIntervalMs = 400;
 /** One partition takes at most this share of the load, because a run must also show the nodes without a fault. */
 const maxPartitionShare = 0.8;
 
 interface FaultTiming {
-  /** The mean length of a fault, and of the time between two. With 0, the time limit decides. */
+  /** The mean length of a fault, and of the time between two. With 0, it is derived from the length of the load. */
   readonly intervalMs: number;
   /**
    * Puts the longest partition at the end of the load. The nodes must then converge by themselves, without the help of
@@ -102,8 +102,8 @@ function drawInTurn(kinds: readonly string[], context: DrawContext, timeLimitMs:
 }
 
 /**
- * Draws one long partition, followed by ordinary ones. Maelstrom's own partitions last up to twice the interval. So the
- * long one lasts between one interval and two, if the load has room for that.
+ * Draws one long partition, followed by partitions of the usual lengths. Maelstrom's own partitions last up to twice
+ * the interval. To be as hard as those, the long one lasts between one interval and two, if the load has room for that.
  */
 function drawPartitions(context: DrawContext, timeLimitMs: number): DrawnFault[] {
   const { random, intervalMs, endsInPartition } = context;

@@ -4,7 +4,7 @@
 //
 // - `timetable/`: most presets, such as `standard`. One disturbance at a time, at fixed times.
 // - `paced/`: `deep`, `explore` and others. Each fault begins as soon as the system serves again. A hunt on real nodes
-//   uses `explore`, whose sequences (`paced/sequences.ts`) provoke stale reads and lost writes.
+//   uses `explore`, whose sequences of overlapping faults (`paced/sequences.ts`) provoke stale reads and lost writes.
 // - `hunt/`: a hunt in the simulation, with many faults that overlap.
 // - `alternating.ts` and `rough/`: Maelstrom programs.
 import type { JsonValue } from "../../history/index.js";
@@ -95,7 +95,7 @@ export const generators = {
   schedule,
   /** Overlapping faults, triggers and scenes, for a hunt in the simulation. */
   hunt,
-  /** Overlapping faults and triggers that need no knowledge of the protocol, for Maelstrom programs. */
+  /** Overlapping faults and triggers for Maelstrom programs, whose protocol Minos does not know. */
   rough,
   /** One fault at a time, as Maelstrom does it. */
   alternating,

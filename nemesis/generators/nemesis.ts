@@ -25,9 +25,10 @@ export interface Nemesis<Limits = ScheduleLimits> {
   /** The same seed and limits must give the same schedule. Throws an Error if there can be none. */
   draw(seed: number, limits: Limits): Schedule;
   /**
-   * Long runs of a preset have stricter test-strength requirements (`isOfPresets` in checker/strength/requirements.ts).
-   * This lists those that these faults cannot meet, each with the reason, and the rest apply. If this field is absent,
-   * none of them applies.
+   * A run is valid only if it meets *test-strength requirements*, such as a least number of leader changes. Long runs
+   * of a preset have stricter ones (`isOfPresets` in checker/strength/requirements.ts). This field lists the stricter
+   * requirements that these faults cannot meet, each with the reason, and the remaining ones apply. If the field is
+   * absent, none of the stricter requirements applies.
    */
   readonly requirementsBeyond?: RequirementsBeyond;
   /** Whether the seed also draws the system's `thresholds`, such as how often it takes a snapshot. Default: false. */
@@ -72,7 +73,7 @@ export function parseListed(list: readonly JsonValue[], { kinds }: ScheduleLimit
 
 /**
  * Explains why a nemesis drew no fault, and what the user can change. It finds out by drawing again: first with longer
- * loads, second by second, and then with a group of three.
+ * loads, second by second, and then with a group of three nodes.
  */
 export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimits): string {
   const { timeLimitMs, groups } = limits;

@@ -3,7 +3,7 @@ import type { Consistency } from "../../checker/index.js";
 import { flagOfOption, type ReadOptions } from "../../history/index.js";
 import { quoted } from "../../run/index.js";
 
-/** The user's options: how to read a history, and the consistency model that it must satisfy. */
+/** The options that the user gave to `minos check`: how to read a history, and which consistency it must have. */
 export interface Asked extends ReadOptions {
   readonly consistency?: Consistency;
 }

@@ -1,6 +1,7 @@
-// Chooses the model that judges a recorded history. The user's `--model` comes first, then the file's header, and then
-// what the operations look like (`object-kind.ts`). A model that does not fit would call a correct system wrong. So in
-// any doubt the history is not judged, and the user is told which options would settle the question.
+// Chooses the model that judges a recorded history. The user's `--model` comes first, then the header that Minos writes
+// into its own histories, and then what the operations look like (`object-kind.ts`). A model that does not fit would
+// call a correct system wrong. So in any doubt the history is not judged, and the user is told which options would
+// settle the question.
 import {
   firstRefused,
   modelNamed,
@@ -36,7 +37,10 @@ export interface Refusal {
   readonly advice: readonly Advice[];
 }
 
-/** Detects the kind of object on demand. A file with a header seldom needs that. */
+/**
+ * Detects the kind of object, such as a register or a queue. This is a function so that the work is done only when
+ * needed, which is seldom for a file with a header.
+ */
 type DetectKind = () => ObjectKind;
 
 /** Returns the model that judges a history, or the reason why none does. */
@@ -60,7 +64,8 @@ function findFittingModel(document: HistoryDocument, detectKind: DetectKind, ask
   const named = { model: document.model, initial };
   const isNamedByUser = asked.model !== undefined;
 
-  // A model of linearizability has a sequential specification. A file model has a checker of its own instead.
+  // A model of linearizability has a sequential specification. A *file model*, such as `eventual-set`, has a checker of
+  // its own instead, and a function that validates each operation of a file (`fileModels` in `../checkers.ts`).
   const specification = modelNamed(document.model);
   const isFileModel = fileModelNamed(document.model) !== null;
   if (specification === null && !isFileModel) {
@@ -71,6 +76,7 @@ function findFittingModel(document: HistoryDocument, detectKind: DetectKind, ask
     return { why, advice: [] };
   }
 
+  // In a Jepsen history, a pair may be a key with its value, or one value. Most models need to know which.
   if (reading.keyed === "unclear" && !detectKind().keyedOrNot) return pairsAreAmbiguous;
   if (header === null && !isNamedByUser) return inferModel(document, detectKind());
 
@@ -86,7 +92,8 @@ function findFittingModel(document: HistoryDocument, detectKind: DetectKind, ask
     return { why: `line ${line}, column ${column}: model ${specification.name}: ${refused.problem}. ${why}`, advice };
   }
 
-  // We trust a file's header, but the user's model may be a guess.
+  // The model in a file's header is trusted. But the user's `--model` may be a guess, so it is refused if the
+  // operations leave the model open, and the user's is not among the candidates.
   if (isNamedByUser) {
     const kind = detectKind();
     if (kind.model === null && !kind.choices.some(({ model }) => model === asked.model))
@@ -99,7 +106,7 @@ function findFittingModel(document: HistoryDocument, detectKind: DetectKind, ask
 function inferModel(document: HistoryDocument, kind: ObjectKind): ChosenModel | Refusal {
   if (kind.model === null) return explainKind(kind, document);
 
-  // Appending needs an initial string.
+  // The model `kv-append` appends to strings, so its keys begin as the empty string unless another value is given.
   const initial = document.initial === null && kind.model === "kv-append" ? "" : document.initial;
   return refuseForeignOperation(kind.model, document, () => kind) ?? { model: kind.model, initial };
 }
@@ -123,15 +130,16 @@ export function refuseUnusedOption(document: HistoryDocument, asked: Asked, chos
       return { why: `${flagOfOption(option)} applies only to ${models}, not to ${model}: leave it out`, advice: [] };
   }
 
-  // A run records the initial value of its system's registers whatever its workload, so that value need not fit.
+  // A history of one of Minos' own runs, which is recognised by its events of type `phase`, has the initial value of
+  // the system's registers in its header, whatever the workload. That value need not fit the model, so it is exempt.
   const isInitialOfRun = asked.initial === undefined && document.packed.others.some(({ type }) => type === "phase");
   const why = isInitialOfRun ? null : problemOfInitial(model, allowedInitial, initial);
   return why === null ? null : { why, advice: [] };
 }
 
 /**
- * Refuses a history whose sets or queues return elements of another shape than was written. Another tool may record a
- * whole reply, or a number as a text, and each element would then seem to come from nowhere.
+ * Refuses a history whose sets or queues return elements of another type than was written. Another tool may record a
+ * whole reply, or a number as a text. Each element would then look like one that was never added, a false violation.
  */
 function refuseMismatchedElements({ header, packed, initial }: HistoryDocument): Refusal | null {
   const mismatch = header === null ? describeElementMismatch(packed, initial) : null;

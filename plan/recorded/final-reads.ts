@@ -1,6 +1,7 @@
 // Finds the final reads in the history of another tool. A system that only promises to converge may answer with stale
 // data at any time, and must be right only in the *final reads*, after all faults have ended and it has had time to
-// recover. Minos' own runs mark these reads, but the files of other tools have no phases. So this file takes
+// recover. Minos' own runs mark these reads as the phase `final-read`, but the files of other tools have no phases. So
+// this file takes as the final reads
 //
 // 1. the reads that are marked with `:final? true`, if there are any;
 // 2. otherwise each process's last read after the last write, if the system had time to recover before it;
@@ -29,7 +30,10 @@ export interface WithFinalReads {
   readonly checker?: Checker;
 }
 
-/** Marks the final reads of a history. An operation without a node gets its process as one. */
+/**
+ * Marks the final reads of a history. The checkers want a final read from each node, so an operation that names no node
+ * gets its process as its node.
+ */
 export function withFinalReads(original: HistoryDocument, checker: Checker): WithFinalReads {
   const { packed } = original;
   const markedReads = [
@@ -37,6 +41,7 @@ export function withFinalReads(original: HistoryDocument, checker: Checker): Wit
   ];
   const { lastReads, quietSinceNs } = findLastReads(original);
   const readsAfterRecovery = lastReads.filter(({ callNs }) => callNs - quietSinceNs >= recoveryNs);
+  /** The reads that are surely final (cases 1 and 2 above). */
   const certainReads = markedReads.length > 0 ? markedReads : readsAfterRecovery;
   const finalReads = certainReads.length > 0 ? certainReads : lastReads;
 
@@ -63,6 +68,8 @@ export function withFinalReads(original: HistoryDocument, checker: Checker): Wit
  * last write of any key or of the last event of the nemesis, whichever is later.
  */
 function findLastReads({ packed }: HistoryDocument): { lastReads: Operation[]; quietSinceNs: number } {
+  // `others` are the events that belong to no operation. In the file of another tool, those of type `runner` are the
+  // events of its nemesis.
   let quietSinceNs = packed.others.findLast((event) => event.type === "runner")?.time ?? 0;
   const lastReads: Operation[] = [];
 

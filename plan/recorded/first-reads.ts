@@ -26,9 +26,9 @@ interface UnexplainedRead {
 }
 
 /**
- * Returns the value that the first reads of all keys show, as far as no write explains them. Even a failed write counts
- * as an explanation. The result is undefined if these reads disagree, if they show the `assumed` initial value, or if
- * all of them began after their key was overwritten.
+ * Returns the initial value that the first reads of the keys suggest. Only first reads count whose value no write
+ * explains, and even a failed write counts as an explanation. The result is undefined if these reads disagree, if they
+ * show the `assumed` initial value, or if all of them began after their key was overwritten.
  */
 export function inferInitialValue(history: History, model: string, assumed: JsonValue): JsonValue | undefined {
   const emptyValue = singleValueModels.includes(model) ? null : emptyValueOfModel[model];
@@ -69,8 +69,8 @@ function unexplainedFirstRead(operations: Sequence<Operation>, model: string): U
 }
 
 /**
- * The indices of the reads of one key that end before its first write, and differ from most such reads. One wrong
- * read must not pass for the initial value.
+ * The indices of the reads of one key that end before its first write, and return another value than most such reads.
+ * They are ignored, so that one wrong read is not taken for the initial value.
  */
 function outvotedReads(operations: Sequence<Operation>): ReadonlySet<number> {
   const firstWriteNs = find(operations, ({ function: name }) => name !== "get")?.callNs ?? Infinity;

@@ -35,7 +35,10 @@ export interface DocumentSettings {
   readonly asked: Asked;
   /** The time and the memory that the check may take. */
   readonly budget: WatchedLimits;
-  /** How many falsified copies measure the strength of a valid history. Default: that of `judge`. */
+  /**
+   * To measure how strong a valid history is, `judge` plants errors in copies of it, and counts how many the checker
+   * finds. `count` is the number of such copies. Default: that of `judge`.
+   */
   readonly corruptions?: { readonly count?: number };
 }
 
@@ -56,7 +59,8 @@ export function judgeDocument(document: HistoryDocument, settings: DocumentSetti
 
   const { ambiguity } = document;
   if (ambiguity === undefined) return first;
-  // An ambiguity without a second reading casts doubt only on a violation.
+  // `other` is absent if no model could judge the second reading. A violation is then in doubt, but any other verdict
+  // stands.
   if (ambiguity.other === undefined && first.verdict.valid !== false) return first;
 
   const otherReading = ambiguity.other?.();
@@ -67,11 +71,12 @@ export function judgeDocument(document: HistoryDocument, settings: DocumentSetti
   const second = isReadable ? judgeDocument(otherReading, remaining) : null;
   if (second?.verdict.valid === first.verdict.valid) return first;
 
-  // Without both verdicts, it is not known whether the readings differ.
+  // If one of the two checks ran out of time or memory, it is not known whether the readings differ. That unknown
+  // verdict is then the result.
   if (isOutOfBudget(first)) return first;
   if (second !== null && isOutOfBudget(second)) return second;
 
-  // Each choice adds to the fields that the user has named.
+  // The advice must keep the `--field` options that the user gave, so each suggested one is added to them.
   const advice = ambiguity.choices.map(({ when, options }) => ({
     when,
     options: options.fields ? { ...options, fields: { ...settings.asked.fields, ...options.fields } } : options,
@@ -87,6 +92,7 @@ function judgeReading(original: HistoryDocument, settings: DocumentSettings): Ju
   if (judgedByWorkload !== null) return judgedByWorkload;
 
   const detectKind = (): ObjectKind => objectKind(original.packed, original.initial);
+  // Some tests record the adds of a set as writes.
   const recordsAddsAsWrites =
     original.model === "set" &&
     original.packed.hasFunction("put") &&
@@ -104,8 +110,8 @@ function judgeReading(original: HistoryDocument, settings: DocumentSettings): Ju
 
 /**
  * Judges a history whose first reads contradict the default initial value. With that default, even a correct system
- * would show a violation, so the value that they show is taken. A violation then stands. But a valid history becomes
- * unknown, because the first reads may have been the bug.
+ * would show a violation, so the value that these reads show is taken as the initial one. A violation that remains is
+ * real. But a valid history becomes unknown, because the first reads themselves may have been the bug.
  */
 function judgeWithInferredInitial(
   document: HistoryDocument,
@@ -128,8 +134,8 @@ function judgeWithInferredInitial(
 }
 
 /**
- * Judges a stored run by the whole checker of the workload that `--model` names. Returns null if `--model` names no
- * such workload, or if a model of the same name fits the history.
+ * Judges a stored run by the checker of the workload that `--model` names, which may check more than the run's model
+ * does. Returns null if `--model` names no such workload, or if a model of the same name fits the history.
  */
 function judgeByWorkload(document: HistoryDocument, settings: DocumentSettings): JudgedDocument | null {
   const { header, packed, initial } = document;
@@ -201,7 +207,10 @@ export function withVerdictOfRun(judged: JudgedDocument, file: Pick<HistoryDocum
   return { ...judged, verdict: asUnknown(judged.verdict, message) };
 }
 
-/** Adds a warning to a violation if the user left functions out, because Minos cannot know whether those wrote. */
+/**
+ * Adds a warning to a violation if the user had the operations of some functions ignored. Minos cannot know whether
+ * those operations wrote, and if they did, the violation may be false.
+ */
 function warnOfIgnoredFunctions(judged: JudgedDocument, { functions = {} }: Asked): JudgedDocument {
   const { verdict } = judged;
   const ignored = Object.keys(functions).filter((name) => functions[name] === ignoredFunction);

@@ -10,7 +10,10 @@ import {
 import type { Advice } from "./choose-model.js";
 import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "./judge-document.js";
 
-/** A longer history is checked only at the level that the user asked for, because the others may take too much time. */
+/**
+ * A history of up to this many transactions is checked at all isolation levels. If the user asked for a level, a longer
+ * history is checked only at that one, because the other levels may take too much time.
+ */
 const maxTransactionsForAllLevels = 100;
 
 export function judgeTransactionDocument(file: TransactionDocument, settings: DocumentSettings): JudgedDocument {
@@ -66,6 +69,7 @@ function adviceOn({ time, model, initial }: TransactionHistory, verdict: Verdict
     return [{ when: "real time does not matter", options: { consistency } }];
 
   // A read of a value that nobody wrote ("garbage") may just show the registers' initial value.
+  // The first step of the violation's first transaction is that read, as `[function, key, value]`.
   const [worst] = verdict.violations;
   const read = worst?.counterexample?.transactions[0]?.steps[0];
   if (worst?.class !== "garbage" || model !== "rw-register" || initial !== null || read === undefined) return [];

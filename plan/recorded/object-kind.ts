@@ -28,15 +28,15 @@ export interface ModelChoice {
 }
 
 export interface ObjectKind {
-  /** The finding, as a sentence without a full stop. */
+  /** What the history looks like, as a sentence without a full stop: "the operations are those of a queue". */
   readonly found: string;
-  /** An operation that shows the finding. */
+  /** An operation that shows what `found` says, for the message to quote. */
   readonly example: Operation | null;
   /** The model, if exactly one certainly fits. */
   readonly model: string | null;
   /** Candidate models; empty if Minos has none. */
   readonly choices: readonly ModelChoice[];
-  /** The finding holds whether or not the history has keys. */
+  /** Whether this result holds both if the history's pairs are `[key value]`, and if they are plain values. */
   readonly keyedOrNot: boolean;
 }
 
@@ -50,7 +50,7 @@ interface HistoryFacts {
   readonly initial: JsonValue;
 }
 
-/** Each detector returns null if the history is not of its kind. The first finding counts. */
+/** Each detector returns null if the history is not of its kind. The first result that is not null counts. */
 const detectors: readonly ((facts: HistoryFacts) => ObjectKind | null)[] = [
   detectMessaging,
   detectTransactions,
@@ -140,7 +140,8 @@ const looksLikeTransaction = ({ function: name, key, input, output }: Operation)
   name === "txn" || isTransaction(input) || isTransaction(output) || (key !== null && isMicroOperation(key));
 
 function detectTransactions({ samples, history }: HistoryFacts): ObjectKind | null {
-  // The samples rule a model of transactions out quickly, but only all operations can confirm one.
+  // The few samples can quickly show that no model of transactions fits. To be sure that one does, all operations are
+  // checked.
   if (transactionModelOf(samples) !== null) {
     const model = transactionModelOf([...history.where((index) => history.outcome(index) !== "fail")]);
     if (model !== null) {
@@ -166,7 +167,8 @@ function detectBank({ samples }: HistoryFacts): ObjectKind | null {
 }
 
 /**
- * Detects Minos' own workloads for systems that have sets, counters or leases built in. No others have these functions.
+ * Detects Minos' own workloads for systems that have sets, counters or leases built in. No other workload uses these
+ * names of functions, so the result is certain.
  */
 function detectNativeObject({ functions }: HistoryFacts): ObjectKind | null {
   if (functions.has("set-add")) return certainly("the operations are those of a set", "native-set");
@@ -250,7 +252,7 @@ function areReadsOfSet(outputs: readonly JsonValue[], added: readonly JsonValue[
   const addedShapes = shapesOf(added);
   const mayBeAdded = (item: JsonValue): boolean => addedShapes.size === 0 || addedShapes.has(shapeOf(item) ?? "");
 
-  // The elements of an EDN set are not at hand, so it counts as an empty list.
+  // An EDN set is stored as its text, without parsed elements, so it counts as an empty list here.
   const collections = outputs.map((output) => listOf(output) ?? (shapeOf(output) === "sets" ? [] : null));
   if (collections.includes(null)) return false;
   return collections.some((items) => items?.length === 0 || items?.some(mayBeAdded));
@@ -272,7 +274,8 @@ function returnSetsOfWritten(reads: Iterable<Operation>, written: readonly JsonV
 /** Detects values that grow by `append`. Minos has a model for texts, and none for lists outside of transactions. */
 function detectAppends(facts: HistoryFacts): ObjectKind | null {
   const { samples, functions } = facts;
-  // A read of an empty text suggests such a value too, because an absent register reads as nil.
+  // A read that returns the empty text also suggests a value that grows by `append`, because a register that was never
+  // written would return nil.
   const mayAppend = functions.has("append") || readsOf(facts).some(({ output }) => output === "");
   if (!mayAppend || !usesOnly(facts, "get", "put", "append")) return null;
 

@@ -2,8 +2,8 @@
 //
 // A run is judged on more than its operations: on the nodes' statuses and logs, on its test strength, and perhaps by a
 // user's checker. None of that is in the history, so the run writes those results, its *findings*, into the history's
-// last line. They are taken over if the user asks the same question of the same operations. Without them, a run that
-// was unknown or a violation could look valid.
+// last line. They are taken over if the operations are unchanged, and the user asks for the same model, consistency and
+// initial value as the run had. Without them, a run that was unknown or a violation could look valid.
 import {
   circumstancesIn,
   keysOf,
@@ -47,11 +47,13 @@ export function inputOfRun(document: HistoryDocument, asked: Asked): RunInput {
   const { header, packed } = document;
   if (header === null) return {};
 
-  // The system may have brought a checker beside the model's. Its code is not in the file, so it answers unknown.
+  // The system may have brought a checker of its own beside the model's. Its code is not in the file, so a stand-in is
+  // added that answers unknown. `others` are the checkers that run beside the model's.
   const hadSystemChecker =
     header.systemChecker !== undefined && header.model !== ownChecker && asked.model === undefined;
   const others = hadSystemChecker ? [checkerOfModel(ownChecker) ?? undefined] : [];
 
+  // `packed.others` are the events that belong to no operation, such as the start of each phase of the run.
   const phases = packed.others.filter((event) => event.type === "phase");
   const findings = phases.find(({ phase }) => phase === "end")?.findings;
   if (findings === undefined) return { others, ...inputWithoutFindings(document, others) };

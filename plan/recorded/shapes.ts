@@ -40,7 +40,8 @@ export function shapeOf(value: JsonValue): string | null {
 /** The distinct shapes of these values. */
 export function shapesOf(values: readonly JsonValue[]): ReadonlySet<string> {
   const shapes = new Set<string>();
-  // Most neighbours have the same shape, so this saves a lookup in the set for nearly every item of a long list.
+  // Most items of a list have the same shape as the one before. Remembering that shape saves a lookup in the set for
+  // nearly every item of a long list.
   let previous: string | null = null;
   for (const value of values) {
     const shape = shapeOf(value);
@@ -78,7 +79,7 @@ export function isMicroOperation(value: JsonValue): boolean {
   if (items !== null) {
     const [name = null] = items;
     if (typeof name === "string") return microOperationName.test(name);
-    // Any keyword counts as a name here.
+    // If the list begins with an EDN keyword, any keyword counts as the name of a micro-operation.
     return carriedEdn(name)?.startsWith(":") ?? false;
   }
 
@@ -102,7 +103,10 @@ export function isTransaction(value: JsonValue): boolean {
   return items.length === 3 && keyword !== null && microOperationName.test(keyword);
 }
 
-/** Sums up all that the choice of a model asks about one value. Values with the same summary count as alike. */
+/**
+ * A short text with all that `object-kind.ts` needs to know about one value, such as its shape. Values with the same
+ * summary count as alike.
+ */
 function summaryOf(value: JsonValue): string | null {
   if (value === "") return "empty";
   if (Number.isSafeInteger(value)) return "integer";
@@ -112,7 +116,10 @@ function summaryOf(value: JsonValue): string | null {
 
 const samplesByHistory = new WeakMap<History, readonly Operation[]>();
 
-/** A trie of the traits that operations have shown. Looking one up allocates nothing, unlike a combined key. */
+/**
+ * A trie with one level for each trait of an operation: its function, its outcome, and the summaries of its values. A
+ * lookup in it avoids joining the traits into a new string for each operation.
+ */
 type TraitTrie = Map<unknown, TraitTrie>;
 
 /**

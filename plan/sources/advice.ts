@@ -3,7 +3,7 @@
 // other two replace what differs.
 
 export interface SetupAdvice {
-  /** What the user has to correct, such as "the description". */
+  /** What the messages call the thing that the user has to correct, such as "the description" for a module. */
   readonly subject: string;
   /** The word with which the user's client says that an outcome is indeterminate. */
   readonly indeterminateOutcome: string;
@@ -23,11 +23,14 @@ export interface SetupAdvice {
   readonly noStatus: string;
   /** The advice if a stopped node gave a status. */
   readonly statusWhileDown: string;
-  /** The finding if the system is said to elect leaders, and no status named one. */
+  /** The message if the system is said to elect leaders, and no status named one. */
   readonly noLeader: string;
-  /** The advice for the finding `noLeader`. */
+  /** The advice that goes with the message `noLeader`. */
   readonly nameLeader: string;
-  /** The finding and the advice for three or more nodes that elect no leader. Null if the user declared that. */
+  /**
+   * The message and the advice if a system of three or more nodes has no status, so that Minos knows no leader. Null if
+   * nothing is to be said, because the user declares whether the system has leaders.
+   */
   readonly withoutStatus: readonly [message: string, advice: string] | null;
 
   /** The name of the setting in which the user states the election timeout. */
@@ -76,7 +79,7 @@ export const moduleAdvice: SetupAdvice = {
   },
 };
 
-/** What differs for a client command (docs/clients.md). */
+/** The advice that differs from `moduleAdvice` if the client is a command (docs/clients.md). */
 export const commandAdvice: Partial<SetupAdvice> = {
   subject: "the setup",
   indeterminateOutcome: "unknown",
@@ -88,7 +91,7 @@ export const commandAdvice: Partial<SetupAdvice> = {
   malformedAnswers: "docs/clients.md says what each function answers",
 };
 
-/** What differs for the services of a compose file. */
+/** The advice that differs from `moduleAdvice` if the nodes are the services of a compose file. */
 export const composeAdvice: Partial<SetupAdvice> = {
   subject: "the setup",
   nodesDependOnEachOther: true,

@@ -1,6 +1,7 @@
-// Loads a real system from the catalogue (system/catalogue.ts). It turns a choice such as `--system etcd
-// --system-version 3.5 --set reads=serializable` into a system. Minos installs nothing itself: if the server or its
-// client library is missing, the error names the command that installs it.
+// Loads a real system from the *catalogue*, the list of the systems that Minos has built-in support for
+// (system/catalogue.ts). It turns a choice such as `--system etcd --system-version 3.5 --set reads=serializable` into a
+// system. Minos installs nothing itself: if the server or its client library is missing, the error names the command
+// that installs it.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -71,7 +72,8 @@ async function releaseOf(entry: CatalogueEntry, { on, system_version: wanted }: 
 
   const { pinnedVersion } = entry.server;
   const version = wanted === undefined || matchesWanted(pinnedVersion) ? pinnedVersion : wanted;
-  // An image of "3.5" would change over time, so a run could not say what it tested.
+  // An image is used only for a version with all three numbers. The image of "3.5" changes over time, so a run could
+  // not say what it had tested.
   const isExact = version.split(".").length === 3;
   const hasImage = entry.server.image !== undefined;
   if (on === "docker" && hasImage && isExact) return { version, path: null };
@@ -99,7 +101,7 @@ export function installDebian(entry: CatalogueEntry): string {
   return commands.join(" && ");
 }
 
-/** Returns advice on how to install a version beside the machine's own. */
+/** Returns advice on how to install a version into Minos' folder of versions, beside the one that the machine has. */
 export function installVersion(entry: CatalogueEntry, version: string): string {
   const folder = join(versionsFolder(entry), version);
   const command = entry.server.install?.(version, folder);

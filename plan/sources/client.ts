@@ -1,6 +1,6 @@
-// The sources of `--client COMMAND`, a client in any language that Minos starts as a process (docs/clients.md).
-// With `--system`, the command replaces that system's own client. Alone, it talks to a system that already runs, which
-// Minos can load and judge, but cannot give any faults.
+// Loads a system for `--client COMMAND`, a client in any language that Minos starts as a process (docs/clients.md).
+// With `--system`, the command replaces that system's own client. Alone, it talks to a system that already runs, to
+// which Minos can send operations, but which it cannot give any faults. Each case has its `SystemSource` (`source.ts`).
 import { hideSetting, settingsText } from "../../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../../cluster/clients/command/index.js";
 import { systemOfPlan } from "../../reports/index.js";
@@ -52,7 +52,10 @@ export function clientSource(client: string, choice: SystemChoice): SystemSource
   };
 }
 
-/** Whether a choice with a client means a system that already runs. Without `--system` it does, and never the store. */
+/**
+ * Whether a choice with `--client` means a system that already runs. That is so if it names no system. The usual
+ * default of `--system`, the store that comes with Minos, does not apply here.
+ */
 export const meansRunningSystem = ({ system = runningName }: SystemChoice): boolean => system === runningName;
 
 /** The source of a system that already runs, and that Minos knows only through the command `client`. */
@@ -74,11 +77,11 @@ export const runningSource = (client: string, choice: SystemChoice): SystemSourc
 
 async function loadRunningSystem(client: string, choice: SystemChoice, isDryRun?: boolean): Promise<SystemWithParts> {
   const { on = "auto" } = choice;
-  // `askClient` has a better error for a simulation.
+  // "simulation" is let through here, because `askClient` refuses it with a better error.
   if (!["auto", "simulation", runningName].includes(on))
     throw new UsageError(`--on ${on}: --client names no system to start there`, "add --system NAME or --compose FILE");
 
-  // There is no system that could take the settings which the client does not declare.
+  // Minos starts no system here that could take a setting, so a setting that the client does not declare is an error.
   const { described, otherSettings } = await askClient(client, choice, isDryRun);
   const unknownSetting = otherSettings[0]?.[0];
   if (unknownSetting !== undefined) {

@@ -1,5 +1,6 @@
-// The source of `--compose FILE`. The services of the file are the nodes, so this system brings its own backend. Its
-// client comes from `--client`, or from a named system such as etcd, which then runs in the file's containers.
+// Loads a system for `--compose FILE`, as a `SystemSource` (`source.ts`). The services of the file are the nodes, so
+// this system brings its own backend, which runs them. Its client comes from `--client`, or from a system that
+// `--system` names, such as etcd. The servers are then still those of the file.
 import { settingsText, unmasked } from "../../cluster/index.js";
 import { compose, composeInputs, composeName } from "../../docker/compose/index.js";
 import { systemOfPlan } from "../../reports/index.js";
@@ -40,7 +41,8 @@ export function composeSource(file: string, choice: SystemChoice): SystemSource 
     title,
     describe(plan) {
       const showsTitle = client !== undefined || isVariant(plan);
-      // The description names no groups, because the services of a file are not divided by `--replication`.
+      // The services of a file are not divided into groups by `--replication`. Setting it to the number of nodes keeps
+      // `describeRun` from mentioning groups.
       return describeRun({ ...plan, replication: plan.nodes }, showsTitle ? title(plan) : null);
     },
     advice: { ...clientOrNamed.advice, ...composeAdvice },
@@ -71,7 +73,7 @@ async function loadCompose(
       "leave --on out",
     );
 
-  // `compose()` decides which of the settings are those of the named system.
+  // `compose()` splits the settings of `--set`, and passes those of the named system to this function.
   const loadNamedSystem = (settings: Readonly<Record<string, string>>) =>
     namedSource({ ...choice, settings: settingsText(Object.entries(settings)) }).load();
   const { system, on } = await compose({

@@ -1,6 +1,6 @@
 // Finds the *source* of a system: the object that knows where the system comes from, and how to load it. `source.ts`
-// has the interface. An extension is asked first, and then `--compose`, `--client` and `--system` decide, in that
-// order.
+// has the interface. The extensions, such as that for Maelstrom programs, are asked first. Then `--compose`, `--client`
+// and `--system` decide, in that order.
 import { hideCommand, keepSecretsOf, unmasked } from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
 import type { SystemWithParts } from "../../run/index.js";
@@ -33,6 +33,7 @@ async function loadWithSecrets(choice: SystemChoice, isDryRun?: boolean): Promis
   const source = selectSource({ ...choice, ...realValues });
   for (const command of source.commands) hideCommand(command);
   const system = await source.load(isDryRun);
+  // The secrets are kept in a cache on this machine, so that the stored plan can be run again.
   for (const text of Object.values(realValues)) keepSecretsOf(text);
   return system;
 }
@@ -60,17 +61,20 @@ function selectBuiltInSource(choice: SystemChoice): SystemSource {
   return meansRunningSystem(choice) ? runningSource(client, choice) : clientSource(client, choice);
 }
 
-/** Whether a hunt simulates the system: it does if it can, unless `on` says otherwise. Rejects as `load` does. */
+/**
+ * Whether a hunt, a search through many short runs, uses the simulation for this system. It does if the system can be
+ * simulated, unless `on` says otherwise. Rejects as `load` does.
+ */
 export async function huntsInSimulation(choice: SystemChoice): Promise<boolean> {
   const { on = "auto", compose, client } = choice;
   const source = sourceOf(choice);
   if (on !== "auto") return on === "simulation";
-  // A source that draws its own load, which is that of a Maelstrom program, has a simulated hunt of its own.
+  // Only the source of a Maelstrom program has `drawsLoad`, and its hunts run in virtual time.
   if (source.drawsLoad) return true;
   if (compose !== undefined || client !== undefined) return false;
   if (!isPath(source.name)) return source.name === "store";
 
-  // A user's module can be simulated if it describes deterministic nodes.
+  // A user's module can be simulated if it brings code for simulated nodes, in its field `deterministic`.
   const system = await source.load();
   return system.deterministic !== undefined;
 }

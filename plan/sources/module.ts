@@ -1,6 +1,7 @@
 // Loads a system from a user's module, as in `--system ./my-system.js` (docs/system-module.md). The default export is
-// the system's description, or a function that makes one from the settings. The module may also export `settings`,
-// which declares what `--set` takes, and lists of its own `workloads`, `faults` and `backends`.
+// a `SystemDescription`, the object that says how to start the system's nodes and talk to them, or a function that
+// makes one from the settings. The module may also export `settings`, which declares what `--set` takes, and lists of
+// its own `workloads`, `faults` and `backends`.
 import { resolve } from "node:path";
 import * as v from "valibot";
 import { completeSystem, type Backend, type SystemDescription } from "../../cluster/index.js";
@@ -37,7 +38,8 @@ export async function systemOfModule(path: string, choice: SystemChoice = {}): P
   const system = asUsageError(() => assembleSystem(file, description, exported));
   if (declaredPairs.length === pairs.length) return system;
 
-  // `--set` has names that the module does not declare. Simulated nodes that draw settings of their own take those.
+  // `--set` has names that the module does not declare. That is allowed in the simulation if the simulated nodes draw
+  // random settings (`drawSettings`), because the names may be of those settings.
   if (choice.on === "simulation") {
     const deterministic = await system.deterministic?.();
     if (deterministic?.drawSettings !== undefined) return system;
@@ -93,7 +95,8 @@ function assembleSystem(file: string, description: unknown, exported: Exports): 
     parts: { workloads, backends: exportedList(exported, "backends", ["create"]) as readonly Backend[] },
   };
 
-  // Each name in a stored plan must mean one value. `kindsWith` throws if two kinds of faults have the same name.
+  // A stored plan has only the names of its faults, workload and backend, so each name must be unique. `kindsWith` is
+  // called only because it throws if two kinds of faults have the same name.
   kindsWith(system.faults);
   assertUniqueNames("workload", workloadsOf(system));
   assertUniqueNames("backend", backendsOf(system));

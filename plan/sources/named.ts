@@ -1,5 +1,5 @@
-// The sources of the systems that `--system` names: the included store, a real system of the catalogue, or the path of
-// a user's module.
+// Builds the `SystemSource` (`source.ts`) of a system that `--system` names. That is the store that comes with Minos, a
+// real system from Minos' catalogue such as etcd, or the path of a user's module.
 import { plural, UsageError } from "../../common/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import { type Plan } from "../../run/index.js";
@@ -18,7 +18,10 @@ export function describeRun({ workload, on, nodes, replication }: Plan, title: s
   return `${prefix}${workload.name} on ${on}: ${plural(nodes, "node")}${groups},`;
 }
 
-/** Whether the plan chooses a version or settings. The user knows which system runs, but may not know these. */
+/**
+ * Whether the plan chooses a version or settings. The first line of a run then names them, because the user knows which
+ * system runs, but may not know these.
+ */
 export const isVariant = (plan: Plan): boolean =>
   (plan.system_version ?? plan.upgrade_to ?? plan.settings) !== undefined;
 

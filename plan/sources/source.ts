@@ -1,7 +1,8 @@
-// A system under test may come from the included store, the catalogue, a user's module, a compose file, a client
-// command or a Maelstrom program. Each of these is a *source*. A source loads its system and answers all questions
-// that depend on where it comes from: which code a run starts, what a machine needs, how to name it in a report. So no
-// other code asks whether a system is a program or a compose file, and `tools/check-imports.ts` enforces that.
+// A system under test may be the store that comes with Minos, or a real system from Minos' catalogue. It may also come
+// from a user's module, a compose file, a client command or a Maelstrom program. Each of these is a *source*. A source
+// loads its system and answers all questions that depend on where it comes from: which code a run starts, what a
+// machine needs, how to name it in a report. So no other code asks whether a system is a program or a compose file, and
+// `tools/check-imports.ts` enforces that.
 import { isAbsolute, relative, sep } from "node:path";
 import type { Checker } from "../../checker/index.js";
 import type { CommandHost, FileModel, Plan, SystemWithParts } from "../../run/index.js";
@@ -20,7 +21,10 @@ type Choice = SourceOptions &
     readonly on_violation: string;
   };
 
-/** What chooses a system and its variant: a plan, the options of a command, or the load of a hunt. */
+/**
+ * The fields that choose a system, its version and its settings. They may come from a plan, from the options of a
+ * command, or from those of a *hunt*, which is a search through many short runs.
+ */
 export type SystemChoice = { readonly [Field in keyof Choice]?: Choice[Field] | undefined };
 
 /** The files and variables that a system reads, which an archive of a failed run must hold. */
@@ -29,11 +33,11 @@ interface Inputs {
   readonly paths: readonly string[];
   /** The paths to which its nodes write. */
   readonly writable: readonly string[];
-  /** The paths that belong to the machine and not to the project. */
+  /** The paths that the system uses, but that belong to the machine and not to the folder of the compose project. */
   readonly outside: readonly string[];
-  /** The variables that the system takes, as lines for the file that can hold them. */
+  /** The environment variables that the system needs. Each key is a file such as `.env`, with the lines to append. */
   readonly variables: Readonly<Record<string, string>>;
-  /** The `build` that a plan would have now. */
+  /** The value that the field `build` of a plan would have now. It tells whether the inputs have changed. */
   readonly build: string;
 }
 
@@ -43,7 +47,7 @@ export interface SystemSource {
   readonly name: string;
   /** The options that belong to this source, with their values. A plan keeps them. */
   readonly options: SourceOptions;
-  /** Fields of its plans that follow from `options`, so that a command need not repeat them. */
+  /** The fields of a plan whose values follow from `options`, so that a command that repeats it need not name them. */
   readonly implied?: readonly string[];
   /** Loads the system. A dry run starts no client command. Rejects with UsageError, ModuleError or ClusterError. */
   load(isDryRun?: boolean): Promise<SystemWithParts>;
@@ -66,7 +70,7 @@ export interface SystemSource {
   readonly needsCheckout?: true;
   /** What a machine must have besides Minos, such as "the system etcd". */
   readonly needs: readonly string[];
-  /** What needs a Docker engine whatever `--on` says, such as "a compose file". */
+  /** Present if a run needs a Docker engine whatever `--on` says. It names the reason, such as "a compose file". */
   readonly needsDockerFor?: string;
 
   /** The file that describes the system. */
@@ -84,30 +88,37 @@ export interface SystemSource {
   readonly withOwnClient?: ((plan: Plan) => Plan) | null;
   /** The source decides the number of nodes, so `--nodes` cannot. */
   readonly fixesNodes?: true;
-  /** False: Minos sees only the messages and the logs of the nodes, and neither their leaders nor their disks. */
+  /** If false, Minos sees only the messages and the logs of the nodes, and neither their leaders nor their disks. */
   readonly hasStatus?: false;
-  /** False: Minos does not start the nodes, so a run has none of their logs. */
+  /** If false, Minos does not start the nodes, so a run has none of their logs. */
   readonly hasLogs?: false;
-  /** Each run has a trace of the messages. In virtual time it also holds the logs. */
+  /** Each run stores a trace of the messages between the nodes. In virtual time, that trace also holds their logs. */
   readonly tracesMessages?: true;
 
-  /** Present if simulated nodes run the user's code as it is, which may never wait or may take all memory. */
+  /**
+   * Present if simulated nodes run the user's code unchanged. Such code may loop for ever or take all memory, so its
+   * runs must be watched.
+   */
   readonly watchdog?: {
-    /** How to test a system that virtual time cannot run. */
+    /** Advice on how to test the system in real time, if it cannot run in virtual time. */
     advice(plan: Pick<Plan, "workload" | "nodes">): string;
   };
-  /** `black-box`: the shrinker has no settings of a simulated world to simplify, only faults and operations. */
+  /**
+   * With `black-box`, shrinking a failed run removes only faults and operations, because this system has no settings of
+   * a simulated network or disk to simplify.
+   */
   readonly shrinkPasses?: "black-box";
-  /** A hunt draws the size and the load for each seed. It takes Maelstrom's options to pin them. */
+  /** A hunt draws the number of nodes and the clients' load anew for each seed, unless Maelstrom's options fix them. */
   readonly drawsLoad?: true;
   /**
-   * The user edits the system between a hunt and its replay, and that changes the timing. So a replay takes any
-   * build and tries variations, and there are no two builds to compare.
+   * The user fixes the system's files in place between finding a bug and replaying its run, and any edit changes the
+   * timing. So a replay accepts the system as it is now, and tries variations of the run. There is no older build with
+   * which to compare it.
    */
   readonly isEditedInPlace?: true;
 }
 
-/** A kind of test with its own command. `plan/extensions.ts` lists them. */
+/** A kind of test with its own command, such as `minos maelstrom`. `plan/extensions.ts` lists them. */
 export interface Extension {
   /** The name of the extension's command. */
   readonly command: string;
@@ -119,18 +130,22 @@ export interface Extension {
   readonly models: readonly FileModel[];
   /** The model of each of its workloads, where the two names differ. */
   readonly modelsOfWorkloads: Readonly<Record<string, string>>;
-  /** A checker that is added for every stored history. It has a result only for the extension's own events. */
+  /** A checker that is added for every stored history. It judges only the events that this extension records. */
   readonly ofEvents: Checker;
   /**
-   * Loads the code of the extension's command, from its `parts.js`. The bundle of `minos check` leaves that file out.
+   * Loads the code of the extension's command, from its `parts.js`. That is done on demand, so that the bundle of
+   * `minos check` can leave the file out.
    */
   load(): Promise<{ readonly register: (command: Command, host: CommandHost) => void }>;
 }
 
-/** Tells a path from the name of a system or a mutant: a path has a slash, or the extension of a script or of JSON. */
+/**
+ * Tells a path from a name, such as that of a system or of a deliberate bug. A path has a slash, or the extension of a
+ * script or of JSON.
+ */
 export const isPath = (value: string): boolean => value.includes("/") || /\.(?:m?[jt]s|json)$/.test(value);
 
-/** Whether the value is the path of a system's module, not of a patch. */
+/** Whether the value is the path of a system's module. A path that ends in `.json` is that of a patch instead. */
 export const isModule = (value: string): boolean => isPath(value) && !value.endsWith(".json");
 
 /** Makes an absolute path relative to `root`. The leading `./` tells the result from a system's name. */

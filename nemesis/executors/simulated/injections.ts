@@ -1,4 +1,4 @@
-// Builds the faults that triggers and scenes inject into a simulated world.
+// Builds the faults that triggers and scenes inject into a `World`, which is a whole simulated cluster.
 //
 // A trigger (`../../triggers.ts`) or a scene (`../../scenes.ts`) decides on the spot to kill a node or to cut links.
 // This file expresses that as an ordinary fault, so that the history records it like any other. Unlike a scheduled
@@ -11,7 +11,10 @@ import type { ClusterView } from "../../faults/view.js";
 import type { Injection, Moment } from "../fault-host.js";
 import type { Trigger } from "../../triggers.js";
 
-/** A view in which all nodes run and no link is busy, so that nothing keeps a fault from being planned. */
+/**
+ * A made-up snapshot of the cluster, in which all nodes run and no link has a fault. So nothing in it keeps a fault
+ * from being planned.
+ */
 export const unobstructedView = ({ names }: World, groups: readonly GroupLayout[] = []): ClusterView => ({
   nodes: names,
   groups,
@@ -26,7 +29,10 @@ function planNamed(world: World, fault: Fault): Omit<Injection, "spec"> | null {
   return planned.type === "planned" ? planned : null;
 }
 
-/** The injection that cuts these links, and that the history records as `spec`. Returns null if there are no links. */
+/**
+ * The injection that cuts exactly these links. The history records it as the fault `spec`, whose shape may be any.
+ * Returns null if there are no links.
+ */
 export function cutLinks(
   world: World,
   spec: Fault & { mode: CutMode },
@@ -42,7 +48,7 @@ export function cutLinks(
 interface InjectionContext extends Moment {
   /** The node's group. */
   readonly group: number;
-  /** The links to cut. */
+  /** The links to cut, if the fault is a cut. */
   readonly links: readonly DirectedLink[];
 }
 
@@ -55,7 +61,7 @@ export function injectionAt(
 ): Injection | null {
   // A simulated kill already loses what was not synced, so it serves as a power cut.
   const kind = requestedKind === "power-cut" ? "kill" : requestedKind;
-  // `glitch` allows a fault to be very short.
+  // `glitch` exempts a fault from the minimum length that faults usually have.
   const timed = { at_ms: Math.round(nowMs), for_ms: forMs, glitch: true };
   if (kind === "cut")
     return cutLinks(world, { ...timed, kind: "partition", shape: "isolate-one", mode, group, scope: "group" }, links);

@@ -1,8 +1,9 @@
-// Plays scenes in a simulated world. A scene (`../../scenes.ts`) is a script of faults that reacts to the system, and
-// so reaches states that faults at random times seldom reach. Each scene first waits until its group is healthy.
+// Plays scenes in a `World`, which is a whole simulated cluster. A scene (`../../scenes.ts`) is a script of faults that
+// reacts to the system, and so reaches states that faults at random times seldom reach. Each scene first waits until
+// its group, the nodes that replicate the same keys, is healthy.
 //
-// - A connectivity scene cuts links so that some node still hears a majority. The group must then keep serving, and
-//   the world's invariants report it if it does not.
+// - A connectivity scene cuts links so that some node still hears a majority. The group must then keep serving. If it
+//   does not, the scene reports a violation to `world.invariants`, the checks that run inside the simulation.
 // - A hand-over scene injects one fault after another, at the leader or at a follower. After each, it waits until a
 //   leader has decided further entries of the log.
 import { linkName, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";
@@ -40,7 +41,7 @@ export interface ScenePlayerOptions {
 
 /** The simulated time between two looks at the group. */
 const pollEveryMs = 10;
-/** A group with a majority must serve a request within this many election timeouts. */
+/** A group in which some node hears a majority must serve a request within this many election timeouts. */
 const servingBoundTimeouts = 2;
 
 /**
@@ -50,11 +51,12 @@ const servingBoundTimeouts = 2;
 function servingBoundMs(electionTimeoutMs: number, settings: WorldSettings): number {
   const { slowFsyncChance, slowFsyncNs, latencyNs, tailChance, tailFactor } = settings;
   const fsyncNs = slowFsyncChance > 0 ? slowFsyncNs : 0;
+  // A slow message takes `tailFactor` times the usual latency if the network has such outliers, and otherwise double.
   const messageNs = latencyNs * (tailChance > 0 ? tailFactor : 2);
   return Math.ceil(servingBoundTimeouts * electionTimeoutMs + (2 * fsyncNs + 8 * messageNs) / 1e6);
 }
 
-/** If a group has served nothing but has got fewer requests than this, it is unknown whether it could have served. */
+/** A group that has served nothing is blamed only if it got at least this many requests in that time. */
 const minRequests = 3;
 
 interface Leader {
@@ -70,9 +72,11 @@ function leaderAmong(members: readonly SimulatedNode[]): Leader | null {
   let leader: Leader | null = null;
   for (const node of members) {
     if (node.state !== "running") continue;
+    // `node.node` is the protocol's code that runs on the simulated machine, and `inspect` shows its state.
     const state = node.node?.inspect() ?? null;
     if (state === null || !state.leads) continue;
 
+    // A ballot is a list of numbers, of which the first is the term.
     const ballot = state.ballot[0] ?? 0;
     if (leader === null || ballot > leader.ballot) leader = { node, decided: state.decided, ballot };
   }
@@ -179,10 +183,14 @@ export class ScenePlayer {
     for (const endFault of endFaults) await endFault();
   }
 
-  /** Checks that the group serves during the scene. The check ends for good when another fault affects the group. */
+  /**
+   * Checks that the group serves while the links in `cut` are cut. The check ends for good when another fault affects
+   * the group, because the group may then be right not to serve.
+   */
   async #assertGroupServes(scene: ConnectivityScene, cut: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
     const { world, serving, originNs, endMs } = this.options;
     const members = this.#membersOf(scene.group);
+    // A node's `incarnation` changes each time that it starts.
     const incarnations = members.map(({ incarnation }) => incarnation);
     const hasNoneRestarted = (): boolean =>
       members.every(({ incarnation }, index) => incarnation === incarnations[index]);
@@ -199,11 +207,12 @@ export class ScenePlayer {
     while (!signal.aborted && this.#nowMs < untilMs) {
       await world.delay(pollEveryMs, signal);
       isOnlyFault &&= this.#hasOnlyTheseCuts(members, cut) && hasNoneRestarted();
+      // A violation must name a node, so the group's first member stands for the group.
       const [node] = members;
       if (!isOnlyFault || node === undefined || !serving.hasHadRequest) continue;
 
       const idleMs = this.#nowMs - serving.sinceNs / 1e6;
-      // Too few requests prove nothing, so this does not count as a check.
+      // With too few requests, the silence says nothing about the group, so it is neither passed nor blamed.
       if (idleMs > boundMs && serving.requestCount < minRequests) continue;
 
       world.invariants?.serves(
@@ -221,6 +230,7 @@ export class ScenePlayer {
   /** Injects the fault of each step. The fault of a step ends `overlap_ms` after the next step has begun. */
   async #playHandOver(scene: HandOverScene, firstLeader: NodeName, random: Random, signal: AbortSignal): Promise<void> {
     const { world, endMs } = this.options;
+    /** Ends the fault of the step before. It is null before the first step, and if that step injected nothing. */
     let endPrevious: EndFault | null = null;
     const delayedEnds: Promise<void>[] = [];
 
@@ -229,7 +239,7 @@ export class ScenePlayer {
       const members = this.#membersOf(scene.group);
       const leader = reachableLeader(world, members);
       if (leader === null) break;
-      // This scene has reached its goal when the first leader leads again.
+      // The scene `leads-twice` has reached its goal when the first leader leads again.
       if (scene.scene === "leads-twice" && index > 0 && leader.node.name === firstLeader) break;
 
       if (step.overlap_ms === 0) await endPrevious?.();

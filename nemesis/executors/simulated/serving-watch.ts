@@ -7,8 +7,9 @@ import { keysOf } from "../../../checker/index.js";
 import type { HistoryEvent, JsonValue } from "../../../history/index.js";
 
 /**
- * The members that must serve clients while these links are cut.
- * Any node that hears a majority may lead, so a member must reach all of them, both ways.
+ * The members that must serve clients while these links are cut. Any node that hears a majority is a candidate for
+ * leader, and the system is free to choose among them. So a member is sure to reach the leader only if it reaches every
+ * candidate, in both directions.
  */
 export function membersThatServe(members: readonly NodeName[], cut: ReadonlySet<string>): ReadonlySet<NodeName> {
   const reaches = (from: NodeName, to: NodeName): boolean => from === to || !cut.has(linkName({ from, to }));
@@ -30,7 +31,7 @@ export class ServingWatch {
   readonly #callTimesNs = new Map<number, number>();
   /** The watched group, or null between scenes. */
   #group: number | null = null;
-  /** The nodes whose requests count. */
+  /** The nodes that must serve. Only requests that are sent to one of them are counted. */
   #nodes: ReadonlySet<string> = new Set();
   /** The time of the last success, or of `begin`, in nanoseconds since the load began. */
   sinceNs = 0;
@@ -39,6 +40,7 @@ export class ServingWatch {
   /** Whether the watched nodes have got any request since `begin`. */
   hasHadRequest = false;
 
+  /** `groupOf` gives the number of the group that stores a key. */
   constructor(private readonly groupOf: (key: JsonValue) => number) {}
 
   /** Begins to watch a group, in which `nodes` must serve. */

@@ -25,7 +25,8 @@ import {
 } from "../../faults/confirmation.js";
 
 /**
- * Restarts a node without waiting for its exit. A world acts at once, so one node is back before the next one stops.
+ * Restarts a node without waiting for its exit. A simulated node stops and starts at once, so when several nodes are
+ * restarted, each is back before the next one stops.
  */
 class WorldControl extends NodeControl {
   override async restart(node: NodeName, stopMode: "kill" | "terminate"): Promise<void> {
@@ -53,8 +54,9 @@ export class WorldHost implements FaultHost {
     const { nameOf } = world.options.system;
     if (notice === null) return world.watchMessages(null);
 
-    // A trigger may also wait for a new file. That is reported like a message that the node sends to itself. The last
-    // argument of `notice` gets what a trigger waits for, and returns its name if this event is such a one, or null.
+    // A trigger may also wait for a new file. That event is reported like a message that the node sends to itself. The
+    // last argument of `notice` is a function: it gets the event that a trigger waits for, and returns the name of the
+    // current event if the two match, and otherwise null.
     for (const { name, disk } of world.nodes)
       disk.onNewFile = () => notice("sent", name, name, (awaited) => (awaited === newFile ? newFile : null));
 
@@ -79,7 +81,10 @@ export class WorldHost implements FaultHost {
     return played.filter((wasPlayed) => !wasPlayed).length;
   }
 
-  /** A world notices messages only by their names, and only a cut can have `companions`. */
+  /**
+   * A world can match messages only by their names. It supports `companions`, the further nodes that a trigger hits,
+   * only for a cut.
+   */
   takes(trigger: Trigger): boolean {
     return typeof trigger.on === "string" && (trigger.do === "cut" || trigger.companions === undefined);
   }
@@ -87,9 +92,10 @@ export class WorldHost implements FaultHost {
   injectionOf(trigger: Trigger, name: NodeName, moment: Moment): Injection | null {
     const { world } = this;
     const node = world.nodeNamed(name);
-    // A node that joins or leaves can be a target too. It may be in no list of members, so it is asked for its group.
-    const reported = node.node?.inspect()?.group;
-    const group = this.options.groups().find((layout) => layout.members.includes(name) || layout.group === reported);
+    // A node that joins or leaves can be a target too. It may be in no list of members, so its own state is inspected
+    // for its group.
+    const ownGroup = node.node?.inspect()?.group;
+    const group = this.options.groups().find((layout) => layout.members.includes(name) || layout.group === ownGroup);
     if (group === undefined) return null;
 
     const links = linksCutBy(trigger, name, group.members);
@@ -108,8 +114,8 @@ export class WorldHost implements FaultHost {
     // The links of a dead node may be cut too, to test what it misses after its return. So for a fault of links, the
     // view below shows every node as running.
     const isLinkFault = definitionOf(spec, kinds).layer === "links";
-    // A node that refuses to serve for good (`lost`) is left out, so that faults hit the others. But a membership
-    // change must count all members, so that it leaves a majority with intact disks.
+    // A node that refuses to serve for good after disk damage (`lost`) is left out, so that faults hit the other nodes.
+    // But a membership change must see all members, to make sure that a majority with intact disks remains.
     const isCandidate = (name: NodeName): boolean =>
       isLinkFault || isChangeOfMembers(spec) || world.nodeNamed(name).lost === null;
     const layouts = groups().map((layout) => ({ ...layout, members: layout.members.filter(isCandidate) }));
@@ -119,6 +125,7 @@ export class WorldHost implements FaultHost {
       nodes: world.names.filter(isCandidate),
       groups: layouts,
       leaders: new Map(layouts.map(({ group }) => [group, leaderOf(group)])),
+      // A link is busy if it is cut, or if it has a `shape`, which is an injected delay.
       processes: new Map(world.nodes.map(({ name, state }) => [name, isLinkFault ? "running" : state])),
       busyLinks: new Set(
         world.network.links
@@ -128,7 +135,7 @@ export class WorldHost implements FaultHost {
     };
   }
 
-  /** A clock takes one fault at a time, because the end of one would end the other too. */
+  /** A clock may have only one fault at a time, because healing either of two would set the clock right. */
   allows(spec: Fault, nodes: readonly NodeName[]): boolean {
     const isClockFault = definitionOf(spec, this.options.kinds).layer === "clocks";
     return !isClockFault || nodes.every((node) => this.world.nodeNamed(node).machine.trouble === null);

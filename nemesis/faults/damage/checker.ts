@@ -24,7 +24,8 @@ interface DamagedFile {
   /** What was done to the file, such as "512 bytes zeroed at byte 1024". */
   readonly change: string;
   /**
-   * "down before" means that the node did not start even before this damage, and "unseen" that no end was confirmed.
+   * Whether the node got ready on the damaged file, or refused it. "down before" means that the node did not start even
+   * before this damage, and "unseen" that the end of the fault was not confirmed.
    */
   readonly start: "ready" | "refused" | "down before" | "unseen";
 }
@@ -52,7 +53,7 @@ function nextStartAfter(damage: FileDamage, atEnd: NodeEvidence | undefined): Da
   return atEnd.refused_damage === true ? "refused" : "ready";
 }
 
-/** Returns undefined for a run without confirmed damage. */
+/** The checker that adds the table. Returns undefined for a run without confirmed damage. */
 export function damageChecker(
   { name, dataFiles = [], damagePromise }: Pick<System, "name" | "dataFiles" | "damagePromise">,
   events: readonly HistoryEvent[],

@@ -1,8 +1,8 @@
 // Chooses a file of a stopped node and damages it, for the fault `damage-file`.
 //
 // Minos does not know the format of a file, so it damages random places that hold data. A `Damager` lives as long as
-// the run. It counts what it has tried, so that all sorts of files get all modes of damage, and it remembers the last
-// damage of each node, so that it can undo that.
+// the run. It counts what it has tried, so that all sorts of files get all modes of damage (flipping bits, zeroing,
+// truncating, swapping, removing). It also remembers the last damage of each node, so that it can undo that damage.
 //
 // The modes follow Ganesan et al., "Redundancy Does Not Imply Fault Tolerance" (FAST 2017), and Jepsen.
 import { ClusterError, partOf, type Cluster, type DamagedFile, type NodeName } from "../../../cluster/index.js";
@@ -33,8 +33,12 @@ interface DamageOptions {
 }
 
 export class Damager {
-  /** How often a file of each pattern was damaged. There is one key for the pattern, and one for each of its modes. */
+  /**
+   * How often the files of each pattern were damaged. The pattern itself is the key of the total, and `keyWithMode` in
+   * `damage` gives the key of the count for one mode.
+   */
   readonly #tries = new Map<string, number>();
+  /** The file that was damaged last on each node, with its content before and after. */
   readonly #lastDamage = new Map<NodeName, DamagedFile>();
 
   constructor(private readonly cluster: Pick<Cluster, "disks">) {}
@@ -74,7 +78,10 @@ export class Damager {
     throw new ClusterError(`no file of ${node} with data matches ${wanted}; name another, or damage it later`);
   }
 
-  /** Takes the node's last damage back. A file that the node has changed since is left alone, so no write is lost. */
+  /**
+   * Restores the file that was damaged last on the node. A file that the node has changed since is left alone, so that
+   * no write is lost.
+   */
   async undo(node: NodeName): Promise<void> {
     const disks = partOf(this.cluster, "disks");
     const last = this.#lastDamage.get(node);
@@ -107,7 +114,10 @@ const emptyPage = Buffer.alloc(pageBytes);
  */
 const maxDraws = 64;
 
-/** The offsets of the pages that hold data. Logs reserve megabytes of zeros, where damage would test nothing. */
+/**
+ * The offsets of the 4 KiB pages of a file that are not all zeros. Systems preallocate megabytes of zeros for their
+ * logs, and damage there would test nothing.
+ */
 function usedPages(file: Buffer): readonly number[] {
   const used: number[] = [];
   for (let offset = 0; offset < file.length; offset += pageBytes) {
@@ -125,7 +135,7 @@ export function damagePiece(file: Buffer, options: DamageOptions, random: Random
   if (lastPage === undefined) return null;
   if (how === "remove") return { after: null, description: `removed with its ${file.length} bytes` };
 
-  /** The offset of the last byte of a page that is not zero. */
+  /** The offset of the last byte that is not zero, in the page that begins at the offset `page`. */
   const lastDataByte = (page: number): number => page + file.subarray(page, page + pageBytes).findLastIndex(Boolean);
   const drawOffset = (): number => {
     const page = random.pick(pages);
@@ -141,7 +151,7 @@ export function damagePiece(file: Buffer, options: DamageOptions, random: Random
     return flipBits(file, bitByOffset);
   }
 
-  // A piece is at most a third of the data, so that even a small file has several.
+  // A piece is at most a third of the data, so that even a small file has several pieces to choose from.
   const pieceBytes = Math.min(maxPieceBytes, Math.ceil((lastDataByte(lastPage) + 1) / 3));
   return replacePiece(file, how, pieceBytes, () => pieceBytes * Math.floor(drawOffset() / pieceBytes));
 }

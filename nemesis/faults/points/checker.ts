@@ -1,4 +1,5 @@
-// Adds a table of the crash points to the verdict: where the nodes were seen, and how many faults each point got.
+// Adds a table of the crash points to the verdict: which points the nodes were seen to reach, and how many faults each
+// got. A crash point is a call that changes a file or writes a log line (`../crash-point.ts`).
 //
 // A `crash-point` fault whose point does not come is still confirmed, as a plain kill. So a run could pass without ever
 // having tested a crash point. This checker makes the verdict of such a run unknown.
@@ -35,6 +36,7 @@ export const pointsChecker = (coverage: Coverage): PointsChecker => ({
   check: () => checkCoverage(coverage),
 });
 
+/** `selections` has the outcome for each combination of `how` and point pattern that the run's faults have had. */
 function checkCoverage({ points, selections }: Coverage): Result {
   const mostTriedFirst = points.toSorted((one, other) => other.injections - one.injections);
   const filePoints = mostTriedFirst.filter(({ point }) => !isLogPoint(point));
@@ -52,7 +54,8 @@ function checkCoverage({ points, selections }: Coverage): Result {
     ]),
   };
 
-  // If any fault aimed at a file, a fault at a log line is not enough.
+  // The run needs a fault that met its point. If any fault aimed at a file, that must be a point of a file, and a fault
+  // at a log line is not enough.
   const hasAimedAtFiles = [...selections.values()].some(({ isAtFile }) => isAtFile);
   if (injectionsAt(hasAimedAtFiles ? filePoints : logPoints) > 0)
     return { valid: true, message, warnings: warningsOfMisses(selections), table };

@@ -1,11 +1,13 @@
 // Learns the crash points of a system while it runs, and chooses where and how the next `crash-point` fault strikes.
 //
-// Minos knows no point in advance. Each node's interceptor reports the calls that it sees, such as "sync wal/#.log". A
-// run has time for only a few faults, so each should try something new. Three terms matter for that:
+// A crash point is a kind of call and a file, such as "sync wal/#.log" (`../crash-point.ts`). Minos knows none in
+// advance. Each node runs behind an interceptor, which reports the calls that it sees. A run has time for only a few
+// faults, so each should try something new. Three terms matter for that:
 //
 // - The occasion is what the node is doing: serving, starting, or performing an admin action. Some points come on only
 //   one occasion, and a fault that waits for them on another waits in vain. Such a wait is called a miss.
-// - The failure mode is what happens at the point (`failure-modes.ts`). A point is due for a mode until it has had it.
+// - The failure mode is what happens at the point (`failure-modes.ts`). A point is *due* for a mode until a fault with
+//   that mode has been injected there.
 // - A tier is the set of nodes that run the same service. Points are learned for each tier, since its files differ.
 //
 // This file knows the current run. `memory.ts` adds what earlier runs have tried.
@@ -21,7 +23,10 @@ export type Occasion = "serving" | "start" | `operation ${string}`;
 
 export interface KnownPoint {
   readonly point: Point;
-  /** How often it was reported on each occasion. An interceptor reports a busy point only now and then. */
+  /**
+   * How often the point was reported on each occasion. An interceptor reports a busy point only now and then, so the
+   * node may have reached it more often.
+   */
   readonly visits: Map<Occasion, number>;
   /** The tiers whose nodes have come to it. Undefined stands for all nodes of a system without tiers. */
   readonly tiers: Set<string | undefined>;
@@ -31,7 +36,7 @@ export interface KnownPoint {
 
 /** A point counts as frequent, and so as worth a wait, once it was reported this often while nodes served. */
 const minVisits = 3;
-/** When the least tried point is chosen, a miss counts as this many tries. */
+/** When the least tried point is chosen, a miss counts as this many tries, so that a missed point comes later. */
 const triesPerMiss = 3;
 /** A point is no longer due once its misses exceed its injections by this many. */
 const maxMisses = 2;
@@ -59,9 +64,9 @@ function increment<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
-/** The outcome of all faults that have the same `how` and the same pattern of points. */
+/** The outcome of the faults that select their points in the same way: with the same `how` and the same pattern. */
 interface Selection {
-  /** Whether they aimed at a file, and not at a log line. */
+  /** Whether these faults aimed at a file, and not at a log line. */
   readonly isAtFile: boolean;
   /** Whether any of them has met its point. */
   readonly hasHit: boolean;
@@ -72,14 +77,15 @@ function allowsMode(fault: Omit<PointSpec, "how">, mode: PointSpec): boolean {
   if (mode.power_cut === true && fault.power_cut !== true) return false;
   if (mode.point === undefined || fault.point === undefined) return true;
 
-  // The point of a mode is a call and `*`, such as "sync *". Without the `*`, it must begin the fault's own point.
+  // The point of a mode is a call and `*`, such as "sync *". The fault's own point must be of that same call.
   const call = mode.point.slice(0, -1);
   return fault.point.startsWith(call);
 }
 
 export class PointCoverage {
   /**
-   * The selections by their labels, such as `"hang" at a change of a file`. The verdict warns of those without a hit.
+   * The outcomes by their labels, such as `"hang" at a change of a file`. The verdict warns of each label whose faults
+   * never met their point.
    */
   readonly selections = new Map<string, Selection>();
   readonly #points = new Map<Point, KnownPoint>();
@@ -90,8 +96,8 @@ export class PointCoverage {
   /** The tiers in which a node has started since this object began to listen. */
   readonly #restartedTiers = new Set<string | undefined>();
   /**
-   * Counts choices. One sort of key is the name of a failure mode. The other is a point or a file together with the
-   * mode and the occasion for which it was chosen (`tryKey` in `choose`).
+   * Counts how often things were chosen. `chooseFailureMode` counts under the name of a failure mode. `choose` counts
+   * under a point or a file, together with the mode and the occasion for which it was chosen (see its `tryKey`).
    */
   readonly #tries = new Map<string, number>();
   /** How often each point was awaited in vain, by `missKey`. */
@@ -217,14 +223,14 @@ export class PointCoverage {
 
   /**
    * Chooses a point for a node of this tier, and counts the try. Returns null if no point fits. Points that are due for
-   * the fault's mode come first. Among the others, the file that was tried least comes first, and within a file the
-   * call that was tried least. A file that is changed often is chosen more often, because it holds the data.
+   * the fault's mode come first. Among equally urgent points, the file that was tried least comes first, and within a
+   * file the call that was tried least. A file that is changed often probably holds the data, so it gets more faults.
    */
   choose(spec: PointSpec, tier?: string): Point | null {
     const occasion = occasionOf(spec);
     const isAdminAction = occasion.startsWith("operation");
-    // A fault that also kills the rest of the group is slow, so a run has few of them. They ignore which points are
-    // due, and so go to the busy files, which hold the data.
+    // A fault that also kills the rest of the group is slow, so a run has few of them. Such a fault ignores which
+    // points are due. The weights below then decide, and send it to the busy files, which hold the data.
     const killsPeers = spec.behind_ms !== undefined;
     const losesData = isCallError(spec.how) || spec.power_cut === true;
 
@@ -245,7 +251,8 @@ export class PointCoverage {
     const visitsByFile = this.#servingVisitsByFile();
     /** How large a share of the faults the point's file deserves. It grows slowly with the file's visits. */
     const weightOf = (point: Point): number => {
-      // The points of an admin action all weigh the same, so they are chosen in the order in which it reaches them.
+      // The points that only an admin action reaches all weigh the same. So they tie, and are chosen in the order in
+      // which the action reaches them.
       if (isAdminAction && !isFrequent(this.#known(point))) return 1;
       return Math.log10(10 + (visitsByFile.get(fileOf(point)) ?? 0));
     };
@@ -307,10 +314,11 @@ export class PointCoverage {
       return points.filter(({ point, tiers }) => tiers.has(tier) && matchesPoint(point, pattern));
     };
 
-    // The load goes on during an admin action, so only points that come at no other time are surely the action's own.
+    // The clients go on during an admin action, so a point that came then may be one of normal service. Only points
+    // that come at no other time surely belong to the action. For the occasion "serving", this filter leaves nothing.
     const ofOccasion = matchingOn(occasion).filter((known) => occasion === "start" || isOnlyOfAdminActions(known));
-    // The points at which a tier serves are no substitute for those of its start, because it may get no writes until it
-    // has started. If no point of its start is known, the result is empty, and the fault then waits for any write.
+    // The start of a tier does not fall back to the points of normal service, because such a node may get no writes
+    // until it has started. If no point of its start is known, the result is empty, and the fault waits for any write.
     const isStartOfTier = tier !== undefined && occasion === "start";
     const candidates = ofOccasion.length > 0 || isStartOfTier ? ofOccasion : matchingOn("serving").filter(isFrequent);
     return candidates.map(({ point }) => point);

@@ -9,11 +9,12 @@ const atWrite = { point: "write *" } as const;
 const cutAtSync = { point: "sync *", power_cut: true } as const;
 /** The node dies soon after the error, before a later write can repair the loss. */
 const dieSoon = { live_ms: 20 } as const;
-/** The node dies long after the error, when it has built on the loss, for example with a snapshot. */
+/** The node dies long after the error, when it has written more that relies on the lost data, such as a snapshot. */
 const dieLate = { live_ms: 1_000 } as const;
 
 /**
- * Modes that are equally promising are tried in this order. A short run gets only to the first, so those differ most.
+ * All failure modes. Modes that are equally promising are tried in this order. A short run gets only to the first few,
+ * so those are chosen to differ most from each other.
  */
 export const failureModes: readonly [PointSpec, ...PointSpec[]] = [
   { how: "hang" },

@@ -1,7 +1,8 @@
-// Leads the faults of a run to the crash points at which neither it nor an earlier run has injected one.
+// Steers the faults of a run to the crash points at which neither this run nor an earlier one has injected a fault.
 //
-// A rare point, such as the rename of a snapshot, may show in one run after its last fault. So runs pass on what they
-// have seen and tried, as a set of strings that are called states (`coverage.ts` explains the terms):
+// A rare point, such as the rename of a snapshot, may be seen in a run only after that run's last fault. So runs pass
+// on what they have seen and tried, as a set of strings that are called *states*. In these, an occasion is what the
+// node was doing, and a tier is the nodes that run one service (`coverage.ts` explains the terms):
 //
 //   "start: rename snap/#.tmp"           a node reached this point on this occasion
 //   "tier storage: rename snap/#.tmp"    a node of this tier reached it
@@ -59,7 +60,7 @@ export class PointMemory {
 
   /** Notes that a node has reached a point, on an occasion or in a tier. */
   note(point: Point, context: Occasion | `tier ${string}`): void {
-    // Log lines are left out. A search over many runs learns them from the nodes' logs, which every run has.
+    // The points of log lines are left out. A search over many runs reads the nodes' logs anyway, and so knows them.
     if (!isLogPoint(point)) this.states.add(`${context}: ${point}`);
   }
 
@@ -83,8 +84,8 @@ export class PointMemory {
     const { earlier } = this;
     const prefix = `${occasionOf(spec)}: `;
 
-    // A fault that also kills the rest of the group should hit the busy files, which hold the data. So it is not
-    // steered to rare points, unless it strikes during a start.
+    // A fault that also kills the rest of the group (`behind_ms`) should hit the busy files, which hold the data. So it
+    // is not steered to rare points, unless it strikes during a start.
     const keepsToDataFiles = spec.behind_ms !== undefined && spec.starting !== true;
     const maySteer = earlier !== undefined && !isExactPoint(spec.point) && !keepsToDataFiles;
     const states = new Set(maySteer ? [...this.states, ...earlier.keys()] : []);
@@ -94,8 +95,9 @@ export class PointMemory {
     const isGivenUp = (point: Point): boolean =>
       this.misses.includes(missEntryOf(point)) || earlierMissesOf(point) >= maxMisses;
 
-    // A point may have come on this occasion only by chance: the load goes on during an admin action, and a node may
-    // still be catching up after its start when it counts as serving.
+    // A point may have been noted for this occasion only by chance, and would then be awaited in vain. The clients go
+    // on during an admin action, so a point of normal service may be noted for the action. And a node that still
+    // catches up may count as serving already, so a point of its start may be noted for normal service.
     const belongsToOtherOccasion = (point: Point): boolean => {
       const comesAtStart = states.has(`start: ${point}`);
       if (spec.operation !== undefined) return comesAtStart || states.has(`serving: ${point}`);
@@ -113,9 +115,9 @@ export class PointMemory {
   }
 
   /**
-   * Returns the fault with the fields that lead it to an untried point, or unchanged if there is none. A fault that
-   * only kills its target may be moved to the most promising occasion: serving, a start, or an admin action that needs
-   * no leader.
+   * Returns the fault with the fields that lead it to an untried point, or unchanged if there is no such point. A fault
+   * that only kills its target may be moved to the most promising occasion: serving, a start, or an admin action that
+   * needs no leader.
    */
   steer(spec: PointSpec, { adminActions }: Cluster, node = "", tier?: string): PointSpec {
     const variants = [spec];
@@ -135,7 +137,8 @@ export class PointMemory {
       .toSorted((one, other) => scoreOf(other) - scoreOf(one));
     if (best === undefined) return spec;
 
-    // If earlier starts have missed the points, the node first stays down, so that it has more to catch up on.
+    // If earlier runs have missed the points of a start, the node first stays down. It then has more to catch up on,
+    // and is more likely to reach them.
     const { variant, extraMs } = best;
     const absence = variant.starting === true && extraMs > 0 ? { absent_ms: extraMs } : {};
     // A rare point may come only once, so the interceptor must skip no call there.

@@ -1,7 +1,8 @@
 // Waits until one node reaches a crash point, and brings it to the moment of the kill or power cut.
 //
 // The node's interceptor, which sees each call that changes a file, is armed with an order: the point to wait for, and
-// what to do there. Once it reports that it holds such a call, the fault's `how` decides what follows:
+// what to do there. Once it reports that it holds such a call, the fault's `how` decides what happens before the
+// *crash*, which is the kill or the power cut:
 //
 //   hang      this call and all later changes of files wait for `heldMs`                       -> crash
 //   hold      only the calls at this point wait for `heldMs`, so other files run ahead         -> crash
@@ -31,14 +32,18 @@ export interface PointSpec {
 
 /** How long a call is held. Meanwhile, the node's other threads run ahead. */
 export const heldMs = 200;
+/** The default of `release_ms`, the longest time from the release of a call to the crash. */
 export const defaultReleaseMs = 40;
 /** How long to wait for a point that the plan names. */
 const namedPointTimeoutMs = 5_000;
 /** How long to wait for a point that Minos has chosen. */
 const chosenPointTimeoutMs = 700;
-/** With `release`, this many further requests for the admin action queue up behind the held call. */
+/**
+ * With `how: "release"` and an admin action, the action is requested this many more times while the call is held, so
+ * that these requests queue up behind it.
+ */
 const queuedRequests = 3;
-/** If those requests do not wait for the held call, another point is tried, up to this many in all. */
+/** If those requests are answered although the call is held, another point is tried, up to this many points in all. */
 const maxReleases = 3;
 /** The pause between two requests for the admin action. */
 const adminActionGapMs = 50;
@@ -70,7 +75,7 @@ export class PointWait {
   files: readonly FailedBytes[] = [];
   /** Aborts after the crash, and so gives up on the admin actions under way. */
   readonly #finished = new AbortController();
-  /** With `starting`, the node is down until the interceptor has its first order. */
+  /** Whether the node is still down. With `starting`, it is started only once the interceptor has its first order. */
   #needsStart: boolean;
 
   constructor(
@@ -120,7 +125,7 @@ export class PointWait {
     const { untried, misses, extraMs } = points.memory.awaited(this.spec, tier);
     const [firstUntried, ...otherUntried] = untried;
     if (firstUntried !== undefined) {
-      // With `starting`, the extra time has been spent already, while the node was down.
+      // With `starting`, `extraMs` has been spent already, as the time for which the node stayed down.
       const waitMs = chosenPointTimeoutMs + (isStart ? 0 : extraMs);
       const reachedUntried = await this.#waitAt(firstUntried, waitMs, otherUntried);
       if (reachedUntried !== null) return reachedUntried;
@@ -185,7 +190,10 @@ export class PointWait {
     return point;
   }
 
-  /** Fails the held call, and lets the node go on until it would repair the damage. Returns false if it has exited. */
+  /**
+   * Makes the held call fail, and lets the node go on, but not so far that it could repair what the error has caused.
+   * Returns false if the node has exited.
+   */
   async #failCall(error: CallError, point: Point): Promise<boolean> {
     const { control, node } = this;
     const { live_ms: liveMs, power_cut: cutsPower = false } = this.spec;
@@ -202,8 +210,8 @@ export class PointWait {
     const hasExited = await control.pollUntil(() => control.hasExited(node), liveMs, Math.min(liveMs, exitPollMs));
     if (hasExited) return false;
 
-    // The node is stopped at the same point again, before a new snapshot replaces a broken one, or further records hide
-    // a lost one.
+    // The node is held when it next comes to the same point. If it went on, a new snapshot could replace the broken
+    // one, or further records could hide the lost one.
     await this.#waitAt(point, chosenPointTimeoutMs, [], { act: "hang", skip: 0 });
     return true;
   }
@@ -218,7 +226,8 @@ export class PointWait {
     const point = await this.#reachPoint();
     if (point === null) return null;
 
-    // Without an admin action nothing is requested, and each wait below takes its full time.
+    // Without an admin action there is nothing to request. `allAnswered` then never resolves, so each wait below takes
+    // its full time.
     const allAnswered =
       operation === undefined
         ? new Promise<never>(() => undefined)
@@ -243,7 +252,8 @@ export class PointWait {
   }
 
   /**
-   * Asks for the fault's admin action, if it has one. An error is expected, since the fault is meant to break it off.
+   * Asks for the fault's admin action, if it has one. An error is ignored, since the fault is meant to break the action
+   * off.
    */
   async #performAdminAction(): Promise<void> {
     const { operation } = this.spec;

@@ -1,8 +1,9 @@
-// The faults of clocks in a simulated hunt.
+// The faults of clocks in a simulated *hunt*, a search for bugs through many short runs, each with its own seed.
 //
-// A system with leases states how wrong a clock may be. Most of its seeds get faults of clocks, which go right up to
+// A system with leases states how wrong a clock may be. Most of its runs get faults of clocks, which go right up to
 // that bound and never beyond it. A lease matters most when its holder is cut off, so many of these faults begin just
-// after another fault has hit a leader. A system that trusts no clock gets them in fewer seeds, but of up to a day.
+// after another fault has hit a leader. A system that trusts no clock gets such faults in fewer runs, but its clocks
+// may then be wrong by up to a day.
 import { createRandom, type Random } from "../../../common/index.js";
 import type { BuiltInFault, Target } from "../../faults/index.js";
 import type { FaultTimes, HuntInput } from "./input.js";
@@ -51,7 +52,8 @@ export function drawClocks(
     group: random.integer(0, groups - 1),
   }));
 
-  // Followers must honour a lease that they have granted even after a restart.
+  // Followers must honour a lease that they have granted even after a restart. To test that, all followers are
+  // sometimes restarted just after their leader was hit.
   const restarts = drawStartsAfterLeaderFaults(trustsClocks ? 0.4 : 0).map(({ atMs, group }): BuiltInFault => {
     const target = { by: "followers", group } as const;
     return { at_ms: Math.round(atMs), for_ms: 1, glitch: true, kind: "restart", how: "kill", target };
@@ -60,6 +62,7 @@ export function drawClocks(
   const starts = [...randomStarts, ...drawStartsAfterLeaderFaults(trustsClocks ? 0.8 : 0.2)];
   const clockFaults: BuiltInFault[] = [];
   for (const { atMs, group } of starts) {
+    // A fault lasts from one to ten election timeouts.
     const forMs = Math.floor(Math.min(electionTimeoutMs * 10 ** random.unit(), endMs - atMs));
     const target = random.pickWeighted<Target>([
       [{ by: "leader", group }, 4],
@@ -84,7 +87,8 @@ function groupWhoseLeaderIsHit(fault: BuiltInFault): number | "random" | null {
 
 /** Draws a fault that makes a clock wrong by up to `errorMs`. Null if even the slowest drift would exceed that. */
 function drawClockFault(random: Random, times: FaultTimes, target: Target, errorMs: number): BuiltInFault | null {
-  // A lease lasts too long if its holder's clock goes back, or if the others' go forward. Most faults go that way.
+  // A lease lasts too long if its holder's clock goes back, or if the other nodes' clocks go forward. Three in four
+  // faults move the clock in that harmful direction.
   const harmfulDirection = target.by === "leader" ? -1 : 1;
   const direction = harmfulDirection * random.pick([1, 1, 1, -1]);
   const kind = errorMs < minOffsetMs ? "drift" : random.pick(["jump", "jump", "strobe", "drift"] as const);

@@ -1,5 +1,6 @@
-// Directed schedules. Some situations are so rare among random faults that a hunt would hardly ever reach them. So
-// some seeds get no random faults, and repeat one such situation in group 0 through the whole load.
+// Directed schedules. A simulated *hunt* searches for bugs through many short runs with random faults. Some situations
+// are so rare among those faults that it would hardly ever reach them. So some runs get no random faults, and instead
+// repeat one such situation in the first group of nodes (group 0) through the whole load.
 import { createRandom } from "../../../common/index.js";
 import type { BuiltInFault } from "../../faults/index.js";
 import { cutInGroup, cutModes } from "../../faults/partitions.js";
@@ -22,8 +23,8 @@ export function longFollowerOutage({ timeLimitMs }: HuntInput): readonly BuiltIn
 }
 
 /**
- * Cuts off one leader after another, each for longer than its lease can seem to last. The others elect a new leader
- * while the old one may still trust its lease. `maxClockErrorMs` is how wrong a clock may be.
+ * Cuts off one leader after another. Each cut outlasts the lease, even if a wrong clock stretches it. The other members
+ * elect a new leader while the old one may still trust its lease. `maxClockErrorMs` is how wrong a clock may be.
  */
 export function drawLeaseDuels(input: HuntInput, maxClockErrorMs: number): BuiltInFault[] {
   const { seed, timeLimitMs, electionTimeoutMs } = input;
@@ -71,9 +72,9 @@ export function drawSlowLeaders(input: HuntInput): readonly BuiltInFault[] {
 export const flakyNetworkSettings = ({ electionTimeoutMs }: HuntInput) => ({ resetEveryMs: electionTimeoutMs / 5 });
 
 /**
- * Gives one leader after another the fault `late-answers`. That needs a cut which begins while an answer is under way
- * and ends while a read waits, and chance seldom does both. `leaseWaitMs` is how long the old leader's lease can delay
- * an election.
+ * Gives one leader after another the fault `late-answers`, which holds its followers' answers back until it has been
+ * replaced. Random partitions seldom do that: the cut must begin while an answer is under way, and end while a read
+ * waits. `leaseWaitMs` is how long the old leader's lease can delay an election.
  */
 export function drawLateAnswers(input: HuntInput, leaseWaitMs: number): BuiltInFault[] {
   const { seed, timeLimitMs, electionTimeoutMs } = input;

@@ -1,10 +1,11 @@
-// What the parts of a simulated hunt's nemesis share: their input, and the times of their faults.
+// Shared code for the files of this folder, which draw the faults of a simulated *hunt* (a search for bugs through many
+// short runs): the input from which they draw, and a helper for the times of a fault.
 import type { Fault } from "../../faults/index.js";
 
-/** What the faults of one seed are drawn from. */
+/** What the faults of one run are drawn from. */
 export interface HuntInput {
   readonly seed: number;
-  /** The number of groups in the cluster. */
+  /** The number of groups in the cluster. A group is a set of nodes that hold copies of the same keys. */
   readonly groups: number;
   /** The length of the load that the faults may fill. */
   readonly timeLimitMs: number;
@@ -13,7 +14,7 @@ export interface HuntInput {
   readonly minFaults?: number;
 }
 
-/** When a fault begins and how long it lasts. `glitch` allows it to be shorter than schedules usually do. */
+/** When a fault begins and how long it lasts. `glitch` exempts it from the minimum length that faults usually have. */
 export interface FaultTimes extends Pick<Fault, "at_ms" | "for_ms"> {
   readonly glitch: boolean;
 }

@@ -1,5 +1,6 @@
-// The membership changes of a simulated hunt. A change is most fragile while only some nodes know of it. So changes
-// come in bursts with a second change or a partition close by, and triggers hit the nodes that exchange its messages.
+// The membership changes of a simulated *hunt*, a search for bugs through many short runs. A change is most fragile
+// while only some nodes know of it. So changes come in *bursts*, with a second change or a partition close by. And
+// *triggers*, which are faults that wait for a message (nemesis/triggers.ts), hit the nodes that exchange its messages.
 import { createRandom } from "../../../common/index.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
 import { cutModes } from "../../faults/partitions.js";
@@ -8,10 +9,10 @@ import { logUniform } from "../distributions.js";
 import { timesEndingBy, type FaultTimes, type HuntInput } from "./input.js";
 import { drawTriggerDelayMs } from "./triggers.js";
 
-/** The share of the seeds that change members, among those that could. */
+/** The chance that a run changes members, if its system and its other faults allow that. */
 const changeChance = 0.5;
 
-/** Draws how many spare nodes a seed wants, which can join a group. Null if the seed changes no members. */
+/** Draws how many spare nodes, which can join a group, the run with this seed gets. Null if it changes no members. */
 export function drawSpares(seed: number): number | null {
   const random = createRandom(seed, "spares");
   return random.chance(changeChance) ? random.pick([0, 1, 1, 2]) : null;
@@ -30,7 +31,7 @@ export function drawMemberChanges(input: HuntInput, spareCount: number): readonl
   }
 
   function drawChange(group: number, atMs: number): BuiltInFault {
-    // The spares are dealt to the groups in turn, beginning with group 0.
+    // The spares are dealt to the groups in turn, beginning with group 0. So the first `spareCount` groups have one.
     const hasSpare = group < spareCount;
     const kind = random.pickWeighted([
       ["member-add", hasSpare ? 3 : 0],
@@ -74,8 +75,9 @@ export function drawMemberChanges(input: HuntInput, spareCount: number): readonl
 const maxChangeTriggers = 8;
 
 /**
- * Draws a trigger for some of the membership changes among `faults`. Each waits for the first messages of its change,
- * or of the change that undoes it. `messageNames` are the kinds of messages with which the system changes members.
+ * Draws a trigger for some of the membership changes among `faults`. Each trigger waits for the first messages of its
+ * change, or of the opposite change at the fault's end. `messageNames` are the kinds of messages with which the system
+ * changes members.
  */
 export function drawChangeTriggers(
   { seed, electionTimeoutMs }: HuntInput,

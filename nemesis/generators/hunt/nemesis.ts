@@ -1,4 +1,5 @@
-// The nemesis of a hunt in the simulation. A seed gets one of three sorts of schedules:
+// The nemesis of a *hunt* in the simulation. A hunt searches for bugs through many short runs, one for each seed. A
+// seed gets one of three sorts of schedules:
 //
 // - Most seeds get random faults that overlap (`random-faults.ts`), perhaps with wrong clocks (`clocks.ts`), damaged
 //   disks, membership changes (`members.ts`) and quiet periods (`quiet-periods.ts`).
@@ -44,7 +45,7 @@ export interface HuntShape {
 }
 
 export interface HuntOptions extends HuntShape {
-  /** The simulated nodes of the system, which tell its messages, its storage and its leases. */
+  /** The system's code for the simulation, which also declares its kinds of messages, its storage and its leases. */
   readonly deterministic: DeterministicSystem;
   /** The system's settings, as `NAME=VALUE,NAME=VALUE`. */
   readonly settings: string;
@@ -52,10 +53,13 @@ export interface HuntOptions extends HuntShape {
   readonly spares: number;
 }
 
-/** The first decisions about the faults of a seed, on which the size of its cluster depends. */
+/** The first decisions about the faults of a seed. They are made early, because the number of nodes depends on them. */
 export interface HuntOutline {
   readonly scenes: readonly Scene[];
-  /** Whether the schedule is spoilt if a group loses a member for good, or loses one to a trigger on a message. */
+  /**
+   * Whether the schedule works only if all members stay available. If so, the seed gets no damage to disks, and no
+   * random triggers on messages.
+   */
   readonly needsAllMembers: boolean;
   /** Whether the seed's scenes or its directed schedule run without random faults. */
   readonly skipsRandomFaults: boolean;
@@ -87,7 +91,10 @@ export const hunt = (options: HuntOptions): HuntNemesis => ({
   draw: (seed, limits) => drawHuntSchedule(seed, options, limits),
 });
 
-/** The settings of simulated disks in a seed with triggers on files. Most crashes then tear what was not synced. */
+/**
+ * The settings of the simulated disks in a run whose triggers wait for a new file. With them, most crashes tear the
+ * data that was not synced, leaving only a part of it.
+ */
 const fragileFileSettings = { usesFiles: 1, keptAtCrashChance: 0.2, tornAtCrashChance: 0.6 };
 
 function drawHuntSchedule(seed: number, options: HuntOptions, limits: HuntLimits): Schedule {
@@ -97,6 +104,7 @@ function drawHuntSchedule(seed: number, options: HuntOptions, limits: HuntLimits
   const outline = outlineOfHunt(seed, options, limits);
   const { skipsRandomFaults, needsAllMembers } = outline;
 
+  // The faults are drawn for a load without the quiet periods, and moved later to make room for them afterwards.
   const quietPeriods = skipsRandomFaults ? [] : drawQuietPeriods(createRandom(seed, "rests"), timeLimitMs);
   const input: HuntInput = {
     seed,
@@ -111,6 +119,7 @@ function drawHuntSchedule(seed: number, options: HuntOptions, limits: HuntLimits
   const fileTriggers = mayTriggerOnFiles
     ? drawFileTriggers(createRandom(seed, "files"), timeLimitMs, electionTimeoutMs)
     : [];
+  // `drawSettings` gives the simulation's own random settings for this seed, in which 1 stands for true.
   const hasFiles = hasStorage && (fileTriggers.length > 0 || drawSettings(seed).usesFiles === 1);
 
   const timedFaults = insertQuietPeriods(drawTimedFaults(input, options, outline, hasFiles), quietPeriods);
@@ -149,7 +158,7 @@ function drawTimedFaults(
   else if (!skipsRandomFaults) mainFaults = drawRandomFaults(input);
 
   const mayDamageDisks = deterministic.survivesLostDisks === true && !needsAllMembers;
-  // Duels test leases, so they are the one directed schedule that gets wrong clocks.
+  // The directed schedule `duels` tests leases, so it is the only one that also gets wrong clocks.
   const mayChangeClocks = !skipsRandomFaults || directed === "duels";
   return [
     ...mainFaults,

@@ -1,8 +1,8 @@
 // Inserts quiet periods into a long schedule. Under constant faults a system answers little, and some bugs show only
 // after it has been left alone for a while.
 //
-// The faults are first drawn for a shorter load, which lacks the quiet periods. Each period then pushes all later
-// faults back by its length.
+// The faults are first drawn for a shorter load, which lacks the quiet periods. Each period is then inserted, and
+// postpones all later faults by its length.
 import type { Random } from "../../../common/index.js";
 import type { Fault } from "../../faults/index.js";
 
@@ -13,7 +13,7 @@ export interface QuietPeriod {
   readonly lastsMs: number;
 }
 
-/** A load gets one quiet period for each such length, so a shorter load gets none. */
+/** A load gets one quiet period for each 30 s of its length, so a shorter load gets none. */
 const loadPerPeriodMs = 30_000;
 const shortestPeriodMs = 10_000;
 const longestPeriodMs = 12_000;
@@ -32,7 +32,8 @@ export const totalQuietMs = (periods: readonly QuietPeriod[]): number =>
   periods.reduce((sum, { lastsMs }) => sum + lastsMs, 0);
 
 /**
- * Moves the faults back to make room for the periods, which must be sorted. A fault that reaches into one ends early.
+ * Postpones the faults to make room for the periods, which must be sorted. A fault that would reach into a period ends
+ * early.
  */
 export function insertQuietPeriods<Timed extends Pick<Fault, "at_ms" | "for_ms">>(
   faults: readonly Timed[],

@@ -1,8 +1,9 @@
-// The random faults of a simulated hunt: many kills, pauses, partitions and slow links that overlap, and a few faults
-// of disks. Only a simulation can inject and confirm faults that come this fast.
+// The random faults of a simulated *hunt*, a search for bugs through many short runs: many kills, pauses, partitions
+// and slow links that overlap, and a few faults of disks. Only a simulation can inject and confirm faults this fast.
 //
-// Each seed first draws its own mix: how often faults come, which kinds it uses, and how often they hit a leader. One
-// constant mix would hide bugs, because it deposes leaders before they can do harm (Groce et al., "Swarm Testing").
+// The seed of each run first draws a *mix*: how often faults come, which kinds are used, and how often they hit a
+// leader. One mix for all runs would hide bugs. If it deposed leaders often, for example, no leader would last long
+// enough to do harm (Groce et al., "Swarm Testing").
 import { createRandom, type Random } from "../../../common/index.js";
 import type { CutMode } from "../../../cluster/index.js";
 import type { BuiltInFault, Target } from "../../faults/index.js";
@@ -10,9 +11,9 @@ import { logUniform } from "../distributions.js";
 import { timesEndingBy, type FaultTimes, type HuntInput } from "./input.js";
 
 const shapes = ["isolate-one", "isolate-leader", "halves", "majorities-ring", "one-way-in", "one-way-out"] as const;
-/** More faults than this in one schedule say nothing new. */
+/** The most faults in one schedule. Further ones would hardly reach any new state. */
 const maxFaults = 400;
-/** This minimum counts the faults that are drawn, including those that will find no target. */
+/** The least number of faults for each full minute of load. Faults that will find no target count too. */
 const minFaultsPerMinute = 10;
 
 export const minFaultsOf = (timeLimitMs: number): number => Math.floor(timeLimitMs / 60_000) * minFaultsPerMinute;
@@ -89,7 +90,7 @@ function drawFault(random: Random, mix: FaultMix, groupCount: number, times: Fau
   return { ...times, kind, shape, mode: random.pick(mix.cutModes), group, scope: "group" };
 }
 
-/** Most seeds damage no disk, so that all nodes take part until the end. */
+/** The chance that a run damages a disk. It is low, so that in most runs all nodes take part until the end. */
 const damageChance = 0.3;
 
 /**

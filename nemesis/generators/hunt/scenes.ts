@@ -1,6 +1,7 @@
-// Draws the scenes of a simulated hunt. A scene is a script of several faults whose steps follow the protocol, and
-// nemesis/scenes.ts describes its two kinds. Every hunt draws from the same scenes with the same weights, whichever
-// bug it looks for.
+// Draws the scenes of a simulated *hunt*, a search for bugs through many short runs. A scene is a script of several
+// faults that waits for events of the protocol. nemesis/scenes.ts describes its two kinds: partial connectivity, and a
+// hand-over, which passes an outage from node to node. Every hunt draws from the same scenes with the same weights,
+// whichever bug it looks for.
 import type { Random } from "../../../common/index.js";
 import { cutModes } from "../../faults/partitions.js";
 import {
@@ -15,9 +16,9 @@ import {
 } from "../../scenes.js";
 import type { HuntInput } from "./input.js";
 
-/** A load gets one scene for each such length. */
+/** A load gets one scene for each 10 s of its length. */
 const loadPerSceneMs = 10_000;
-/** A load that is shorter than so many election timeouts has no room for a scene. */
+/** A load that is shorter than this many election timeouts has no room for a scene. */
 const minLoadInTimeouts = 12;
 
 /** The part of the load in which one scene begins, and the group that it disturbs. */
@@ -46,7 +47,10 @@ export function drawScenes(random: Random, input: Omit<HuntInput, "seed">): read
   });
 }
 
-/** Draws partial connectivity for 6 to 12 election timeouts. If it can, it ends two timeouts before its slot does. */
+/**
+ * Draws partial connectivity for 6 to 12 election timeouts. If the slot is long enough, the scene ends at least two
+ * timeouts before the slot does.
+ */
 function drawConnectivity(random: Random, slot: SceneSlot): ConnectivityScene {
   const { group, startMs, lengthMs, electionTimeoutMs } = slot;
   const forMs = Math.round(electionTimeoutMs * (6 + 6 * random.unit()));

@@ -1,5 +1,6 @@
-// Draws the triggers of a simulated hunt. A trigger is a fault that waits for a message, such as "kill the node that
-// has just sent a promise" (nemesis/triggers.ts). It hits windows of a millisecond, which a random time would miss.
+// Draws the triggers of a simulated *hunt*, a search for bugs through many short runs. A trigger is a fault that waits
+// for a message, such as "kill the node that has just sent its vote" (nemesis/triggers.ts). It hits windows of a
+// millisecond, which a random time would miss.
 import type { Random } from "../../../common/index.js";
 import { cutModes } from "../../faults/partitions.js";
 import { newFile, type Trigger } from "../../triggers.js";
@@ -21,7 +22,10 @@ export function drawTriggerDelayMs(random: Random, immediateChance: number): num
   return Number(logUniform(random, 0.01, 20).toPrecision(3));
 }
 
-/** Draws triggers on messages; most seeds get none. `messageNames` are the protocol's kinds, the rare ones first. */
+/**
+ * Draws triggers on messages; most runs get none. `messageNames` are the protocol's kinds of messages, the rare ones
+ * first.
+ */
 export function drawTriggers(
   random: Random,
   messageNames: readonly string[],
@@ -32,7 +36,8 @@ export function drawTriggers(
 
   function drawTrigger(): Trigger {
     const index = random.integer(0, messageNames.length - 1);
-    // The first half of the kinds occur once for each election, and the others many times in a second.
+    // The kinds in the first half of the list are taken to occur once for each election, and the others many times in a
+    // second. So a trigger on a frequent kind lets more messages pass before it fires.
     const isFrequent = index >= messageNames.length / 2;
     return {
       on: messageNames[index] ?? "",
@@ -62,8 +67,9 @@ export function drawTriggers(
 }
 
 /**
- * Draws two triggers for one seed in five. They hit a node while it writes a snapshot or begins a new segment of its
- * log, which chance rarely does. The first kills the node, and the second may also fail its fsync or fill its disk.
+ * Draws two triggers for one run in five. They hit a node while it writes a snapshot or begins a new segment of its
+ * log, which a fault at a random time rarely does. The first kills the node. The second kills it, fails its fsync or
+ * fills its disk.
  */
 export function drawFileTriggers(random: Random, timeLimitMs: number, electionTimeoutMs: number): readonly Trigger[] {
   if (!random.chance(0.2)) return [];

@@ -1,5 +1,6 @@
 // The preset `clocks`. It makes clocks wrong in each way that the system claims to tolerate: first while the leader is
 // cut off, which is when a lease matters, and then in a healthy group. `wrongClock` in `sequences.ts` has the timeline.
+// The faults are *paced*: each begins as soon as the system serves again (`common.ts`).
 import type { GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -14,10 +15,13 @@ import { SequenceBuilder } from "./sequence-builder.js";
 import { wrongClock } from "./sequences.js";
 import { drawAcrossTiers } from "./tiers.js";
 
-/** No system gets through a fault and its recovery faster than this. */
+/** The least time that any system needs for a fault and its recovery. It decides how many faults fill a run. */
 const minMsPerFault = 400;
 
-/** Draws one round, in which each of the `kinds` that the cluster can inject comes with a partition and without. */
+/**
+ * Draws one round, in which each of the `kinds` that the cluster can inject comes twice: once with a partition, and
+ * once without.
+ */
 export function drawClockRound(
   limits: ScheduleLimits,
   group: GroupLayout,
@@ -49,11 +53,12 @@ export const clocks = {
     assertDrawable(kinds, limits);
 
     const random = createRandom(seed, "nemesis");
-    // The last round is not cut short, so the count leaves room for it in the plan.
+    // The loop below may overshoot the count by a round. So the count is at most half of what a plan can hold.
     const count = Math.min(maxFaults / 2, faultCountToFillRun("clocks", limits, minMsPerFault));
     const faults: Fault[] = [];
     for (let roundIndex = 0; faults.length < count; roundIndex += 1) {
       for (const group of limits.groups) {
+        // A tier is the members that run the same service. Each tier gets a round of its own.
         const round = drawAcrossTiers(limits, group, random, (tierLimits, tier, tierRandom) =>
           drawClockRound(tierLimits, tier, roundIndex, tierRandom, kinds),
         );

@@ -1,4 +1,4 @@
-// What the paced presets share.
+// Helpers for the presets whose faults are paced.
 //
 // A *paced* fault has no fixed time. It begins as soon as the system serves again after the fault before it
 // (nemesis/executors/pace.ts), so a system that recovers fast gets more faults. No generator knows how many will fit
@@ -9,17 +9,24 @@ import { needsOf, type Fault } from "../../faults/index.js";
 import { maxFaults } from "../../parse.js";
 import { waiveLeaderChanges } from "../timetable/presets.js";
 
-/** What the system must recover from before the next one begins: one fault, or all steps of one sequence. */
+/**
+ * One fault, or all steps of one sequence of overlapping faults. The system must recover from a disturbance before the
+ * next one begins.
+ */
 export type Disturbance = readonly Fault[];
 
 /**
- * The timing fields of a paced fault that lasts `forMs`. `glitch` allows it to be shorter than schedules usually do.
+ * The timing fields of a paced fault that lasts `forMs`. `glitch` exempts it from the minimum length that faults
+ * usually have.
  */
 export const pacedFor = (forMs: number) => ({ at_ms: 0, for_ms: forMs, glitch: true, paced: true }) as const;
 
 const faultsAreBrief = "each fault is brief, and reads follow it";
 
-/** The test-strength requirements that no paced run can promise to meet, each with the reason. */
+/**
+ * A run is valid only if it meets test-strength requirements, such as a least number of leader changes. These are the
+ * ones that no paced run can promise to meet, each with the reason.
+ */
 export const waivedForPacedFaults = {
   ...waiveLeaderChanges("a restarted leader may lead again"),
   in_flight_at_fault: faultsAreBrief,

@@ -1,6 +1,7 @@
 // The preset `connections`. The cluster stays healthy, and only the connections between the clients and the servers
 // break. That exposes a client library that retries a write which has already happened, or that takes a late answer
-// for the answer to its next request. The four kinds of such faults come in rounds, each round in a random order.
+// for the answer to its next request. The four kinds of such faults come in rounds, each round in a random order. They
+// are *paced*: each begins as soon as the system serves again (`common.ts`).
 import type { GroupLayout } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -12,7 +13,7 @@ import { droppableAfter, faultCountToFillRun, pacedFor, waivedForPacedFaults } f
 
 /**
  * How long each kind lasts. The first two last longest, because a mistake after a lost answer or a reconnect shows
- * only if another client uses the same key just then.
+ * only if another client uses the same key just then, and so needs many tries.
  */
 const lengthsMs: Readonly<Record<ConnectionFault, number>> = {
   "lost-answers": 3_000,
@@ -24,7 +25,10 @@ const lengthsMs: Readonly<Record<ConnectionFault, number>> = {
 /** The mean of `lengthsMs`. */
 const meanLengthMs = 2_000;
 
-/** A paced fault for the clients of all these nodes. It names them all, because perhaps only the leader has clients. */
+/**
+ * A paced fault for the clients of all these nodes. It targets all of them and not just one, because perhaps only the
+ * leader has clients.
+ */
 export const connectionFault = (kind: ConnectionFault, nodes: GroupLayout["members"], forMs: number): Fault => ({
   kind,
   ...pacedFor(forMs),

@@ -1,8 +1,9 @@
 // The preset `damage`. It tests whether a system notices corrupt files, or spreads their content.
 //
-// The seed chooses one minority in each group, and only its files are ever damaged, so a healthy majority always has
-// all the data. A round damages each node of that minority twice. Then it takes the leader or the healthy nodes down
-// for a moment, which gives a damaged node a chance to lead. A correct node repairs its files or refuses to serve.
+// The seed chooses one minority in each group of replicas, and only its files are ever damaged, so a healthy majority
+// always has all the data. The faults come in rounds, and each begins as soon as the system serves again (`common.ts`).
+// A round damages each node of that minority twice. Then it takes the leader or the healthy nodes down for a moment,
+// which gives a damaged node a chance to lead. A correct node repairs its files or refuses to serve.
 import type { GroupLayout, NodeName } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
@@ -17,7 +18,10 @@ import { droppableAfter, faultCountToFillRun, pacedFor, waivedForPacedFaults } f
 const quietMs = 1_000;
 const pacedAfterQuiet = { ...pacedFor(1), quiet_before_ms: quietMs } as const;
 
-/** Each mode of damage, and a flip of many bits: a single bit seldom hits a value that a client can see. */
+/**
+ * The ways to damage a file: each mode of damage, and also a flip of many bits. The latter is added because a single
+ * bit seldom hits a value that a client can see.
+ */
 const damageVariants = [...damageModes.map((mode) => ({ how: mode })), { how: "flip", bits: 256 } as const];
 type DamageVariant = (typeof damageVariants)[number];
 
@@ -77,7 +81,8 @@ function drawMinority({ members }: GroupLayout, { system }: ScheduleLimits, rand
 
 /** Draws the fault that stops a node, damages one of its files, and starts it again. */
 function drawFileDamage(node: NodeName, variant: DamageVariant, limits: ScheduleLimits, random: Random): BuiltInFault {
-  // If the system does not say which files hold its data, the files that it was seen to change are taken.
+  // If the system does not say which files hold its data, the files that it was seen to change are taken. The pattern
+  // "* *" below selects those: any call on any file.
   const usesObservedFiles = limits.system.dataFiles === undefined && limits.capabilities["crash-points"].able;
   return {
     kind: "damage-file",
@@ -85,7 +90,7 @@ function drawFileDamage(node: NodeName, variant: DamageVariant, limits: Schedule
     target: { by: "name", nodes: [node] },
     ...variant,
     bytes: random.pick([16, 512, 4096]),
-    // Many systems write a snapshot when they stop, and trust their files more afterwards.
+    // An orderly stop is drawn too, because many systems then write a snapshot, and trust their files more afterwards.
     stop: random.pick(["kill", "terminate"] as const),
     undo: true,
     ...(usesObservedFiles ? { point: "* *" } : {}),
@@ -103,7 +108,8 @@ function restartsThatForceElections(
 ): readonly BuiltInFault[] {
   if (system.needsSurvivor === true) return [];
 
-  // Some systems tidy up their files a while after a start, so every third round first leaves them time for that.
+  // Some systems tidy up their files a while after a start, and the damage should meet that too. So every third round
+  // first leaves them time for it.
   const tidyUpMs = roundIndex % 3 === 1 ? Math.min(8 * electionTimeoutMs, timeLimitMs / 3) : 0;
   const waitBefore = { quiet_before_ms: Math.max(quietMs, tidyUpMs) };
   const timing = { ...pacedAfterQuiet, for_ms: Math.min(2 * electionTimeoutMs, 2_000, timeLimitMs) };

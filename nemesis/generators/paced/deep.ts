@@ -1,9 +1,11 @@
 // The preset `deep` (docs/deep.md). A kill at a random time seldom lands between two writes that belong together, so
-// this preset aims its faults: at crash points, at the system's admin actions, and at its recovery. A *crash point* is
-// a place where a node changes a file or writes a log line. Minos holds the call there, and then kills the node.
+// this preset aims its faults: at crash points, at the system's admin actions (such as a compaction), and at its
+// recovery. A *crash point* is a place where a node changes a file or writes a log line. Minos holds the call there,
+// and then kills the node.
 //
-// The faults are paced (see `common.ts`), and come in rounds. A round has each sort of injection once, against one
-// group. The preset knows a system only by its description, and leaves out what the system does not claim to survive.
+// The faults are *paced*: each begins as soon as the system serves again (`common.ts`). They come in rounds, and a
+// round has each sort of fault, against one group of replicas. The preset has no code for any particular system. It
+// reads only what the `System` object declares, and leaves out the faults that the system does not claim to survive.
 import { needsLeader, type CapabilityName, type GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
@@ -21,14 +23,17 @@ import { drawAcrossTiers } from "./tiers.js";
 
 type CrashPointFault = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
 
-/** No system gets through a fault and its recovery faster than this, on average. */
+/** The least time that any system needs on average for a fault and its recovery. It sets how many faults are drawn. */
 const minMsPerFault = 400;
-/** Only few compactions end at the edge of a batch, so the first round has many. Later rounds have fewer and fewer. */
+/**
+ * How many kills after a compaction the first round has, if the workload has watchers. The number is high, because a
+ * bug there may show only if the compaction happens to end at one particular write. Later rounds have fewer and fewer.
+ */
 const compactionsInFirstRound = 24;
 const killsPerRound = 4;
 const powerCutsPerRound = 3;
 const adminActionsPerRound = 2;
-/** A round alternates between one slow fault and this many quick ones. */
+/** A round alternates between one slow fault, which ends in an election, and this many quick ones. */
 const quickFaultsPerSlowFault = 3;
 /** The timing of a fault that ends as soon as it has taken effect. A killed node starts again at once. */
 const instant = { ...pacedFor(1), droppable: true } as const;
@@ -73,7 +78,10 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   return faults.slice(0, count);
 }
 
-/** A system that needs survivors must keep a majority alive, and in a group of one or two that is every member. */
+/**
+ * Whether no member of the group may be killed. A system that declares `needsSurvivor` must keep a majority alive, and
+ * in a group of one or two that is every member.
+ */
 const cannotLoseMember = ({ system }: ScheduleLimits, { members }: GroupLayout): boolean =>
   system.needsSurvivor === true && members.length < 3;
 
@@ -115,7 +123,7 @@ export class DeepRound {
   /** Whether the group serves on without one of its members. */
   readonly #hasMinority: boolean;
 
-  /** `roundIndex` counts the rounds of this group from 0. Some injections take turns by it. */
+  /** `roundIndex` counts the rounds of this group from 0. Some faults vary from round to round by this number. */
   constructor(
     private readonly limits: ScheduleLimits,
     private readonly layout: GroupLayout,
@@ -128,7 +136,10 @@ export class DeepRound {
     this.#hasMinority = members.length >= 3;
   }
 
-  /** A slow system may not get through one round, so the slow faults, which end in an election, come early in it. */
+  /**
+   * Draws the whole round. A slow system may not get through it, so the few slow faults, which end in an election, are
+   * put early in it, where they are sure to come.
+   */
   drawAll(): readonly Fault[] {
     const quickFaults = this.random.shuffle([
       ...this.#crashesAtPoints(),
@@ -169,8 +180,8 @@ export class DeepRound {
   }
 
   /**
-   * Faults for a workload whose clients watch a stream of changes. A snapshot or a compaction changes the past that
-   * they read. The catch-up from a snapshot comes first, because a compaction may end the watches.
+   * Faults for a workload whose clients watch a stream of changes. A snapshot or a compaction removes old changes that
+   * a watcher may still need. The catch-up from a snapshot comes first, because a compaction may end the watches.
    */
   drawAgainstWatchers(): readonly Fault[] {
     const { workload, adminActions = [] } = this.limits;
@@ -188,8 +199,8 @@ export class DeepRound {
 
   /**
    * Runs two admin actions, each once undisturbed and then with crashes in its middle. Each round takes the next two
-   * in the order of the system's description, so an early find has few possible causes. When all have had their
-   * turn, the rounds take random ones, and add a crash with the least tried failure.
+   * in the order in which the system lists them, so a bug that shows early has few possible causes. When all have had
+   * their turn, the rounds take random ones, and add a crash with the least tried failure.
    */
   drawDuringAdminActions(): readonly Fault[] {
     const { adminActions = [] } = this.limits;
@@ -211,15 +222,16 @@ export class DeepRound {
   }
 
   /**
-   * The timing of a fault that may replace the leader. A system with a lease may serve before it has named a
-   * successor, and cannot replace its leader until then. So such a system first serves for longer than its lease.
+   * The timing of a fault that may replace the leader. A system with a lease may serve again after the last fault, but
+   * not yet have named the node that would succeed its leader. Until it has, it cannot replace the leader. So such a
+   * system first gets a quiet time that is longer than its lease.
    */
   #timingForLeaderChange() {
     const { leaseMs } = this.limits.system.timing;
     return leaseMs === undefined ? instant : { ...instant, quiet_before_ms: 1.5 * leaseMs };
   }
 
-  /** An election takes longer than an injection, so most injections avoid the leader. */
+  /** Mostly a follower, because a crash of the leader is followed by an election, which takes longer than the fault. */
   #drawTarget(): Target {
     return this.random.chance(0.2) ? this.#leader : this.#follower;
   }
@@ -232,7 +244,7 @@ export class DeepRound {
 
   /** Several kills and power cuts at the least tried points, and one crash of a node that is starting. */
   #crashesAtPoints(): readonly Fault[] {
-    // A record may take several calls, so some faults let the first calls pass.
+    // Writing one record may take several calls. To crash between them, some faults let the first calls pass.
     const drawSkip = (): number => this.random.pick([0, 0, 1, 1, 2]);
     const kills = Array.from({ length: killsPerRound }, () => this.#crashAtPoint("any", { skip: drawSkip() }));
     const powerCuts = Array.from({ length: powerCutsPerRound }, () =>
@@ -284,8 +296,8 @@ export class DeepRound {
   }
 
   /**
-   * Two faults that are too slow for every round. In even rounds, a follower's fsync fails before a power cut. In odd
-   * rounds, the leader gets its followers' answers only after it has been replaced.
+   * One of two faults that are too slow to have both in every round. In even rounds, a follower's fsync fails before a
+   * power cut. In odd rounds, the leader gets its followers' answers only after it has been replaced.
    */
   #failedSyncOrLateAnswers(): readonly Fault[] {
     if (!this.#hasMinority) return [];

@@ -1,8 +1,9 @@
-// The preset `explore`, which draws the faults of one run of a hunt on real nodes (docs/hunt.md).
+// The preset `explore`, which draws the faults of one run of a *hunt* on real nodes. A hunt searches for bugs through
+// many short runs (docs/hunt.md). The faults are *paced*: each begins as soon as the system serves again (`common.ts`).
 //
 // Its faults belong to *families*, such as `absence` (a leader that is deposed without knowing it) or `crash-points`.
-// A run takes at most three families, since in a constant mix one kind of fault repairs what another has broken
-// (Groce et al., "Swarm Testing", 2012). A hunt makes many short runs, which together cover the combinations.
+// A run takes only a few families, since in a constant mix one kind of fault repairs what another has broken
+// (Groce et al., "Swarm Testing", 2012). The many runs of a hunt together cover the combinations.
 // The families come from `sequences.ts`, from the rounds of `deep.ts`, and from `connections.ts` and `clocks.ts`.
 import type { GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
@@ -30,30 +31,37 @@ export interface FaultFamily {
   readonly restarts: boolean;
 }
 
-/** Draws one round of a family against one group. The round is empty if the test cannot take the family. */
+/**
+ * Draws one *round* of a family, which is one pass through its faults, against one group. The round is empty if the
+ * system, the cluster or the workload does not allow the family.
+ */
 type DrawRound = (limits: ScheduleLimits, group: GroupLayout, roundIndex: number, random: Random) => Disturbance[];
 
 interface DrawableFamily extends FaultFamily {
   readonly drawRound: DrawRound;
 }
 
-/** The rounds of `deep` take turns with their faults and admin actions. So many of them differ from each other. */
+/** The rounds of `deep` vary with their index. `partOfDeep` draws one of the first this many, to get that variety. */
 const distinctDeepRounds = 6;
 
 /** A family that is one part of the rounds of `deep`. */
 function partOfDeep(part: Exclude<keyof DeepRound, "drawAll">): DrawRound {
   return (limits, group, roundIndex, random) => {
-    // A short run gets through few rounds, so it takes random ones. Only the faults against watchers go in order.
+    // A short run gets through few rounds, and would never reach the later ones of `deep`. So their index is drawn at
+    // random. Only the faults against watchers keep their order, because their first round has the most compactions.
     const deepIndex = part === "drawAgainstWatchers" ? roundIndex : random.integer(0, distinctDeepRounds - 1);
     const faults = new DeepRound(limits, group, deepIndex, random)[part]();
     return fitToSystem(faults, limits, group, random).map((fault) => [fault]);
   };
 }
 
-/** So many sequences take about as long as a round of one of the other families. */
+/** The number of sequences in a round. With it, such a round takes about as long as one of the other families. */
 const sequencesPerRound = 3;
 
-/** A family of sequences. Plans store `seriesPrefix` as the first word of each step's `series`. */
+/**
+ * A family of *sequences*, which are lists of overlapping faults (`sequences.ts`). `seriesPrefix` becomes the first
+ * word of the field `series` of each of these faults.
+ */
 function sequencesOf(seriesPrefix: string, drawSequence: (builder: SequenceBuilder) => readonly Fault[]): DrawRound {
   return (limits, group, roundIndex, random) => {
     // Two members serve only together, so neither can be out while the other goes on.
@@ -95,7 +103,7 @@ const families: readonly DrawableFamily[] = [
 
 export const familyNames: readonly string[] = families.map(({ name }) => name);
 
-/** Draws one round of a family against all tiers of a group. */
+/** Draws one round of a family against all tiers of a group. A tier is the members that run the same service. */
 function drawFamilyRound(
   family: DrawableFamily,
   limits: ScheduleLimits,
@@ -115,9 +123,9 @@ export function exploredFamilies(limits: ScheduleLimits): readonly FaultFamily[]
   );
 }
 
-/** No system gets through a fault, or through a sequence, faster than this. */
+/** The least time that any system needs for a fault or a sequence. It decides how many are drawn to fill a run. */
 const minMsPerDisturbance = 400;
-/** The time limit does not drop the first faults, so that a slow system gets some too. */
+/** This many first faults are injected even if the time limit has passed, so that a slow system gets some too. */
 const minRequiredFaults = 3;
 
 const familyListInMarkdown = familyNames.map((name) => `\`${name}\``).join(", ");
@@ -135,14 +143,18 @@ export const explore = (...names: readonly string[]): Nemesis => ({
     // The rounds of `deep` mark all their faults as droppable, but here the first faults are required.
     const faults = drawRounds(chosen, limits, random).map(({ droppable: _droppable, ...fault }) => fault);
 
-    // A run that was to test crash points is unknown without one, so the first of them is required too.
+    // If a run was to test crash points and injects no such fault, its verdict is unknown. So all faults up to the
+    // first `crash-point` are required too.
     const firstCrashPoint = faults.findIndex(({ kind }) => kind === "crash-point");
     const requiredCount = Math.max(minRequiredFaults, firstCrashPoint + 1);
     return { timing: "paced", faults: droppableAfter(requiredCount, faults) };
   },
 });
 
-/** The named families, or else two draws by weight, which may agree. Throws an Error if the test cannot take them. */
+/**
+ * Returns the named families. Without names, it draws twice by weight, and both draws may give the same family. Throws
+ * an Error if the test does not allow a named family, or allows none.
+ */
 function chooseFamilies(names: readonly string[], limits: ScheduleLimits, random: Random): readonly DrawableFamily[] {
   const possible = exploredFamilies(limits);
   const possibleNames = possible.map(({ name }) => name);
@@ -158,7 +170,10 @@ function chooseFamilies(names: readonly string[], limits: ScheduleLimits, random
   return families.filter(({ name }) => chosenNames.includes(name));
 }
 
-/** Draws rounds until they outlast the time limit, or fill half of a plan. The groups take turns. */
+/**
+ * Draws rounds until they outlast the time limit, or have half as many faults as a plan can hold. The groups take
+ * turns.
+ */
 function drawRounds(chosen: readonly DrawableFamily[], limits: ScheduleLimits, random: Random): readonly Fault[] {
   const { groups, timeLimitMs } = limits;
   const disturbances: Disturbance[] = [];

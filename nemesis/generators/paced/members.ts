@@ -1,4 +1,5 @@
-// The preset `members`, which changes the members of each group in paced rounds (see `common.ts`).
+// The preset `members`, which changes the members of each group of replicas. Its faults come in rounds, and each begins
+// as soon as the system serves again (see `common.ts`).
 //
 // A round replaces the leader, shrinks the group to one member, and adds a spare node if there is one. Then it makes
 // four removals or replacements that a kill or a partition interrupts, with plain kills and a partition between them.
@@ -14,13 +15,16 @@ import type { Nemesis } from "../nemesis.js";
 import { waiveLeaderChanges } from "../timetable/presets.js";
 import { canInject, droppableAfter, faultCountToFillRun, pacedFor, waivedForPacedFaults } from "./common.js";
 
-/** No system gets through a fault and its recovery faster than this, on average. */
+/** The least time that any system needs on average for a fault and its recovery. It sets how many faults are drawn. */
 const minMsPerFault = 300;
-/** The time limit does not drop the first faults: a replaced leader, a group of one, and an interrupted change. */
+/**
+ * This many first faults are injected even if the time limit has passed: a replaced leader, a group of one, and an
+ * interrupted change.
+ */
 const requiredFaults = 3;
 /**
- * The longest wait before an interrupted change. A system may refuse changes until its members have been connected
- * for a while, and the kill or partition would then miss the change.
+ * The longest wait before an interrupted change. The wait is needed because a system may refuse changes until its
+ * members have been connected for a while. The kill or partition would then be over before the change begins.
  */
 const maxQuietMs = 5_000;
 
@@ -84,7 +88,8 @@ function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random):
   }));
 
   const killOfMember: Fault = { kind: "kill", ...pacedFor(200), target: drawMember() };
-  // After a kill of the whole group, the members are known only from the disks.
+  // A kill of the whole group tests whether the new list of members is on the disks. A system that needs survivors
+  // loses only one member instead.
   const widestTarget: Target =
     limits.system.needsSurvivor === true ? drawMember() : { by: "name", nodes: layout.members };
   const killOfGroup: Fault = { kind: "kill", ...pacedFor(200), target: widestTarget };

@@ -1,10 +1,11 @@
-// Collects the steps of one sequence. `sequences.ts` explains what a sequence is, and draws them with this builder.
+// Collects the steps of one *sequence*, which is a list of short faults that overlap. `sequences.ts` draws the
+// sequences with this builder.
 //
 // A sequence is drawn before the cluster runs, when nobody knows which node will lead or how long an election takes.
 // So its steps name roles in place of nodes: role 1 is the node that leads when the sequence begins, and the other
-// roles are its followers (nemesis/faults/roles.ts). And its times are in *elections*: 1 is the time in which the
-// group replaces a leader. The builder converts them to milliseconds with an estimate, and the executor scales these
-// to the elections that it really sees.
+// roles are its followers (nemesis/faults/roles.ts). And its times are in a unit that is called an *election*: 1 is the
+// time that the group needs to replace a leader. The builder converts these times to milliseconds with an estimate. The
+// executor later measures real elections, and scales the times to fit.
 import type { CutMode, GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -33,11 +34,15 @@ export type WeightedOutages = readonly (readonly [kind: OutageKind, weight: numb
 /** Stands for the node that leads when a step begins. After an election, that is no longer role 1. */
 export const currentLeader = "current-leader";
 
-/** The estimate of an election: one election timeout to miss the leader, and half as much for the votes. */
+/**
+ * The estimated length of an election, in election timeouts: one timeout until the leader is missed, and half of one
+ * for the votes.
+ */
 const timeoutsPerElection = 1.5;
 
-/** The chance that the load rests before a sequence, so that it meets a system that has finished all its writes. */
+/** The chance that the clients rest before a sequence, so that it meets a system that has finished all its writes. */
 const idleChance = 0.6;
+/** The length of that rest. */
 const idleMs = 200;
 
 /** The step that cuts these directed links, each written as `from>to`. */

@@ -1,4 +1,4 @@
-// The sequences with which a hunt provokes bugs in real nodes.
+// The sequences with which a *hunt*, a search through many short runs, provokes bugs in real nodes.
 //
 // Many bugs need a second fault before the system has recovered from the first. A *sequence* is a group of short
 // faults, its *steps*, that overlap at drawn times (docs/faults.md#sequences). The system has to serve again only
@@ -10,9 +10,10 @@
 //   memberChangeDuringOutage  changes the members while a node is out         quorums of the wrong members
 //   wrongClock                makes a lease seem longer than it is            two holders of a lease, stale reads
 //
-// All times in this file are in elections: 1 is the time in which the group replaces a leader. `sequence-builder.ts`
-// explains this unit, and the roles by which steps name nodes. No draw names a system, but we tuned the ranges and
-// the chances on the published bugs of bench/YARDSTICK.md. The order of the draws decides what a seed means.
+// The unit of all times in this file is one *election*: the time that the group needs to replace a leader. Steps name
+// nodes by *roles*, of which the first is the leader at the start of the sequence. `sequence-builder.ts` explains both.
+// No code here is for one particular system, but we tuned the ranges and the chances on the published bugs of
+// bench/YARDSTICK.md. Changing the order of the random draws changes the faults that a seed gives.
 import { needsLeader } from "../../../cluster/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { offsetWithin, rateWithin } from "../../faults/clocks.js";
@@ -29,7 +30,8 @@ import {
 } from "./sequence-builder.js";
 
 /**
- * Outages in which only a part of a node hangs. `pause` is the fallback for a cluster that cannot inject the others.
+ * Outages in which only a part of a node hangs, with their weights. `pause`, which stops the whole node, is the
+ * fallback for a cluster that can inject neither of the other two.
  */
 const partialPauses: WeightedOutages = [
   ["pause", 0.1],
@@ -46,7 +48,8 @@ const processOutages: WeightedOutages = [
 ];
 
 /**
- * All outages. `reset` is the most common, because closed connections start elections and catch-ups without a timeout.
+ * All outages. `reset` has the highest weight, because the nodes notice closed connections at once, and so begin their
+ * elections and catch-ups without waiting for a timeout.
  */
 const allOutages: WeightedOutages = [
   ["reset", 24],
@@ -84,8 +87,8 @@ const hasLeases = ({ system, workload }: ScheduleLimits): boolean =>
  * fault (run/execute/real/background-readers.ts). Users know this sequence as the family `absence`. The fault
  * `late-answers` provokes the same bug, but waits for each step instead of timing it.
  *
- * Each of the timeline's three lines has variants, and two simpler cases are drawn first. For a system with leases, the
- * first of those is the most likely draw.
+ * Each of the timeline's first three lines has variants. Some sequences are one of two simpler cases instead: a pause
+ * of only a part of the node, or a plain partition. For a system with leases, the partial pause is the most likely.
  */
 export function staleLeader(sequence: SequenceBuilder): readonly Fault[] {
   const { random, roles } = sequence;
@@ -100,7 +103,8 @@ export function staleLeader(sequence: SequenceBuilder): readonly Fault[] {
     return sequence.finish();
   }
 
-  // A plain partition is a case of its own, so below, messages are mostly late and not lost.
+  // A plain partition loses messages. It is drawn here as a case of its own, so that the timeline below can concentrate
+  // on messages that are late.
   const isPlainPartition = random.chance(0.2);
   if (isPlainPartition) {
     const length = sequence.between(1.3, 1.9);
@@ -196,7 +200,8 @@ export function churn(sequence: SequenceBuilder): readonly Fault[] {
   const { random } = sequence;
   const { system } = sequence.limits;
 
-  // Few kinds at a time go deeper than a constant mix (Groce et al., "Swarm Testing", 2012).
+  // A sequence uses only one or two kinds of outage, which finds more bugs than always mixing all of them (Groce et
+  // al., "Swarm Testing", 2012).
   const supported = sequence.supported(allOutages);
   const kindCount = random.integer(1, 2);
   const kinds = Array.from({ length: kindCount }, () => random.pickWeighted(supported));
@@ -257,7 +262,8 @@ function overlappingOutages(sequence: SequenceBuilder, kinds: readonly OutageKin
   const { system } = sequence.limits;
   const minoritySize = Math.max(1, Math.floor((roles.length - 1) / 2));
 
-  // A node that is back has yet to catch up. So a system that needs survivors keeps a majority that never leaves.
+  // A node that is back has yet to catch up, and so is no survivor. For a system that needs survivors, the outages
+  // therefore hit only one fixed minority.
   const needsSurvivor = system.needsSurvivor === true;
   const candidates = needsSurvivor ? random.shuffle(roles).slice(0, minoritySize) : roles.slice(1);
   const mayLoseMajority = !needsSurvivor && random.chance(0.2);
@@ -267,6 +273,7 @@ function overlappingOutages(sequence: SequenceBuilder, kinds: readonly OutageKin
   const leaderChance = needsSurvivor ? 0 : random.pick([0.4, 0.6]);
   const lastStartAt = 1.5 + 3 * timeScale;
 
+  /** The outages that may still be going on at the time `now`. */
   let outages: Outage[] = [];
   let lastStepDeposedLeader = false;
   let now = 0;
@@ -287,7 +294,8 @@ function overlappingOutages(sequence: SequenceBuilder, kinds: readonly OutageKin
     // In some systems, closed connections end a leadership at once, so a brief reset is enough.
     const isBriefReset = kind === "reset" && now > 0 && random.chance(0.7);
     const lengthForLeader = isBriefReset ? sequence.between(0.2, 0.4) : sequence.between(1.1, 2);
-    // If two nodes can be out, one of them mostly stays out for long. It misses the other's outages, and an election.
+    // If two nodes can be out at once, one of them mostly stays out for long. So it misses the short outages of other
+    // nodes, and an election.
     const needsLongOutage = maxOutages > 1 && !outages.some(({ endAt }) => endAt > now + 0.4);
     let length: number;
     if (targetsLeader) length = lengthForLeader;
@@ -368,7 +376,8 @@ export function wrongClock(sequence: SequenceBuilder, kind: string, withPartitio
   const [leader = "", ...followers] = roles;
   const cutsOffLeader = withPartition && followers.length >= 2;
 
-  // -1 sets a clock back or slows it, and 1 does the opposite. If survivors are needed, the followers are spared.
+  // -1 sets a clock back or slows it, and 1 does the opposite. With a cut, -1 hits the leader and 1 all followers. A
+  // system that needs survivors always gets -1 then, so that its followers are spared.
   const direction = cutsOffLeader && system.needsSurvivor === true ? -1 : random.pick([-1, 1]);
   let nodes: string[];
   if (!cutsOffLeader) nodes = [random.pick(roles)];

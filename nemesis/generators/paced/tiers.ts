@@ -1,4 +1,4 @@
-// Spreads a round of faults over the tiers of a system.
+// Spreads a *round* of faults, which is one pass through the faults of a preset, over the tiers of a system.
 //
 // A compose file may hold services of different sorts, such as three metadata servers and six storage servers. Each
 // sort is a *tier*, and only the nodes of one tier are replicas of each other. Faults with random targets would mostly
@@ -26,7 +26,8 @@ export function drawAcrossTiers(
 
   const rounds = random.shuffle(tiers).map((tier) => drawForTier(limits, tier, random, drawRound));
 
-  // A minority of all nodes may be a whole tier, which a system that needs survivors must not lose.
+  // The round of the whole group may take out any minority of all nodes, and that may be a whole tier. A system that
+  // needs survivors must not lose a tier, so it gets no such round.
   if (limits.system.needsSurvivor !== true) {
     const { adminActions = [] } = limits;
     const actionsOfGroup = adminActions.filter(({ on, nodes }) => needsLeader[on] || !nodes);
@@ -43,12 +44,14 @@ function drawForTier(limits: ScheduleLimits, tier: GroupLayout, random: Random, 
   const actionsOfTier = adminActions.filter(
     ({ on, nodes }) => !needsLeader[on] && tier.members.every((member) => nodes?.includes(member)),
   );
-  // No plan knows which tier has the leader. So the tier is treated as leaderless, and its faults name their nodes.
+  // When the faults are drawn, nobody knows which tier will have the leader. So the tier is treated as leaderless, and
+  // its faults name their nodes.
   const tierLimits = { ...limits, system: { ...system, electsLeaders: false }, adminActions: actionsOfTier };
   const round = drawRound(tierLimits, tier, random.fork(`tier of ${firstNode}`));
 
+  // The clients belong to no tier, so their faults are left to the round of the whole group.
   const targetsClients = (fault: Fault): boolean => definitionOf(fault, limits.kinds).layer === "clients";
-  // Each tier draws the same names for its sequences, so the name of a node tells them apart.
+  // The sequences of all tiers get the same names in `series`. The tier's first node is appended to tell them apart.
   const withUniqueSeries = (fault: Fault): Fault =>
     fault.series ? { ...fault, series: `${fault.series}, ${firstNode}` } : fault;
   return round
@@ -58,7 +61,8 @@ function drawForTier(limits: ScheduleLimits, tier: GroupLayout, random: Random, 
 }
 
 /**
- * A slow system gets only a few faults in each tier. So power cuts at crash points come first, and then kills there.
+ * The sort key of a disturbance within its tier's round. A slow system gets only the first few faults of each tier, so
+ * the most valuable come first: power cuts at crash points, then kills at crash points, and then all others.
  */
 function rankOf([firstFault]: Disturbance): number {
   if (firstFault?.kind !== "crash-point") return 2;
@@ -67,7 +71,7 @@ function rankOf([firstFault]: Disturbance): number {
 
 /** Whether a fault belongs in the round of the whole group. The tiers' own rounds cover the crashes of single nodes. */
 function concernsWholeGroup(fault: Fault, tiers: readonly GroupLayout[]): boolean {
-  // Late answers need a leader that the other nodes of its tier can replace.
+  // The fault `late-answers` needs a leader that the other nodes of its tier can replace.
   if (fault.kind === "late-answers") return tiers.some(({ members }) => members.length >= 3);
   if (fault.kind !== "crash-point" && fault.kind !== "left-behind") return true;
 

@@ -1,4 +1,4 @@
-// The preset `upgrade`: a rolling upgrade with paced faults (docs/upgrades.md).
+// The preset `upgrade`: a rolling upgrade (docs/upgrades.md). Each fault begins as soon as the system serves again.
 //
 // The nodes get the new version one by one, in a random order. Bugs of an upgrade show while the versions are mixed,
 // when a node must follow a leader of the other version, or catch up from one. So after each node but the last, kills,
@@ -18,13 +18,17 @@ export const upgrade = {
   name: "upgrade",
   description:
     "Replaces the nodes one by one with each version of `--upgrade-to`. Kills, pauses and partitions happen while the versions are mixed. See [upgrades](upgrades.md).",
-  // With small thresholds the system takes snapshots often, so snapshots pass between the versions too.
+  // The seed draws small thresholds, such as the length of the log at which a snapshot is taken. The system then takes
+  // snapshots often, so that snapshots pass between the versions too.
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawUpgrade(limits, createRandom(seed, "nemesis")) }),
   requirementsBeyond: waivedForPacedFaults,
 } as const satisfies Nemesis;
 
-/** Each mix of versions serves for a moment before the next fault. No fault of this preset is droppable. */
+/**
+ * The timing of this preset's faults. Each mix of versions serves for a moment before the next fault. No fault is
+ * marked as `droppable`, so the upgrade is completed even after the time limit.
+ */
 const timing = { ...pacedFor(500), quiet_before_ms: 500 } as const;
 
 const targetNode = (node: NodeName): Target => ({ by: "name", nodes: [node] });
@@ -37,7 +41,8 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
   if (system.needsSurvivor === true && groups.some(({ members }) => members.length < 3))
     throw new Error("an upgrade stops nodes, and this system needs survivors: give each group three or more");
 
-  // A fault and its recovery take about twice its length and a second. So does the upgrade of a node.
+  // A fault and its recovery take about twice the length of a leader's outage, plus a second. The upgrade of a node
+  // takes about as long, so it counts as one fault of its phase. A phase is the time from one upgrade to the next.
   const msPerFault = 2 * leaderOutageMs(limits) + 1_000;
   const mixedPhaseCount = versions.length * (nodes.length - 1);
   const faultsPerPhase = Math.max(1, Math.floor(timeLimitMs / mixedPhaseCount / msPerFault) - 1);
@@ -56,7 +61,7 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
     }
   }
 
-  // After a restart, the new version must also read what it has made of the old files.
+  // The last restart tests whether the new version can read the files that it has converted from the old ones.
   faults.push({ kind: "kill", ...timing, target: targetNode(random.pick(nodes)) });
   return faults;
 }

@@ -1,7 +1,14 @@
-// The patterns of rough faults (docs/maelstrom.md#rough-faults). A pattern fills one round with faults that are hard
-// for any protocol with leaders and votes, without naming any of its messages. Some patterns add a *trigger*, a fault
-// that waits for a message (nemesis/triggers.ts). `round.ts` has the building blocks, and `rounds.ts` deals the
+// The patterns of *rough faults*, the short and overlapping faults for Maelstrom programs
+// (docs/maelstrom.md#rough-faults). The load is divided into *rounds*, and a pattern fills one round with faults that
+// are hard for any protocol with leaders and votes. `round.ts` has the building blocks, and `rounds.ts` deals the
 // patterns to the rounds. A pattern that needs a kind of fault which the run may not use falls back to another.
+//
+// Some patterns add a *trigger*, a fault that waits for a message (nemesis/triggers.ts). Minos does not know the
+// protocol, so it waits for a *rare message*: one of a type that the node has not sent for a while, such as a vote.
+//
+// The numbers that `drawElectionsMs`, `drawHopsMs` and `onRareMessage` get are lists from which one is picked, so a
+// number that is repeated is more likely. They count, in this order: the times that an election takes, the times that a
+// message takes from node to node, and the position of a type of message in the order of first use.
 import type { Fault } from "../../faults/index.js";
 import type { Trigger } from "../../triggers.js";
 import {
@@ -68,8 +75,8 @@ function repeatedLeaderCuts(round: Round): RoundSchedule {
 }
 
 /**
- * Cuts off each node a few messages after it takes a new role, and lets the one before it return. So leaders take
- * turns, and each leaves entries that only a minority has.
+ * Cuts off each node a few messages after it has sent a rare message, as a new leader does. The node that was cut off
+ * before it then returns. So leaders take turns, and each leaves log entries that only a minority has.
  */
 function handOver(round: Round): RoundSchedule {
   if (!round.kinds.includes("partition")) return restartAfterMessage(round);
@@ -82,14 +89,14 @@ function handOver(round: Round): RoundSchedule {
     for_ms: drawElectionsMs(round, 4),
     until_next: true,
   };
-  // One fault brings about the first election, and the trigger keeps them going.
+  // One fault brings about the first election, and the trigger causes all further ones.
   return { faults: [deposeLeader(round, round.fromMs)], triggers: [trigger] };
 }
 
 /**
  * Restarts each node just after a rare message, which may have been a vote. The leader restarts too, again and again.
- * The candidates hear each other late or never, so they ask for the same vote. A node that has forgotten its vote
- * then gives it twice.
+ * A fault of the links lets the candidates hear each other late or never, so two of them ask for votes in the same
+ * term. A node that has forgotten its vote then votes for both.
  */
 function restartAfterMessage(round: Round): RoundSchedule {
   const { random, fromMs, toMs } = round;
@@ -131,7 +138,8 @@ function lateAnswers(round: Round): RoundSchedule {
     return { faults: [latency, ...leaderChanges], triggers: [] };
   }
 
-  // The receiver of an answer hears nothing, until the others have gone on without it.
+  // A node that is about to get a rare message, such as a vote, is cut off with its messages held back. It gets them
+  // only when the other nodes have gone on without it.
   const heldForMs = drawElectionsMs(round, 1.5, 3, 4);
   const trigger: Trigger = {
     ...onRareMessage(round, 2, 2, 4),
@@ -158,7 +166,7 @@ function stragglers(round: Round): RoundSchedule {
 }
 
 /**
- * Lets a minority miss many writes, once or twice. Just as it returns, the others lose their leader, so a node with a
+ * Lets a minority miss many writes, once or twice. Just as it returns, the majority loses its leader, so a node with a
  * short log may be elected.
  */
 function laggingMinority(round: Round): RoundSchedule {
@@ -216,7 +224,7 @@ function withFinalCrash(pattern: Pattern): Pattern {
 
     const finalCrash: Trigger = {
       ...onRareMessage(round, 0),
-      // Without a quiet time, a message of everyday traffic fires the trigger too.
+      // With `quiet_ms: 0` the message need not be rare, so everyday traffic fires the trigger too.
       on: { place: random.pick([0, 4, 5, 6]), quiet_ms: 0 },
       from_ms: Math.max(fromMs, toMs - electionMs),
       delay_ms: drawHopsMs(round, 1.5, 2.5, 3.5),

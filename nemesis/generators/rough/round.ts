@@ -1,7 +1,9 @@
-// One round of rough faults, and the building blocks from which the patterns of `patterns.ts` fill it.
+// The building blocks of *rough faults*, the short and overlapping faults for Maelstrom programs. The load is divided
+// into *rounds*, and each of the patterns in `patterns.ts` uses these blocks to fill one round with faults.
 //
 // Minos does not know the protocol of a Maelstrom program, so "the leader" here means the node that sends most.
-// Durations are drawn from lists and not with powers, whose last digits differ between releases of Node.js.
+// Durations are picked from lists, and not computed with `**`. The last digits of a power differ between releases of
+// Node.js, so the same seed would give different faults.
 import type { Random } from "../../../common/index.js";
 import type { Fault, PartitionShape, Target } from "../../faults/index.js";
 import { shapeNamed } from "../../faults/partition-shapes.js";
@@ -30,7 +32,10 @@ export const leaderTarget: Target = { by: "leader", group: 0 };
 /** No message is delayed by more than this. */
 const maxMessageDelayMs = 3_000;
 
-/** Picks one of these numbers of election times, varies it by a factor of 0.7 to 1.4, and returns at least 1 ms. */
+/**
+ * Draws a duration in milliseconds, which is at least 1. It is the time of as many elections (`electionMs`) as one of
+ * `counts` says, varied by a factor of 0.7 to 1.4.
+ */
 export const drawElectionsMs = ({ random, electionMs }: Round, ...counts: readonly number[]): number =>
   Math.max(1, Math.round(random.pick(counts) * electionMs * (0.7 + 0.7 * random.unit())));
 
@@ -79,7 +84,8 @@ export function drawPartition(round: Round, times: FaultTimes, ...shapes: readon
 }
 
 /**
- * Cuts the leader off from the majority. Mostly its side is just one node short of a majority, and else it is alone.
+ * Cuts the leader off from the majority. Mostly the leader's side is just one node short of a majority, and otherwise
+ * the leader is alone.
  */
 export function cutOffLeader(round: Round, times: FaultTimes): Fault {
   const sideSize = round.random.chance(0.7) ? Math.floor(round.nodes / 2) : 1;
@@ -88,7 +94,8 @@ export function cutOffLeader(round: Round, times: FaultTimes): Fault {
 
 /** A partition into two sides, of which the leader's has `leaderSideSize` nodes. */
 export function splitCluster(round: Round, times: FaultTimes, leaderSideSize: number): Fault {
-  // The first role is the leader (nemesis/faults/roles.ts). Roles get their nodes anew for each series.
+  // A role is a placeholder for a node, and the first role is the leader (nemesis/faults/roles.ts). Roles are assigned
+  // once for each `series`, so the fault gets a series of its own, and thereby the leader of its own moment.
   const roles = Array.from({ length: round.nodes }, (_, index) => roleName({ group: 0, place: index + 1 }));
   const series = `at ${times.at_ms}`;
 
@@ -156,6 +163,6 @@ export const onRareMessage = (round: Round, ...typeRanks: readonly number[]) =>
     to_ms: round.toMs,
     skips: 0,
     mode: drawCutMode(round),
-    // It may fire three times in each election time.
+    // The trigger may fire three times as often as the round has room for elections.
     times: Math.ceil((3 * (round.toMs - round.fromMs)) / round.electionMs),
   }) as const;

@@ -1,5 +1,5 @@
 // The nemesis of *rough faults* for Maelstrom programs (docs/maelstrom.md#rough-faults). Maelstrom's own faults are
-// slow and come one at a time. Rough faults are timed in elections and single messages, and they overlap.
+// slow and come one at a time. Rough faults overlap, and last about as long as an election or a single message takes.
 //
 // The load is divided into rounds. Each round is filled by one of the patterns of `patterns.ts`, and is followed by a
 // quiet period, in which the nodes can show what the faults have done to them.
@@ -10,18 +10,21 @@ import type { HuntNemesis } from "../nemesis.js";
 import { longLeaderIsolation, patterns } from "./patterns.js";
 import { drawFaultOfKind, type Round } from "./round.js";
 
-/** The keys in the `options` of a schedule that a cluster of programs reads. */
+/** The keys in the `options` of a schedule that the cluster of a Maelstrom program reads. */
 export const roughOptions = {
-  /** If true, a kill becomes a pause until some node keeps state in a file. */
+  /** If true, each kill is replaced by a pause for as long as no node has been seen to keep its state in a file. */
   killsNeedFiles: "kills_need_files",
-  /** The kinds of faults without which the run is unknown. */
+  /** The kinds of faults that the run must have had. If one is missing, its verdict is unknown. */
   requiredKinds: "owed_kinds",
 } as const;
 
 export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
   /** The label of the nemesis in the plan. */
   readonly name: string;
-  /** Guesses of the program's election time. Each round draws one that is short enough for the load, or the first. */
+  /**
+   * Guesses of the time that the program needs to replace a leader. Each round draws one with which the load has room
+   * for three rounds, or else takes the first.
+   */
   readonly electionTimesMs: readonly [number, ...number[]];
   /** The kinds that the user has named. Each is drawn at least once. */
   readonly named: readonly string[];
@@ -31,13 +34,19 @@ export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
   readonly isPlain?: boolean;
 }
 
-/** The Raft paper suggests election timeouts of up to 300 ms. */
+/** The default guess of an election's length. The Raft paper suggests election timeouts of up to 300 ms. */
 export const defaultElectionMs = 300;
-/** A round with the quiet period after it, in election times. A run of 20 s then has room for every pattern. */
+/**
+ * The length of a round with the quiet period after it, as a multiple of an election's length. With this value, a run
+ * of 20 s has room for every pattern.
+ */
 export const electionsPerRound = 9.5;
 /** The share of that time which is quiet. */
 const quietShare = 0.25;
-/** In a very long run the election times get longer, because a plan holds only so many faults. */
+/**
+ * A run is taken to have room for at most this many elections. In a very long run the guess of an election's length is
+ * raised to fit, because a plan holds only a limited number of faults.
+ */
 const maxElectionsPerRun = 4_000;
 
 export const rough = (options: RoughOptions): HuntNemesis => ({

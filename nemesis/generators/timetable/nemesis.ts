@@ -1,9 +1,10 @@
 // The nemeses whose faults begin at fixed times: most presets, and the kinds that a user names, as in
 // `--nemesis kill,partition`.
 //
-// Such a nemesis has a *mix*, a list of templates that each draw one disturbance (`templates.ts`, `presets.ts`). It
-// keeps those that the cluster can inject, and `slots.ts` deals them into the load. If the result is too weak to be
-// worth a run, it draws again from another random stream of the same seed.
+// Such a nemesis has a *mix*: a list of *templates*, each of which draws one fault or a few that belong together
+// (`templates.ts`, `presets.ts`). The nemesis keeps the templates that the cluster can inject, and `slots.ts` spreads
+// them over the load. If the result is too weak to be worth a run, it draws again from another random stream of the
+// same seed.
 import { UnsupportedFault } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -32,14 +33,15 @@ export function nemesisOfKinds(kinds: readonly string[]): Nemesis {
 function drawKinds(kinds: readonly string[], seed: number, limits: ScheduleLimits): Faults {
   assertDrawable(kinds, limits);
 
-  // A run without the fault that its author is trying out must not pass for one with it.
+  // A user who names a kind of their own wants to see it tried, so the schedule must contain each such kind.
   const userKinds = kinds.filter((kind) => !builtInKinds.has(kind));
   const hasUserKinds = (drawn: Faults): boolean => userKinds.every((kind) => containsKind(drawn, kind));
   const isAcceptable = (drawn: Faults): boolean => drawn.length > 0 && hasUserKinds(drawn);
   const mix = supportedTemplates(mixOfKinds(kinds, limits.groups), limits);
   const faults = drawUntil(isAcceptable, seed, (random) => drawTimetable(mix, limits, random));
 
-  // The other kinds must not cover for one that no seed and no time limit would give this cluster.
+  // A named kind may be missing from this schedule by chance, which is fine. But if no seed and no time limit would
+  // give this cluster that kind, the user is told, because the faults of the other kinds would hide that.
   const missingKinds = faults.length === 0 ? [] : kinds.filter((kind) => !containsKind(faults, kind));
   const impossibleKinds = missingKinds.filter((kind) => !canEverDraw(kind, limits));
   if (impossibleKinds.length > 0) {
@@ -85,15 +87,17 @@ function drawPreset(name: string, preset: Preset, seed: number, limits: Schedule
   assertDrawable(requiredKinds, limits);
   const kinds = injectableKinds(limits);
 
-  // A group of one or two cannot lose a member, so it usually gets only faults that are asked for by name.
+  // A group of one or two has no majority without each of its members, so a preset usually gives it no faults.
   const largeGroups = limits.groups.filter(({ members }) => members.length >= 3);
-  // But a system without a leader may have no majority to keep, such as an application and its database.
+  // But a system without a leader may have no majority to keep, such as an application and its database. Such small
+  // groups get the templates that are marked as `essential` and draw only one kind.
   const targetsSmallGroups = suitsSmallGroups && limits.system.electsLeaders === false && largeGroups.length === 0;
   const groups = targetsSmallGroups ? limits.groups : largeGroups;
   const suitsGroups = (template: Template): boolean =>
     !targetsSmallGroups || (template.essential === true && kindsOf(template).length === 1);
 
-  // If only a few templates fit, they may all leave the leader as it is, and such a run is too weak to be valid.
+  // If the load has room for only a few templates, they may all leave the leader in place. Such a run would be too weak
+  // to get the verdict valid, so its schedule is drawn again.
   const needsLeaderChange = mustDeposeLeader && fitsFewElections(limits);
   const isStrongEnough = (faults: Faults): boolean => {
     if (needsLeaderChange) return faults.some((fault) => unseatsLeader(fault, limits.kinds));
@@ -108,7 +112,8 @@ function drawPreset(name: string, preset: Preset, seed: number, limits: Schedule
 
 /** The kinds that the cluster can inject, without the faults of clocks that the system does not claim to tolerate. */
 function injectableKinds(limits: ScheduleLimits): readonly FaultDefinition[] {
-  // A simulated system that states nothing is taken to trust no clock, as in its hunts.
+  // A simulated system without a `clockTolerance` is taken to trust no clock, and so to tolerate any offset. A real one
+  // gets no fault of clocks.
   const defaultTolerance = { offsetMs: limits.isVirtual === true ? Infinity : 0 };
   const toleratedClockKinds = toleratedKinds(limits.system.clockTolerance ?? defaultTolerance);
   return [...limits.kinds.values()].filter(

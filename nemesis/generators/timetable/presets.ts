@@ -1,6 +1,9 @@
-// The presets with a fixed schedule, such as `standard`. A preset is a *mix*: a list of templates, each of which draws
-// one disturbance (`templates.ts`). It also says which test-strength requirements its faults cannot meet, so that a run
-// of `gentle` is not called too weak because no leader changed. The order of a mix decides what a seed means.
+// The presets with a fixed schedule, such as `standard`. A preset has a *mix*: a list of *templates*, each of which
+// draws one fault or a few that belong together (`templates.ts`). Changing the order of a mix changes the faults that a
+// seed gives.
+//
+// A run is valid only if it meets *test-strength requirements*, such as a least number of leader changes. A preset says
+// which of them its faults cannot meet, so that a run of `gentle` is not called too weak because no leader changed.
 import type { CutMode, GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import { flapping, kindsOf, singleFault, type Template, type DrawFaults } from "./templates.js";
@@ -15,17 +18,22 @@ export interface Preset {
   readonly description: string;
   /** The templates, or a function that draws them from the seed and the kinds that the cluster can inject. */
   readonly mix: readonly Template[] | ((random: Random, kinds: readonly FaultDefinition[]) => readonly Template[]);
-  /** The kinds that set the preset apart. It is refused if the cluster lacks one, where other kinds are left out. */
+  /**
+   * The kinds without which the preset is refused. Any other kind that the cluster cannot inject is just left out.
+   */
   readonly requiredKinds?: readonly string[];
   /** Even if slow elections leave room for only a few faults, one of them deposes a leader. */
   readonly mustDeposeLeader?: boolean;
-  /** The preset also serves one or two nodes without a leader, with those essential templates that have one kind. */
+  /**
+   * The preset also applies to a system of one or two nodes without a leader. Such a system gets only the essential
+   * templates that draw a single kind.
+   */
   readonly suitsSmallGroups?: true;
   /** The test-strength requirements that its faults cannot meet, each with the reason. */
   readonly requirementsBeyond: RequirementsBeyond;
 }
 
-/** Marks a template as one that every schedule gets, if it has room. */
+/** Marks a template as *essential*: every schedule that has room for it gets it. */
 const essential = (template: Template): Template => ({ ...template, essential: true });
 /** One fault of this kind, at a target with one of these roles. */
 const targeting = (kind: string, ...roles: readonly Role[]): Template => singleFault(kind, { roles });
@@ -73,6 +81,7 @@ const standardSequences: readonly Template[] = [
   // On a slow link clients retry and both attempts arrive: the hardest test of deduplication.
   essential(onSlowLinks(sequence.slowAndCutShort, "limit-data")),
   onSlowLinks(sequence.slowAndRestarted, "kill"),
+  // A `closing` template is used only as the last fault of a group, so that no later election hides its effect.
   { kind: "partition", draw: sequence.briefResets, closing: true },
   { kind: "limit-data", draw: sequence.shortLivedConnections, closing: true },
   singleFault("latency"),
@@ -217,8 +226,8 @@ export const presets = {
 } as const satisfies Readonly<Record<string, Preset>>;
 
 /**
- * The templates that `--nemesis KIND,…` takes from the presets. Those of the other presets are left out, because they
- * take a group's majority, or repeat these.
+ * The templates that `--nemesis KIND,…` chooses from. Those of the other presets are left out, because they take away a
+ * group's majority, or are much like the ones in this list.
  */
 const templatesForNamedKinds = [
   ...partitions,
@@ -232,14 +241,17 @@ const templatesForNamedKinds = [
 const templatesWithin = (kinds: readonly string[]): readonly Template[] =>
   templatesForNamedKinds.filter((template) => kindsOf(template).every((kind) => kinds.includes(kind)));
 
-/** Whether a preset has a template that draws only this kind, and that may fill any slot. */
+/** Whether `templatesForNamedKinds` has a template that draws only this kind, and not only as a group's last fault. */
 export const hasTemplate = (kind: string): boolean => templatesWithin([kind]).some(({ closing }) => closing !== true);
 
 /** Whether an essential template draws only this kind. Groups of one or two get only essential templates. */
 const hasEssentialTemplate = (kind: string): boolean =>
   templatesWithin([kind]).some(({ essential }) => essential === true);
 
-/** The targets of a kind that the user named. A group of one takes only the first, and a group of two the first two. */
+/**
+ * The targets of a kind that the user named. A group of one gets only "leader", and a group of two "leader" or
+ * "follower".
+ */
 const rolesForNamedKinds: readonly Role[] = ["leader", "follower", "minority"];
 
 /** An essential template that draws one fault of the kind, and never takes the majority of a group of three or more. */

@@ -1,18 +1,22 @@
-// Templates that draw several faults in a fixed order on one group. Each aims at one mistake in a consensus protocol,
-// which independent draws would hardly ever reach. In most of them the group briefly loses its majority.
+// Functions that draw several faults in a fixed order on one group of replicas. Each fills a *slot*, the stretch of the
+// load that `slots.ts` gives it. Each aims at one mistake in a consensus protocol, which independent faults would
+// hardly ever expose. In most of them the group briefly loses its majority.
 //
 // The comments use the terms of Paxos. A *ballot* is a leader's term, and a *promise* is a vote: the node will accept
-// nothing from an earlier ballot. The fixed times suit the elections of the included store. For sequences whose times
-// scale with a system's elections, see nemesis/generators/paced/sequences.ts.
+// nothing from an earlier ballot. The fixed times suit the elections of the store that comes with Minos. For sequences
+// whose times scale with a system's elections, see nemesis/generators/paced/sequences.ts.
 import type { Slot, DrawFaults } from "./templates.js";
 import { repeated, rolling, swizzled } from "../../compositions.js";
 import type { Fault } from "../../faults/index.js";
 import { cutModes } from "../../faults/partitions.js";
 import { roleName } from "../../faults/roles.js";
 
-/** Much shorter than an election timeout, so that the restart matters and the downtime does not. */
+/**
+ * How long a node stays down in a brief restart. This is much shorter than an election timeout, so that the restart
+ * matters and the downtime does not.
+ */
 const briefMs = 50;
-/** How long a sequence may outlast its slot. It takes this from the time that is reserved for confirmations. */
+/** How long a sequence may outlast its slot. It uses part of the time that is left after each slot for confirming. */
 const overtimeMs = 900;
 
 /** About how long two reconnected nodes need to elect a leader. */
@@ -28,9 +32,9 @@ const isolateLeader = (group: number, mode: "drop" | "reset") =>
 const minoritySize = (memberCount: number): number => Math.ceil(memberCount / 2) - 1;
 
 /**
- * Makes a lagging member lead. It is cut off while the others continue. Then the others are killed, and just enough
- * return to form a majority with it. It wins half of these elections, and must then learn all decisions from the
- * others' promises.
+ * Makes a lagging member lead. The laggard is cut off while the other members continue. Then those are killed, and just
+ * enough of them return to form a majority with the laggard. It wins about half of these elections, and must then learn
+ * all committed entries from the promises of its voters.
  *
  *   laggard            |-------- cut off --------|
  *   a minority                        |------------ down ------------|
@@ -77,8 +81,9 @@ export function twoElections({ group, atMs, forMs }: Slot): readonly Fault[] {
 }
 
 /**
- * Restarts a node with slow links twice. Its messages cross those of its peers, so several
- * catch-ups overlap. Before that, clients retry and both attempts arrive.
+ * Slows the links of a node, and restarts it twice. After each restart it asks for a catch-up while older messages are
+ * still under way, so several catch-ups overlap. Before the restarts, the delay makes clients retry, and both attempts
+ * arrive.
  */
 export function slowAndRestarted({ members, atMs, shortestMs = 0, random }: Slot): readonly Fault[] {
   const nodes = [random.pick(members)];
@@ -103,8 +108,8 @@ export function slowAndCutShort({ group, atMs, forMs, random }: Slot): readonly 
       target: { by: "follower", group },
       latency_ms: random.integer(170, 200),
       jitter_ms: random.integer(0, 10),
-      // The limit is a little more than the follower sends under load during a handshake. It sends less once it has
-      // started over.
+      // The limit is a little more than the follower sends under load while it sets up a connection with its leader. So
+      // the connection ends soon after the catch-up has begun.
       sent_limit_bytes: random.integer(1_000, 1_300),
       at_ms: atMs,
       for_ms: forMs,
@@ -135,8 +140,9 @@ export function restartsAfterPromise(slot: Slot): readonly Fault[] {
 }
 
 /**
- * Cuts the power of all members, or of one whose disk alone has to bring the last writes into the next majority
- * (`behind_ms` arranges that). Any other node would just fetch what it lost. `disk` says what the disk does:
+ * Cuts the power of all members, or of one. A single node would just fetch what it lost from the other members. So
+ * `behind_ms` kills those too, in such an order that only the victim's disk can bring the last writes into the next
+ * majority (nemesis/faults/peers.ts). `disk` says what the disk does:
  * - `works`: it loses all that was not synced.
  * - `hangs`: it first takes no writes for a while. That exposes a node that answers while its fsync is under way.
  * - `tears`: it keeps parts of what was not synced. That may hide a missing fsync, so it is a template of its own.
@@ -213,8 +219,8 @@ function rolesOf({ group, members }: Slot): Roles {
 }
 
 /**
- * Kills a leader under heavy duplicate writes, so that its disk lags behind what it sent. The
- * up-to-date followers die next. The leader returns with the nodes that were down and know less.
+ * Kills a leader under heavy duplicate writes, so that its disk lags behind what it has sent. The followers that are up
+ * to date die next. The leader then returns together with the other followers, which were down during those writes.
  */
 export function leaderDiesAmidWrites(slot: Slot): readonly Fault[] {
   const { leader, minority: upToDate, rest: down } = rolesOf(slot);
@@ -233,8 +239,9 @@ export function leaderDiesAmidWrites(slot: Slot): readonly Fault[] {
 
 /**
  * Makes a node promise to follow a new leader, restart, and then hear the old leader first. If it has forgotten its
- * promise, it accepts the old leader's commands, and two leaders each have a majority. Its promise is held back from
- * just before the old leader is missed, and is released once no answer can reach the node.
+ * promise, it accepts the old leader's commands, and two leaders each have a majority. The node's messages to the new
+ * leader are held back from just before the election. They are released, with the promise, once the links back to the
+ * node are cut, so that it does not hear from the new leader again.
  */
 export function restartsBetweenTwoLeaders(slot: Slot): readonly Fault[] {
   const { leader, minority: voters, rest } = rolesOf(slot);
@@ -251,8 +258,8 @@ export function restartsBetweenTwoLeaders(slot: Slot): readonly Fault[] {
 
 /**
  * Resets a leader's links too briefly for an election. Messages in flight are lost, and followers
- * must notice that by themselves. No fault follows, because an election could hide that they did
- * not.
+ * must notice that by themselves. This is always a group's last fault, because a later election would repair the logs,
+ * and so hide a follower that has not noticed.
  */
 export const briefResets: DrawFaults = ({ group, random, atMs, series }) => {
   const timing = { at_ms: atMs, on_ms: random.integer(5, 20), off_ms: random.integer(400, 700), times: 3 };

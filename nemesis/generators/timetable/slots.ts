@@ -1,5 +1,6 @@
-// Lays out a fixed schedule. The load of each group is divided into *slots*, and each slot is filled by one template
-// (`templates.ts`). After a slot comes time to confirm its faults, and a gap in which the group recovers and serves.
+// Lays out a fixed schedule. For each group of replicas, the load is divided into *slots*. Each slot is filled by one
+// *template*, which draws one fault or a few that belong together (`templates.ts`). After a slot comes time to confirm
+// its faults, and a gap in which the group recovers and serves.
 //
 //   group 0   |-- slot --| confirm, gap |--- slot ---| confirm, gap |-- slot --|
 //   group 1         |--- slot ---| confirm, gap |-- slot --| confirm, gap |-- slot --|
@@ -22,10 +23,10 @@ import type { Slot, Template } from "./templates.js";
 /** The load runs for this long before the first fault, so that leaders are known and every key has been written. */
 const firstFaultAfterMs = 800;
 
-/** The chance that a group with room for more than four slots gets one fewer, which gives the others more time. */
+/** The chance that a group with room for more than four slots gets one fewer, which leaves more time for the rest. */
 const dropSlotChance = 0.3;
 
-/** A group needs this many slots to get a closing template. */
+/** A group needs this many slots to get a `closing` template, which is one that may only fill its last slot. */
 const minSlotsForClosing = 5;
 
 type SlotTimes = Pick<Slot, "atMs" | "forMs">;
@@ -33,7 +34,7 @@ type SlotTimes = Pick<Slot, "atMs" | "forMs">;
 /** A slot with its group, before a template is chosen for it. */
 type EmptySlot = Omit<Slot, "random" | "series"> & GroupLayout;
 
-/** Whether elections are so slow that a group has room for only some of the essential templates. */
+/** Whether elections are so slow that the load has room for only a few slots, too few for all essential templates. */
 export const fitsFewElections = (limits: Pick<ScheduleLimits, "timeLimitMs" | "electionTimeoutMs">): boolean =>
   limits.electionTimeoutMs >= 1_000 && limits.timeLimitMs < 40 * limits.electionTimeoutMs;
 
@@ -55,7 +56,8 @@ export function drawTimetable(mix: readonly Template[], limits: ScheduleLimits, 
       continue;
     }
 
-    // A random node stands in for the leader. The tiers take turns at that, or it would mostly be of the largest.
+    // The system has no leader, so a random node stands in for it. The tiers, which are the nodes that run the same
+    // service, take turns at providing that node. Otherwise it would mostly come from the largest tier.
     const tiers = random.fork("tiers").shuffle(tiersOf(slot, limits.system.services));
     faults.push(...withoutLeader(drawn, slot, random.fork(`stand-in ${index}`), tiers[index % tiers.length]));
   }
@@ -94,7 +96,7 @@ function drawSlotTimes(limits: ScheduleLimits, groupIndex: number, random: Rando
   const count = maxCount > 4 && random.chance(dropSlotChance) ? maxCount - 1 : maxCount;
   let slackMs = roomMs - count * periodMs;
 
-  // The groups begin one after the other, so that they are not disturbed in step.
+  // The groups begin one after the other, so that their faults do not all come at the same moments.
   const staggerMs = Math.max(0, Math.min(slackMs, periodMs)) / limits.groups.length;
   const offsetMs = random.integer(Math.floor(groupIndex * staggerMs), Math.floor((groupIndex + 1) * staggerMs));
   slackMs -= offsetMs;
@@ -118,8 +120,9 @@ function drawSlotTimes(limits: ScheduleLimits, groupIndex: number, random: Rando
 
 /**
  * Chooses a template for each slot. The last slot of a group is special, because no later election hides what its
- * fault has done. One group ends with the `late` template, and the others with `closing` templates. A single group
- * ends with the late template half of the time.
+ * fault has done. Two sorts of templates profit from that: the `late` one, which may also fill other slots, and the
+ * `closing` ones, which may not. One group ends with the late template, and the other groups with closing templates. If
+ * there is only one group, it ends with the late template half of the time.
  */
 function chooseTemplates(
   mix: readonly Template[],
@@ -130,11 +133,13 @@ function chooseTemplates(
   const ordinaryTemplates = mix.filter((template) => template.closing !== true);
   const finalSlots = closingTemplates.length === 0 ? [] : finalSlotIndices(slots);
 
-  // With a single final slot, the draw points past the end of the list half of the time.
+  // The index of the slot that gets the late template. With a single final slot, the draw points past the end of the
+  // list half of the time, and no slot gets it.
   const lateSlot = mix.some((template) => template.late === true)
     ? finalSlots[random.fork("late").integer(0, Math.max(1, finalSlots.length - 1))]
     : undefined;
   const closingSlotCount = lateSlot === undefined ? finalSlots.length : finalSlots.length - 1;
+  /** The templates for all slots that get no closing template, in order. */
   const queue = moveLateToEnd(drawTemplates(ordinaryTemplates, slots.length - closingSlotCount, random.fork("cards")));
   const lateTemplate = lateSlot === undefined ? undefined : queue.pop();
 
@@ -148,8 +153,8 @@ function chooseTemplates(
 }
 
 /**
- * Draws `count` templates in shuffled batches. A batch has all essential templates and as many others. The others are
- * dealt like cards from a deck, so none comes twice before all have come once.
+ * Draws `count` templates, in batches that are each shuffled. A batch has all essential templates and as many optional
+ * ones. The optional ones are dealt like cards from a deck, so none comes twice before all have come once.
  */
 function drawTemplates(mix: readonly Template[], count: number, random: Random): Template[] {
   const essential = mix.filter((template) => template.essential === true);

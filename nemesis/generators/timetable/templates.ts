@@ -1,6 +1,7 @@
-// A *template* draws one disturbance of one group, such as "kill the leader" or "a partition that flaps". It fills a
-// *slot*, the part of a fixed schedule that `slots.ts` gives it. Each kind of fault knows how to draw its own fields,
-// so a template only chooses the kinds, their times, and the modes, shapes and targets that they may draw from.
+// A *template* draws one disturbance of one group of replicas, such as "kill the leader" or "a partition that flaps".
+// It fills a *slot*, the stretch of a fixed schedule that `slots.ts` gives it. The definition of each kind of fault has
+// a function `draw` for that kind's fields. So a template only chooses the kinds, their times, and the modes, shapes
+// and targets that `draw` may pick from.
 import type { CapabilityName, CutMode, NodeName } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
@@ -26,7 +27,7 @@ export interface Slot {
   readonly atMs: number;
   /** The length of the slot. */
   readonly forMs: number;
-  /** How long a fault must last unless it is marked as a `glitch`. At most `forMs`. */
+  /** How long a fault must last, unless it is marked as a `glitch`, which is short on purpose. At most `forMs`. */
   readonly shortestMs?: number;
   readonly random: Random;
   /** A unique name, for faults that belong together as one `series`. */
@@ -43,7 +44,10 @@ export interface Template {
   readonly essential?: true;
   /** A closing template is drawn only for the last slot of a group, and only if the group has at least five slots. */
   readonly closing?: true;
-  /** A late template comes last in one group if possible, because a later election would repair its damage. */
+  /**
+   * A late template may fill any slot, but also comes last in one group if possible. A later election would repair the
+   * harm that it does, and so hide a bug.
+   */
   readonly late?: true;
   /** The further kinds of faults that the template draws. */
   readonly otherKinds?: readonly string[];
@@ -66,7 +70,7 @@ export interface Features {
   readonly roughness?: number;
 }
 
-/** How far one fault may differ from the roughness. */
+/** How far the severity of one fault may differ from the run's `roughness`, on the same scale from 0 to 1. */
 const roughnessSpread = 0.2;
 
 /** Builds the helpers with which a kind draws its fields, limited to these features. */

@@ -8,7 +8,7 @@ import type { Fault } from "../../faults/index.js";
 import { partitionShapes } from "../../faults/partition-shapes.js";
 import { cutModes } from "../../faults/partitions.js";
 
-/** Targets within a group. The last two can take its majority. */
+/** The targets that a seed may enable. "ring-neighbours" and "majority" can cost a group its majority. */
 const roles: readonly Role[] = ["leader", "follower", "minority", "ring-neighbours", "majority"];
 
 /** What a seed enables for the whole run. */
@@ -27,7 +27,8 @@ function drawSubset<T>(random: Random, items: readonly T[], chance = 0.5): reado
 }
 
 /**
- * A seed enables each kind with one of these chances. With few kinds each repeats often, and with many they combine.
+ * A seed picks one of these chances, and enables each kind with it. In a run with few kinds, each kind repeats often.
+ * In a run with many, different kinds follow each other.
  */
 const kindChances = [0.15, 0.3, 0.5] as const;
 
@@ -53,7 +54,10 @@ export function drawEnabled(random: Random, injectableKinds: readonly FaultDefin
 }
 
 const stopKinds = ["kill", "terminate", "pause"] as const;
-/** Long enough for a cut to be seen on most links, and too short for another leader to be elected. */
+/**
+ * The time from the start of a partition to the stop of nodes during it. It is long enough for the cut to be confirmed
+ * on most links, and too short for another leader to be elected.
+ */
 const stopAfterMs = 300;
 
 /** Stops a random minority during a partition. It does not target the leader, which may be unknown then. */
@@ -65,7 +69,7 @@ function stopDuringCut({ group, random, atMs, forMs }: Slot, enabled: EnabledFea
   return [{ kind: random.pick(enabledStops), target: { by: "minority", group }, ...times }];
 }
 
-/** One template for each enabled kind. */
+/** One template, which draws the faults of one slot of the schedule (`templates.ts`), for each enabled kind. */
 export const variedTemplates = (enabled: EnabledFeatures): readonly Template[] =>
   enabled.kinds.map(({ kind, canFlap }) => ({
     kind,
