@@ -1,4 +1,5 @@
-// Shows the progress of a batch, that is, of a campaign or a hunt.
+// Shows the progress of a batch. A batch is a set of many runs with one summary: a campaign, whose runs are listed, or
+// a hunt, whose runs are drawn from seeds.
 //
 // On a terminal, one line is redrawn every second. In a log, such as that of CI, the same line is printed at least once
 // a minute. With --events, a program also gets a JSON object whenever a run starts or ends.
@@ -98,6 +99,7 @@ const logEveryMs = 60_000;
  * Shows the progress line until `stop` is called. Call `refresh` after other output, to draw the line again below it.
  */
 export function showProgress(live: BatchProgress, terminal: Terminal): { refresh(): void; stop(): void } {
+  // When the progress was last shown. In a log, the next line is due `logEveryMs` later.
   let lastMs = performance.now();
   const timer = setInterval(() => {
     if (terminal.live) terminal.status(live.line());

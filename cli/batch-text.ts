@@ -26,7 +26,8 @@ const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || 
 
 /** The runs of a hunt that the terminal names. */
 function rowsOfHunt({ results, finds, counts }: Summary): readonly SummaryRow[] {
-  // A hunt on real nodes prints its violations elsewhere, grouped by kind (`finds`). So only its other runs are named.
+  // A hunt on real nodes prints its violations elsewhere, grouped by kind (`finds`). So only its runs without a
+  // violation are named here.
   if (finds !== null) return results.filter((row) => row.valid !== false).slice(0, maxRowsOfHunt);
 
   const notable = results.filter(isNotable).slice(0, maxRowsOfHunt);

@@ -37,13 +37,14 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (stat
     const document = readWithin(timeMs, () => readDocument(file, settings, onStatus), settings.historyMb);
     if (document instanceof Error) return { file, judged: null, error: document.message, exitCode: exitCodes.unknown };
 
-    // Only a document of transactions has the field `history`. One of single operations has them in `packed`.
+    // Only a document of transactions has the field `history`. A document of single operations has them in `packed`.
     const size =
       "history" in document ? `${document.history.count} transactions` : `${document.packed.length} operations`;
     const status = `judging ${file}: ${size}`;
     onStatus(status);
 
-    // A configuration is one state of the search for a linearization. Their number shows that the search advances.
+    // A configuration is one state of the search for a linearization. The number of visited configurations is printed,
+    // so that the user sees the search advance.
     let visited = 0;
     const onVisited = (configurations: number): void => {
       visited += configurations;

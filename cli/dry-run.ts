@@ -32,7 +32,8 @@ export async function printDryRun(options: RunFlags, terminal: Terminal): Promis
 function prepareWithAnyClient(test: CompleteTest, isWorkloadGiven: boolean) {
   if (test.system.clientCommand === undefined) return prepare(test);
 
-  // The most able client reports a leader, and has an admin action. This one is a placeholder that is never performed.
+  // The most able client reports a leader, and has an admin action (a task of maintenance that a fault can ask of a
+  // node). The action `any` is a placeholder that is never performed.
   const adminActions = { ...test.system.adminActions, any: { on: "any", perform: async () => null } } as const;
   const withAllAbilities = { ...test.system, electsLeaders: true, adminActions };
   const systems = [test.system, withAllAbilities];

@@ -71,6 +71,7 @@ export async function endedBySignals<T>(work: () => T): Promise<T> {
   // clean up, so a signal must not kill the process. And if no handlers are installed, signals end the process anyway.
   if (underWay.size > 1 || process.listenerCount("SIGTERM") === 0) return work();
 
+  // The controller of the `interruptible` in which this call runs, if there is one.
   const [current] = underWay;
   const wasAborted = current?.signal.aborted;
   // A process that SIGTERM kills runs no exit handler, so a helper process removes its temporary folders then.

@@ -95,6 +95,7 @@ export async function writeIssue(
   // The archive normally holds a plan for `minos run`. A run from a simulated hunt was not made from options, so
   // `minos run` could not repeat it. Such a run is packed as a replay file instead.
   const environment = input.environment as Environment | null;
+  // `provenance` says where each option came from. It has a seed only if the run was made from options.
   const hasOptions = "seed" in (environment?.provenance ?? {});
   const needsReplay = input.plan.on === "simulation" && !hasOptions;
   const run = needsReplay && "document" in input ? input.document : null;
@@ -110,6 +111,7 @@ export async function writeIssue(
   const minos = packMinos();
   const { packArchive } = await import("../docker/index.js");
   writeAtomically(archive, gzipSync(await packArchive([...entries, minos])));
+  // What the archive holds, with one line for each entry.
   const holds = [...lines, `${minos.path}; Minos itself`];
   const isFromLibrary = !hasOptions && !needsReplay && !isHistory;
   if (isFromLibrary) holds.push("the test that called Minos; please add it");

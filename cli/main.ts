@@ -5,7 +5,8 @@
 // with 1, which for Minos means a violation.
 const crashExitCode = 255;
 /**
- * The hint begins with the limit of open files, because at that limit Node.js may report an existing file as missing.
+ * The advice if loading fails. It begins with the limit of open files, because at that limit Node.js may report an
+ * existing file as missing.
  */
 const hint = "raise the limit of open files (ulimit -n 4096); if that does not help, install Minos again";
 

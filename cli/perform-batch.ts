@@ -1,8 +1,9 @@
 // Carries out a batch (a campaign or a hunt), and prints its progress, a line for each run, and its summary.
 //
-// A session is the work of one process on a batch, which another process may resume later. It adds its results to the
-// batch's folder through a `BatchRecord`. A batch for many machines is a job, whose runs are divided into shards, and a
-// worker is a session that runs one shard (see commands/jobs.ts). campaign/ schedules the runs, and this file prints.
+// A session is the work of one process on a batch, which another process may resume later. A session adds its results
+// to the batch's folder through a `BatchRecord`. A batch for many machines is a job, whose runs are divided into
+// shards, and a worker is a session that runs one shard (see commands/jobs.ts). campaign/ schedules the runs, and this
+// file prints.
 import {
   cellOf,
   cellTitle,
@@ -43,7 +44,8 @@ export interface BatchSession extends Session {
 }
 
 /**
- * A run can be unknown for dozens of reasons at once, for example if it never had a leader. Its line names this many.
+ * A run can be unknown for dozens of reasons at once, for example if it never had a leader. The line that is printed
+ * for a run names at most this many.
  */
 const maxReasons = 2;
 
@@ -94,11 +96,13 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
 
   if (!isWorker || shard === null) {
-    // A hunt without --runs is endless. Resuming is suggested if it was interrupted, or has found nothing yet.
+    // The command to resume is shown if runs are left. A hunt without --runs always has runs left, so for such a hunt
+    // it is shown only after an interrupt, or if the hunt has found nothing yet.
     const isCutShort =
       header.work.runs === null ? stopped === "interrupted" || valid === true : openRuns(record).next().done !== true;
-    const more = summary.hunt !== null && stopped !== "interrupted" ? " --search-time 10m" : "";
-    if (isCutShort) terminal.err(`resume   minos ${summary.kind} --resume ${quoted(folder.directory)}${more}`);
+    // A hunt that has used up its time needs more time to go on.
+    const moreTime = summary.hunt !== null && stopped !== "interrupted" ? " --search-time 10m" : "";
+    if (isCutShort) terminal.err(`resume   minos ${summary.kind} --resume ${quoted(folder.directory)}${moreTime}`);
     return exit_code;
   }
 

@@ -85,8 +85,8 @@ export async function performRun(
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
 
-    // `provenance` says where each option of the plan came from, so that the command for a rerun repeats only those
-    // that the user has given. `memory` is the file of --memory.
+    // `provenance` says where each option of the plan came from, so that the command for a rerun repeats only the
+    // options that the user has given. `memory` is the file of --memory.
     const { plan, provenance, freezeForMs = null, memory = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);

@@ -42,6 +42,7 @@ export async function performInProcess(commands: Commands, args: readonly string
     exit(output.failure === null ? code : combineExitCodes([code, exitCodes.unknown]));
   };
 
+  // The exit code of the first uncaught error, which replaces that of the command.
   let errorExitCode: ExitCode | null = null;
   const onUncaught = (thrown: unknown): void => {
     const error = moduleErrorOf(thrown) ?? thrown;

@@ -34,8 +34,8 @@ const repeatableOptions: readonly OptionName[] = ["settings", "compose", "profil
 export function flagOf(name: OptionName): Option {
   const { flag, help, type, default: byDefault } = optionNamed(name);
 
-  // The table is in run/, which may not import the backends. So their names are added here to the help of --on, before
-  // its first semicolon, or else at its end.
+  // The table is in run/, which may not import the backends. So the names of the backends are added to the help of --on
+  // here: before its first semicolon, or else at its end.
   const choices = name === "on" ? `: ${backendNames.join(", ")}` : "";
   const description = [
     help.replace(/(?=;)|$/, choices),
@@ -109,9 +109,9 @@ export function requestFrom(options: RunFlags): PlanRequest {
   if (options.plan === undefined) return withSystemIfRequired({ flags, file: null }, options);
 
   // A stored plan.json may come from a stranger. So code that it names runs only with --allow-code, unless a flag
-  // overrides the option that names the code. A plan with any other file name counts as the user's own. The name
-  // decides and not the content, because the user sees the name, while an attacker could make the content look
-  // handwritten.
+  // overrides the option that names the code. A plan with any other file name counts as one that the user wrote. The
+  // file's name decides this and not its content, because the user sees the name, while an attacker could make the
+  // content look handwritten.
   const file = readPlanFile(options.plan);
   if (basename(options.plan) === "plan.json" && options.allowCode !== true) {
     const notOverridden = Object.entries(file.options).filter(([name]) => !(name in flags));
@@ -120,7 +120,7 @@ export function requestFrom(options: RunFlags): PlanRequest {
   return withSystemIfRequired({ flags, file }, options);
 }
 
-/** Throws UsageError if `--require-system` is given, and the request would test the store by default. */
+/** Throws UsageError if `--require-system` is given and no system is named, so the included store would be tested. */
 export function withSystemIfRequired(request: PlanRequest, { requireSystem }: RunFlags): PlanRequest {
   const options = givenOptions(request);
   const isNamed = options.system !== undefined || Object.keys(sourceOf(options).options).length > 0;

@@ -2,8 +2,8 @@
 //
 // Shrinking tries candidates: plans with some of the run's faults. A real run may fail one time and pass the next, so
 // the result consists of counts. The best candidate is run again several times with all its faults (`withAll`), and
-// several times without each one of them. Only these later runs, called fresh, are counted. The earlier runs would
-// overstate how often the candidate fails, because it was chosen for failing in them.
+// several times without each one of its faults. Only these later runs, called fresh, are counted. The earlier runs
+// would overstate how often the candidate fails, because it was chosen for failing in them.
 import {
   classesOf,
   classesOfSignature,
@@ -54,7 +54,8 @@ export function endedLine({ number, phase, candidate, run, reproducedAs }: Ended
 }
 
 /**
- * `runs` counts the runs that reproduced the failure or were valid, and not those with another failure or no verdict.
+ * The counts for the document. Its `runs` are the runs that reproduced the failure or were valid (`clean`), and not the
+ * runs with another failure or without a verdict.
  */
 const countsOf = ({ reproduced, clean, other, unknown }: ShrunkRun["withAll"]) => ({
   reproduced,

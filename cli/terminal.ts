@@ -82,6 +82,7 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
   const hasColors = wantsColor(json ? process.stderr : process.stdout, environment);
   const sanitized = (text: string): string => (hasColors ? visibleWithColors : visible)(masked(text));
 
+  // The function that `onResults` has set, and all that was passed to `results` so far.
   let publish: ((results: Results) => void) | null = null;
   let allResults: Results | null = null;
 
@@ -108,7 +109,8 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
     ...jsonOutput(json, output, called),
     err(text) {
       clearStatus();
-      // A line that begins with "::" is an annotation for GitHub. It is read on other machines, so its commands stay.
+      // A line that begins with "::" is an annotation for GitHub. People read it on other machines, so the commands in
+      // it are not rewritten for this one.
       process.stderr.write(`${sanitized(text.startsWith("::") ? text : asTyped(text, called))}\n`);
     },
     status(text) {

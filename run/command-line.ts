@@ -71,7 +71,8 @@ const bareCommand = new RegExp(
 
 /** Rewrites each `minos …` command in the text so that it works here. */
 export function asTyped(text: string, commandOf: () => string = minosCommand): string {
-  // The replacement is a function, because a text would give a `$` in a path a special meaning.
+  // The replacement is a function, because `replaceAll` would treat a `$` in a replacement string as a pattern, and the
+  // command may contain a path with a `$`.
   return text.includes("minos ") ? text.replaceAll(bareCommand, () => `${commandOf()} `) : text;
 }
 

@@ -6,8 +6,8 @@ import { type BootReport } from "../cluster/index.js";
 import type { PreparedTest } from "./prepare/test.js";
 
 /**
- * Where an option's value came from: the default of Minos, the system's description, a plan file, a flag, a draw from
- * the seed, or other options.
+ * Where an option's value came from: the default of Minos, the `System` object that describes the system under test, a
+ * plan file, a flag, a draw from the seed, or other options.
  */
 export type Origin = "default" | "system" | "plan" | "flag" | "seed" | "derived";
 /** The value and the origin of each option, by the option's name. */
@@ -30,7 +30,10 @@ export interface Environment {
   readonly boot_ms: number | null;
   /** The Unix time at which the history's clock was 0. Null before the load, and in virtual time. */
   readonly clock_zero_unix_ms: number | null;
-  /** Each option with its value and its origin. It is not called `options`, because secrets are not masked in such a field. */
+  /**
+   * Each option with its value and its origin. This field is not called `options`, because Minos masks no secrets in a
+   * field of that name when it writes a file.
+   */
   readonly provenance: Provenance;
 }
 

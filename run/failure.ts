@@ -72,7 +72,8 @@ export function failureOf(error: unknown): Failure {
 }
 
 /**
- * A node cannot log that its disk is full. So if the run's disk is full, this adds that to the error of a failed boot.
+ * A node cannot log that its disk is full. So if the run's disk is full, this function says so in the error of a failed
+ * boot. Any other error is returned unchanged.
  */
 export function explainBootFailure(directory: string, error: unknown): unknown {
   if (!(error instanceof ClusterError) || !lacksRoom(directory)) return error;

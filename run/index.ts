@@ -1,4 +1,5 @@
-// One run: a test becomes a plan, an execution, a folder and a verdict. Nothing here looks up a name.
+// One run: a test becomes a plan, an execution, a folder and a verdict. The code in this folder gets the system and the
+// workload as objects. Finding them by their names is left to the caller.
 export { historyHeader, ownChecker } from "./execute/cluster-records.js";
 export { asTyped, isInstalledFor, minosCommand, quoted, quotedForPosix, throughNpx } from "./command-line.js";
 export { violationBound, type Coverage } from "./judge/coverage.js";

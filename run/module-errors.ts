@@ -61,8 +61,8 @@ export function reportModuleError(error: ModuleError): boolean {
 }
 
 /**
- * Wraps a module's system, so that its code runs in the module's context. Only the errors of `mustNotThrow` are
- * reported as the module's. Other methods, such as `status`, may reject as usual.
+ * Wraps a module's system, so that its code runs in the module's context. Only an error from one of the methods in
+ * `mustNotThrow` is reported as the module's. Other methods, such as `status`, may reject as usual.
  */
 export function systemOf(module: string, system: System): System {
   const adminActions = Object.entries(system.adminActions ?? {}).map(
@@ -142,6 +142,7 @@ const reportingErrors =
  */
 function replaceCalls<T extends object>(original: T, replace: (name: string, call: Call) => Call): T {
   const entries = new Map<string, unknown>();
+  // Walks up the chain of prototypes, beginning with the object itself.
   let level: object | null = original;
   for (; level && level !== Object.prototype; level = Reflect.getPrototypeOf(level))
     for (const name of Object.getOwnPropertyNames(level)) {
@@ -170,7 +171,10 @@ export function wasThrownBy(module: string, thrown: unknown): boolean {
   return !(thrown instanceof Error) || filesOf(thrown).some(({ path }) => belongsToModule(module, path));
 }
 
-/** Reports uncaught errors and `process.exit` calls instead of exiting. Returns the real exit. */
+/**
+ * Hands uncaught errors and calls of `process.exit` to `report`, so that neither ends the process. Returns the original
+ * `process.exit`.
+ */
 export function catchAll(report: (thrown: unknown) => void): (code: number) => never {
   process.on("uncaughtException", report);
   const exit = process.exit.bind(process);
@@ -184,7 +188,7 @@ export function catchAll(report: (thrown: unknown) => void): (code: number) => n
 
 /**
  * Catches the uncaught errors of modules in a worker thread, and reports them to the current run. The returned function
- * takes the first error that came while there was no run.
+ * hands out the first error that came while there was no run, and then forgets it.
  */
 export function keepModuleErrors(): () => ModuleError | null {
   let unreported: ModuleError | null = null;

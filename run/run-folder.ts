@@ -8,8 +8,9 @@ import type { RunInput } from "./run-options.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 
 /**
- * Events are packed for the report in batches of this size while the load runs.
- * Packing blocks the event loop, and one batch takes only a few milliseconds, so it hardly delays a request.
+ * While the load runs, events are packed, which means converted to the compact form that the report holds. This many
+ * are packed at a time. Packing blocks the event loop, but this many take only a few milliseconds, so they hardly delay
+ * a request.
  */
 const packBatchSize = 2048;
 

@@ -73,11 +73,11 @@ export interface CutShort {
 /** How many lines of all nodes' logs report a snapshot, from the end of the boot on. */
 export interface SnapshotCounts {
   readonly taken: number;
-  /** The snapshots that a node got from another one. Null if the system's description knows no line for that. */
+  /** The snapshots that a node got from another one. Null if `System.snapshotLines` has no pattern for such lines. */
   readonly sent: number | null;
 }
 
-/** The keys that are written once stay outside of the history, so the record brings their checker. */
+/** The keys that are written once are not in the history, so the record has the checker that has seen their reads. */
 export interface WrittenOnceRecord {
   readonly checker: Checker;
   readonly coverage: WrittenOnceCoverage;

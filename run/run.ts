@@ -136,13 +136,14 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
+  // What the run has reached: crash points, assertions and kinds of log lines (see judge/states.ts).
   const states = [...pointMemory.states, ...reachedAssertions(record.history.others).map((id) => `assertion ${id}`)];
   try {
     if (inside === undefined) states.push(...(await statesOfLogs(directory)));
     writeJson(directory.machineFile, machine, { durable: false });
     if (memory !== null) remember(memory, [...states, ...pointMemory.misses]);
   } catch (error) {
-    // The run can do without these files, so an error such as a full disk must not cost the verdict.
+    // These files are not essential, so an error such as a full disk must not keep the caller from getting the verdict.
     observer.note(`the machine's load or the run's states were not stored: ${messageOf(error)}`);
   }
 
@@ -177,7 +178,8 @@ async function createCluster({ plan, system, on, workload, observer }: RunInput,
     signatures: signaturesOf(workload),
   });
 
-  // A fault with `how: "any"` chooses among the failure modes that the cluster has, and silently skips the others.
+  // A fault with `how: "any"` chooses among the failure modes that the cluster has, and silently skips the others. So
+  // if the system claims durability and the cluster cannot cut the power, the user is told what is left out.
   const powerCuts = capabilitiesOf(cluster, system)["power-cut"];
   const allowsAnyFailureMode = plan.nemesis.faults.some((fault) => "how" in fault && fault.how === "any");
   if (!powerCuts.able && allowsAnyFailureMode && system.claimsDurability === true) {

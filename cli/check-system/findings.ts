@@ -1,9 +1,10 @@
 // Finds the flaws in a system's description, for `minos check-system`.
 //
-// The description is what the user has written so that Minos can test a system: its client, its `status`, and its
-// declared timing. A mistake there makes verdicts unreliable. For example, a client that reports a timed-out write as
-// `fail` will get a correct system accused. So trial-run.ts runs the system once with each basic fault, and each
-// function here compares one part of the description with what that run recorded.
+// The description is what the user has written so that Minos can test a system: a module, or a compose file with a
+// client. It includes the client, the way to ask a node for its `status`, and the declared timing. A mistake there
+// makes verdicts unreliable. For example, a client that reports a timed-out write as `fail` will get a correct system
+// accused. So trial-run.ts runs the system once with each basic fault, and each function here compares one part of the
+// description with what that run recorded.
 import {
   downTimes,
   faultSpans,
@@ -68,13 +69,13 @@ interface Observed extends DescriptionTrial {
 }
 
 /** All findings, the most serious first. */
-export function findingsOf(tried: DescriptionTrial): readonly Finding[] {
-  const { events } = tried;
-  const observed = { ...tried, operations: operationsOf(events), faults: faultSpans(events) };
+export function findingsOf(trial: DescriptionTrial): readonly Finding[] {
+  const { events } = trial;
+  const observed = { ...trial, operations: operationsOf(events), faults: faultSpans(events) };
   const order = ["wrong", "risky", "missing", "unused"];
 
   return [
-    ...connectionFindings(tried),
+    ...connectionFindings(trial),
     ...statusFindings(observed),
     ...groupFindings(observed),
     ...clientFindings(observed),
@@ -147,7 +148,7 @@ function* statusFindings(observed: Observed): Generator<Finding> {
   }
 }
 
-/** A `decidedIndex` that stays the same through this many writes cannot be the length of the log. */
+/** After this many acknowledged writes the log must have grown, so a `decidedIndex` that has not is reported. */
 const writesThatMustGrowLog = 20;
 
 /** For each checker that relies on what the nodes report: the field of the description that it relies on. */
@@ -443,8 +444,9 @@ export function* connectionFindings(trial: {
   }
 
   // A client that sends a write twice causes a violation only if another client uses the key at that moment, and a
-  // trial run is too short to count on that. So a write that succeeded although its connection was broken (the write
-  // that was `hit`) is reported as a risk. `describeSuspect` says what the client has probably done.
+  // trial run is too short to count on that. So even without a violation, a risk is reported if a write succeeded
+  // after its client had repeated it, or had carried on over a new connection. `hit` is the operation whose connection
+  // was broken, and `describeSuspect` says what the client has probably done.
   const hidden = broken.filter(({ hit }) => hit.outcome === "ok" && !onlyReads(hit));
   for (const suspects of [hidden.filter(isRepeated), hidden.filter(isContinued)]) {
     if (suspects[0] === undefined) continue;

@@ -1,5 +1,6 @@
-// Plans and judges the trial run of `minos check-system`. Its purpose is to test the user's description of a system
-// (see findings.ts), and not the system. So the schedule is fixed, and has one simple fault at a time:
+// Plans and judges the trial run of `minos check-system`. Its purpose is not to test the system, but its description:
+// the module, or the compose file and the client, that the user has written (see findings.ts). So the schedule is
+// fixed, and has one simple fault at a time:
 //
 //   no faults | each way to break a client's connection | kill | terminate | pause | partition | pause of all servers
 import { isTransactionModel } from "../../history/index.js";
@@ -28,6 +29,7 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
   const { electionTimeoutMs } = system.timing;
   // A fault must last long enough for an election, and for some operations to time out.
   const faultMs = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
+  // The time without a fault before and after each fault of nodes.
   const gapMs = 4 * electionTimeoutMs;
 
   // Three nodes are enough for the trial, unless the system cannot have that size, as when a compose file fixes it.
@@ -46,7 +48,8 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
     for_ms: faultMs,
   }));
 
-  // `register` is the fallback of most systems. The consistency model that the user names may call for another one.
+  // If the workload that fits is `register`, the consistency model that the user names may call for another one, so
+  // `defaultWorkloadOf` decides.
   const fitting = system.defaults?.workload ?? workloadFor(system);
   const workload = fitting === "register" ? defaultWorkloadOf(system, flags.consistency) : fitting;
   const hasTransactions = isTransactionModel(flags.workload ?? workload);
@@ -115,8 +118,9 @@ function faultsOfNodes(system: System, group: readonly NodeName[], allNodes: rea
   const links = peers.flatMap((peer) => [`${first}>${peer}`, `${peer}>${first}`]);
   const partition = { kind: "partition", shape: "custom", mode: "drop", links };
 
-  // If the client chooses its node by itself, or talks to a proxy, only stopping all servers shows that it really talks
-  // to them. They are paused, because killing them all might lose data.
+  // If the client chooses its node by itself, or talks to a proxy, a fault of one node need not affect it. Only
+  // stopping all servers then shows that the client really talks to them. They are paused, because killing them all
+  // might lose data.
   const servers = allNodes.filter((node) => (system.routesTo ?? system.servers ?? allNodes).includes(node));
   const isIndirect = system.clientsRoute === true || backingNode !== undefined;
   const pausesServers = isIndirect && peers.length > 0 && servers.length > 0;

@@ -56,8 +56,8 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
   const { plan, signature, fingerprints } = recorded;
 
   if (options.allowCode !== true) {
-    // A recorded run may name code, which runs only with --allow-code. Its mutant needs no permission, because
-    // bisecting leaves the mutant out. Neither does its module, if --system replaces that.
+    // A recorded run may name code, which runs only with --allow-code. Its mutant (a deliberate bug) needs no
+    // permission, because bisecting leaves the mutant out. Neither does its module, if --system replaces that module.
     const replaced = options.system === undefined ? {} : { system: undefined };
     assertNoCode({ ...withKnownBad(plan, null), ...replaced }, path);
   }
@@ -76,7 +76,8 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
       return await bisect({
         commits: await repository.commitsBetween(good, bad),
         // Other bugs may come and go between the commits, so the signature is narrowed to the fingerprints of the
-        // recorded violations. A regression passes none here, and `bisect` then takes them from its first failing runs.
+        // recorded violations. A regression (a failed run that `minos ci` keeps) has no fingerprints to pass here, and
+        // `bisect` then takes them from its first failing runs.
         repro: { plan, signature: { ...signature, fingerprints } },
         atCommit: commitRunners({
           plan,

@@ -148,7 +148,8 @@ async function performCampaign(
   if (folder !== undefined) return openAndPerformBatch(() => resumeCampaign(options, folder, terminal), terminal);
 
   // A canary is a run in which Minos falsifies answers, to show that the test can fail. For a campaign, --canary is a
-  // switch that adds such runs. It must not be passed on to the runs, where the option of that name chooses one canary.
+  // switch that adds such runs. The switch must not be passed on to the runs, because for a single run, --canary takes
+  // the name of one canary.
   const { canary, ...withoutCanary } = options;
   if (fromFile !== null) {
     const campaign = withCommandLineOptions(canary === true ? { ...fromFile, canary } : fromFile, options);
@@ -183,7 +184,10 @@ async function performCampaign(
   );
 }
 
-/** Opens a session and performs it. Until it ends, uncaught errors of modules are ignored. */
+/**
+ * Calls `open` to open a session on a campaign or a hunt, and performs that session. Until it ends, uncaught errors of
+ * the user's modules are ignored.
+ */
 export async function openAndPerformBatch(open: () => Promise<BatchSession>, terminal: Terminal): Promise<ExitCode> {
   // This process loads the user's module only to plan the runs. Each run loads the module again and reports its errors
   // itself, so an error here must not end the whole campaign.
@@ -364,7 +368,8 @@ export async function resumeCampaign(
   const record = new BatchRecord(folder);
   const { header } = folder;
 
-  // `words` are the options of the runs as they were typed. The cells after the first `runs` are those of the canaries.
+  // `words` are the options of the runs as the user typed them. `work.runs` is the number of ordinary cells, and the
+  // cells that follow them are those of the canaries.
   const prepared = await prepareAll(
     { ...work.words, results: options.results },
     { ...work, cells: work.cells.slice(0, work.runs) },

@@ -3,7 +3,7 @@
 // A regression is a failed run that is kept, so that its bug stays fixed. It may name a known-bad build, one that still
 // has the bug, to prove that it can detect the bug. `add` turns a failed run into a regression. The system may later
 // change so much that the recorded faults no longer trigger the bug, even on the known-bad build. `renew` then searches
-// for another run that does.
+// for another run that triggers it.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
@@ -133,7 +133,8 @@ async function performRenew(names: readonly string[], flags: RenewFlags & Shared
 /** Describes what `minos ci` will require of a new regression. campaign/repro/regressions/ explains the kinds. */
 function requirementsOf(regression: RegressionFile): readonly string[] {
   switch (regression.kind) {
-    // One simulated run, which must fail on the known-bad build and must still reach certain events.
+    // One simulated run. It must fail on the known-bad build, and on both builds it must still reach certain
+    // events, which show that its faults still reach the code that had the bug.
     case "schedule":
       return [
         `known bad ${regression.known_bad}: ${regression.classes.join(", ")}`,

@@ -1,6 +1,7 @@
 // minos ci: the test that a project runs on each change. It has up to four parts:
 //
-//   regressions            each failed run that was kept must pass now, and must still fail on its known-bad build
+//   regressions            each failed run that was kept must pass now, and must still fail on its known-bad build,
+//                          which is a version of the system that has the bug
 //   canary                 Minos falsifies some answers, to prove that the test can fail
 //   fixed seeds            the same simulated runs every time
 //   seeds of this commit   new simulated runs, until the budget ends
@@ -67,7 +68,7 @@ export function registerCi(ci: Command, session: Session): void {
   registerRegressionCommands(ci, session);
 }
 
-/** The parts that end by themselves. The seeds of the commit are endless, so that part needs a budget. */
+/** The parts that end by themselves. The part "seeds of this commit" is endless, and so runs only with a budget. */
 const finiteParts: readonly Part[] = ["regressions", "canary", "fixed seeds"];
 
 async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCode> {
@@ -93,7 +94,8 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
 
     const kept: CiResult[] = [];
     for (const result of performed) kept.push(await keepViolation(result, options.results, terminal));
-    // After an interrupt, some checks have not been made. So no result may be unknown then, or the test could pass.
+    // After an interrupt, some checks have not been made, and count as unknown. So the allowed share of unknown results
+    // is then 0. Otherwise an interrupted test could pass.
     return { kept, allowed: signal.aborted ? 0 : allowedShare };
   });
 
@@ -143,7 +145,7 @@ function passedOf(exitCode: ExitCode): boolean | "unknown" {
   return exitCode === exitCodes.violation ? false : "unknown";
 }
 
-/** The document of `--json`. */
+/** The document of `--json`. `allowed` is the share of runs that may end without a verdict. */
 function documentOf(results: readonly CiResult[], { exitCode, lines }: Results, allowed: number): object {
   return {
     passed: passedOf(exitCode),

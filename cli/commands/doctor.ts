@@ -75,7 +75,8 @@ async function performDoctor({ system, compose, profile, allow }: DoctorFlags, t
     const ofCompose = await probeCompose(file === undefined ? undefined : project);
     show(findingsOfProbes("compose", ofCompose, isDockerOptional));
   }
-  // These probes test what --on docker needs. They are slow, so they are skipped for a compose file, which needs none.
+  // These probes test what --on docker needs. They are slow, so they are skipped for a compose file, which does not use
+  // that backend.
   if (hasEngine && file === undefined) {
     const ofDocker = { ...(await probeDocker()), "packet rules": await probePackets() };
     show(findingsOfProbes("docker", ofDocker, true));
@@ -135,7 +136,7 @@ async function systemFindings(name: string): Promise<readonly Finding[]> {
   return [...findingsOfProbes("system", { [name]: loaded }, false), ...unsupported];
 }
 
-/** Whether this machine has what the faults need that work inside a node's process or disk. */
+/** Whether this machine has the programs for the faults that work inside a node's process or on its disk. */
 const machineFindings = (withClocks: boolean): readonly Finding[] => [
   optionalAbility("crash points", whyNoInterceptors()),
   optionalAbility("power cuts", whyNoDiskHolder()),

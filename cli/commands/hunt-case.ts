@@ -43,7 +43,8 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   const { plan, system, load, limitMs, resultsFolder } = found;
   const { isEditedInPlace } = sourceOf(plan);
   const original = await simulateAndJudge(plan, system);
-  // A user's Maelstrom program (`needsWatchdog`) may not be deterministic, so its violation may be gone in this repeat.
+  // `needsWatchdog` is true for a Maelstrom program. Such a program is the user's code and may not be deterministic, so
+  // its violation may be gone in this repeat.
   if (needsWatchdog(plan) && original.verdict.valid !== false) {
     const { message, hint } = notRepeatable(plan);
     terminal.err(`no replay file, because ${message}; ${hint}`);
@@ -53,8 +54,8 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   const smallest = limitMs > 0 ? await shrinkCase(original, found, terminal) : original;
   const folder = join(resolve(resultsFolder), "hunt");
   makeResultsFolder(folder);
-  // The file is named after the program or the mutant. A user's own mutant is the path of a patch, so only the patch's
-  // file name is used.
+  // The file is named after the Maelstrom program, or after the mutant (the deliberate bug) that the run has. A mutant
+  // that the user wrote is the path of a patch, so only the patch's file name is used.
   const subject = isEditedInPlace ? `${plan.system}-${plan.workload.name}` : knownBadOf(plan);
   const suffix = subject === null ? "" : `-${basename(subject, ".json")}`;
   const file = join(folder, `seed-${plan.seed}${suffix}.replay.json`);

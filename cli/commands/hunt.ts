@@ -176,7 +176,7 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
   const keepFirstViolation = async ({ results }: Summary): Promise<object> => {
     const found = results.find((row) => labelOf(row) === "violation");
     if (found === undefined) return { replay: null };
-    // The summary numbers the runs from 1, and the seeds follow each other.
+    // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
     const plan = hunt.planOf(work.first_seed + found.run - 1);
     const options = {
       tryRun,
@@ -244,7 +244,7 @@ async function beginSimulated(flags: HuntFlags, firstSeed: number, tryRun: TryRu
   return { hunt, load, load_words: argsOfLoad(load, "store"), build: hunt.system.buildHash };
 }
 
-/** Prepares a new hunt, and creates its folder. */
+/** Prepares a new hunt, and creates its folder. `tryRun` makes a run in a thread that is stopped if it hangs. */
 async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
   const { seed, runs = null, job = null } = flags;
   if (flags.shard !== undefined && (seed === undefined || runs === null))

@@ -22,7 +22,7 @@ const goBuild = "go -C minos-client build -o client .";
 const languages = {
   go: {
     source: "minos-client/main.go",
-    // `go run` would link the client again for each of its processes.
+    // The client is built once, because `go run` would link it again each time that Minos starts a client process.
     build: [goBuild],
     client: "minos-client/client",
     setUp: ["- uses: actions/setup-go@v5", "  with:", "    go-version-file: minos-client/go.mod", `- run: ${goBuild}`],
@@ -98,8 +98,8 @@ export function composeSetup(flags: ComposeFlags, path: string) {
 }
 
 /**
- * The commands that install Minos in the user's project, unless it is installed there. They pack Minos into an archive
- * in the project. A plain `npm install` would only link to this copy of Minos, which does not exist in CI.
+ * The commands that install Minos in the project in `directory`, unless it is installed there. They pack Minos into an
+ * archive in that folder. A plain `npm install` would only link to this copy of Minos, which does not exist in CI.
  */
 function installSteps(directory: string): readonly string[] {
   if (isInstalledFor(directory)) return [];

@@ -1,7 +1,8 @@
 // minos merge: joins the shards of a campaign or a hunt into one summary and one verdict.
 //
-// The shards of a job (see jobs.ts) share one folder, and this command is the job's last step. It can wait for the
-// workers, and repeat the runs that were starved, that is, whose machine was too busy for a verdict.
+// A job is a campaign or a hunt whose runs are divided into shards for many machines (see jobs.ts). Its shards share
+// one folder, and this command is the job's last step. It can wait for the workers, and repeat the runs that were
+// starved, that is, whose machine was too busy for a verdict.
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
@@ -55,6 +56,7 @@ export function registerMerge(command: Command, session: Session): void {
 
 async function performMerge(parts: readonly string[], options: MergeOptions, terminal: Terminal): Promise<ExitCode> {
   const [first = ""] = parts;
+  // With either option, this command first helps to finish the job, and only then merges it.
   const isLastStep = options.wait !== undefined || options.repeatStarved === true;
   if (isLastStep && parts.length > 1)
     throw new UsageError("--wait and --repeat-starved go with the one folder of a job");

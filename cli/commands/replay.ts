@@ -127,8 +127,8 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
     throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
   const { isEditedInPlace } = sourceOf(stored.plan);
 
-  // Code that the file names runs only with --allow-code. If the user names a program with --program (`commands`),
-  // that program replaces the file's code, and so needs no permission.
+  // Code that the file names runs only with --allow-code. `commands` has the program that the user names with
+  // --program, if any. That program replaces the file's code, so no permission is needed then.
   const { options, commands } = sourceOf(flags);
   if (commands.length > 0 && !isEditedInPlace) throw new UsageError(`--program: ${path} is no case of a program`);
   if (isEditedInPlace && flags.on !== "simulation")
@@ -161,8 +161,8 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
 
 /**
  * The hash of a run's history, for comparison with the replay file. The header of a history names the build, a hash of
- * the system's code, which any edit of a program changes. So for a program, the build of the recorded `plan` is put
- * into the header first.
+ * the system's code. Any edit of a Maelstrom program changes the build, even if the program behaves as before. So for a
+ * program, the build of the recorded `plan` is put into the header first, and only the behaviour is compared.
  */
 function historyHashOf({ directory }: Run, plan: Plan): string {
   const { isEditedInPlace } = sourceOf(plan);
@@ -215,7 +215,7 @@ async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Term
 
   if (identical || isChanged) return exitCode;
   // Nothing that Minos can see was changed, and yet the history differs. So the user is warned, and the replay cannot
-  // pass. Only a program keeps its result, because that rests on the variations and not on an identical history.
+  // pass. Only a Maelstrom program keeps its exit code, which rests on the variations and not on an identical history.
   terminal.err(whyDifferent(file));
   return triesVariations ? exitCode : combineExitCodes([exitCode, exitCodes.unknown]);
 }

@@ -61,8 +61,8 @@ export function printTrace(directory: RunDirectory, options: TraceOptions, termi
     if (!known.has(node)) throw new UsageError(`--node: the trace knows no node ${node}`);
 
   const { dropped } = trace.header;
-  // A trace has a limited size. That of real Maelstrom programs (`opaque`, because Minos cannot see inside them) keeps
-  // its first events, and that of a simulation keeps its last ones.
+  // A trace has a limited size. The trace of real Maelstrom programs (`opaque`, because Minos cannot see inside them)
+  // keeps its first events, and the trace of a simulation keeps its last ones.
   const droppedPart = trace.header.opaque === true ? "later" : "earlier";
   if (dropped > 0) terminal.err(`${dropped} ${droppedPart} events were not kept`);
 

@@ -53,9 +53,9 @@ async function performTriage(resultsFolder: string, terminal: Terminal): Promise
 }
 
 function printGroup(group: TriageGroup, terminal: Terminal): void {
-  const { fingerprint, subject, state, count, now, before, first, last, cheapest } = group;
   // `cheapest` is the run that is suggested for repeating the violation. `now` counts the runs of the latest build, and
-  // `before` those of earlier builds.
+  // `before` the runs of earlier builds. In both, `shown` is how many of these runs had the violation.
+  const { fingerprint, subject, state, count, now, before, first, last, cheapest } = group;
   const { bold, red, dim } = terminal.colors;
   const label = isOpen(group) ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
 

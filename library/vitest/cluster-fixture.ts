@@ -61,7 +61,7 @@ export interface BootInput {
 }
 
 const maxClients = 1_000;
-/** How long `kill` waits for a node to be gone, and the least that `start` waits for it to be ready. */
+/** How long `kill` waits for a node to be gone. `start` waits at least this long for a node to be ready. */
 const confirmWithinMs = 10_000;
 const pollEveryMs = 20;
 

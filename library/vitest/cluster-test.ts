@@ -59,7 +59,8 @@ export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster
       attachToFailure(task, attachment);
       if (problems.length === 0) return;
 
-      // The cluster's problems fail the test too. If it had failed before, its own error already has the attachment.
+      // The cluster's problems fail the test too. If the test had already failed, its first error has the seed, the
+      // report and the command, so they are not repeated.
       const closingLines = hasFailed ? [] : ["", ...attachmentLines(attachment)];
       throw new Error([...problems, ...closingLines].join("\n"));
     },

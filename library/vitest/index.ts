@@ -1,9 +1,10 @@
 // Minos inside vitest: matchers for histories, campaigns as tests, and a cluster fixture. Importing
 // this file registers the matchers.
 //
-// vitest's own `toSatisfy` calls a function, and passes on any truthy result. A checker returns an object even for
-// a violation, so as a function it would always pass. Checkers are therefore objects with a `check` method, which the
-// `toSatisfy` of this file understands. If a test forgets this import, vitest rejects the object, and does not pass.
+// vitest's own `toSatisfy` calls a function, and lets the test pass if the result is truthy. A checker returns an
+// object even for a violation, so as a function it would always pass. Checkers are therefore objects with a `check`
+// method, which the `toSatisfy` of this file understands. If a test forgets to import this file, vitest's own matcher
+// rejects such an object, so the test fails instead of passing by mistake.
 import { expect } from "vitest";
 import type { AnyModel } from "../../checker/index.js";
 import {

@@ -10,6 +10,7 @@ import { createRandom } from "../../common/index.js";
 import { type JsonValue, type TimeNs } from "../../history/index.js";
 import { canaryKinds, type Call, type CanaryName } from "./kinds.js";
 
+/** The record of one answer that a canary has falsified. */
 export type FalsifiedAnswer = {
   /** The `index` of the operation in the run's history. */
   readonly operation: number;
@@ -25,7 +26,7 @@ export type FalsifiedAnswer = {
 };
 
 export interface CanaryDriver extends Driver {
-  /** How many answers could have been falsified so far, including those that were. */
+  /** The number of opportunities so far: answers that could have been falsified, including those that were. */
   readonly opportunities: number;
   readonly falsified: readonly FalsifiedAnswer[];
 }
@@ -40,8 +41,8 @@ type WrappedPlan = Parameters<NonNullable<System["wrapDriver"]>>[1];
 
 /**
  * Wraps a driver with the canary `name`. Answers are falsified until the final reads begin. The exception is the canary
- * `stale-read` under a consistency model that allows stale reads. There only a stale final read is a violation, so it
- * falsifies those too.
+ * `stale-read` under a consistency model that allows stale reads. Under such a model only a stale final read is a
+ * violation, so the canary falsifies the final reads too.
  */
 export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan): CanaryDriver {
   const { oneIn, begin } = canaryKinds[name];
@@ -80,7 +81,9 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
   /** Wraps an invocation for the falsifier. `events` are the callbacks through which the run records it. */
   function callOf(invocation: Invocation, events: InvocationEvents): Call {
     const { thread, node, function: functionName, key } = invocation;
+    // The index of the operation in the history, once it has one.
     let index: number | null = null;
+    // Whether the real client has reported that its answer has arrived.
     let hasReturned: boolean = false;
 
     // The history gives an operation its index when it is sent, or when it completes if it never was. Counting at the

@@ -17,6 +17,7 @@ const checkerName = "canary";
  * time.
  */
 export function withCanary(system: System, canary: CanaryName): System {
+  // The canary driver of the latest run. Before the first run, this is an empty stand-in.
   let wrapped: Pick<CanaryDriver, "falsified" | "opportunities"> = { falsified: [], opportunities: 0 };
   const checker: Checker = {
     name: checkerName,

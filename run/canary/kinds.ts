@@ -90,7 +90,7 @@ export interface Call extends Invocation {
   answer(reply: ClientReply): void;
   /**
    * Notes that the answer is falsified. `truth` is the true output, or says what really happened. For a stale read,
-   * `staleMs` says how long its value had been replaced.
+   * `staleMs` says how long before the read its value was replaced.
    */
   noteFalsified(truth: JsonValue, staleMs?: number | null): void;
 }
@@ -107,7 +107,7 @@ export interface CanaryContext {
   askUnrecorded(call: Call): boolean;
 }
 
-/** Handles each call of a run. It must call `ask` once and `answer` once. */
+/** Handles each call of a run. A falsifier must call the call's `ask` once and its `answer` once. */
 type Falsifier = (call: Call) => void;
 
 /** Makes a falsifier that sends each request as it is, and may change its reply. `change` returns null to keep it. */
@@ -154,8 +154,8 @@ function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
   const versions = new Map<string, readonly Version[]>();
   /**
    * The first value that each key was seen with. If the final reads are falsified too, they return this value. For
-   * every second key only `node` does so, like a replica that never caught up. For the other keys `node` is null, and
-   * all do.
+   * every second key, only the final reads at `node` return it, as if that replica had never caught up. For the
+   * remaining keys `node` is null, and the final reads at all nodes return it.
    */
   const firstValues = new Map<string, { readonly output: JsonValue; readonly node: string | null }>();
 
@@ -201,14 +201,14 @@ function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
 function droppedPut({ isDue }: CanaryContext): Falsifier {
   /** The output of a real put, which the invented outputs copy. Undefined until the first put has succeeded. */
   let trueOutput: JsonValue | undefined;
-  const honestly = changingReplies((call, reply) => {
+  const answerHonestly = changingReplies((call, reply) => {
     if (wasPut(call, reply)) trueOutput ??= reply.output;
     return null;
   });
 
   return (call) => {
-    if (!isPut(call) || trueOutput === undefined || !isDue()) return honestly(call);
-    const asPut = (reply: ClientReply): void => {
+    if (!isPut(call) || trueOutput === undefined || !isDue()) return answerHonestly(call);
+    const answerAsPut = (reply: ClientReply): void => {
       if (reply.outcome !== "ok") return call.answer(reply);
       call.noteFalsified("never asked for");
       call.answer({ ...reply, output: withField(trueOutput ?? null, "previous", reply.output) });
@@ -216,7 +216,7 @@ function droppedPut({ isDue }: CanaryContext): Falsifier {
     // Send a read in place of the put. A read takes about as long and fails about as often, so the history looks
     // natural. It also returns the value that the put would have reported as `previous`.
     const read = call.function === "send" ? { function: "poll", input: 0 } : { function: "get", input: null };
-    call.ask(asPut, { key: call.key, ...read });
+    call.ask(answerAsPut, { key: call.key, ...read });
   };
 }
 
@@ -270,23 +270,23 @@ function failedButApplied({ isDue }: CanaryContext): Falsifier {
 
 /** Replaces the value of a read by one that no client writes. */
 function readFromNowhere({ isDue }: CanaryContext): Falsifier {
-  let invented = 0;
+  let inventedCount = 0;
   return changingReplies((call, reply) => {
     const { output } = reply;
     // A poll answers with a list of [offset, message]. Its first message is replaced.
     const [first, ...rest] = call.function === "poll" ? arrayOrEmpty(output) : [];
     if (first !== undefined && isDue()) {
-      invented += 1;
+      inventedCount += 1;
       const offset = arrayOrEmpty(first)[0] ?? null;
-      return { ...reply, output: [[offset, `?${invented}`], ...rest] };
+      return { ...reply, output: [[offset, `?${inventedCount}`], ...rest] };
     }
 
     // A falsified value should have the type of the true one. That is easy only for strings and numbers.
     if (!wasRead(call, reply) || (typeof output !== "string" && typeof output !== "number") || !isDue()) return null;
-    invented += 1;
+    inventedCount += 1;
     return {
       ...reply,
-      output: typeof output === "number" ? output + 1_000_000_000 + invented : `${output}?${invented}`,
+      output: typeof output === "number" ? output + 1_000_000_000 + inventedCount : `${output}?${inventedCount}`,
     };
   });
 }

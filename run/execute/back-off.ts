@@ -26,19 +26,21 @@ interface NodeState {
 /** A node rests after more misses in a row than this. Transactions that conflict also fail, but seldom so often. */
 const toleratedMisses = 3;
 /**
- * A resting node gets its next probe after this many operations have succeeded at other nodes. That keeps its share of
- * the load above the one operation in twenty that the test-strength requirement `node_share` asks for.
+ * A resting node gets its next probe after this many operations have succeeded at other nodes. With this value, each
+ * node gets more than one operation in twenty, which is what the test-strength requirement `node_share` asks for.
  */
 const servedPerProbe = 10;
 /**
  * A rest doubles with each miss, up to the time in which the load plans `servedPerProbe` operations, or up to this time
- * if that is longer. At a high rate, the system may serve far fewer operations than the load plans.
+ * if that is longer. This floor is for high rates: the system may then serve far fewer operations than the load plans,
+ * so a rest that followed from the rate alone would be too short.
  */
 const longRestMs = 20;
 /**
- * After a success, the system counts as serving for this long at most. Then all rests of a load with a rate end,
- * because a new leader that got no request would be blamed for its silence. This is half of the shortest
- * `recovery_bound_ms` that a plan may have.
+ * After a success, the system counts as serving for this long at most. If no further success follows in that time, all
+ * rests end, provided that the load has a rate. Otherwise a resting node that has become the leader would get no
+ * requests, and would be blamed for not serving. The value is half of the shortest `recovery_bound_ms` that a plan may
+ * have.
  */
 const longestServiceMs = 250;
 
@@ -57,7 +59,9 @@ export function withBackOff(load: Generator, { nodes, ratePerS }: BackOffOptions
   const longestRestMs = Math.max(longRestMs, (1000 * servedPerProbe) / ratePerS);
   const restMs = ({ misses }: NodeState): number => Math.min(longestRestMs, 2 ** (misses - toleratedMisses - 1));
 
+  /** How many operations have succeeded so far, at all nodes together. */
   let servedCount = 0;
+  /** When the rest of the thread's node ends. The time has passed, or is 0, if that node does not rest. */
   const restEndOf = (thread: number): number => {
     const state = stateOf(thread);
     return state !== undefined && servedCount < state.restsUntilServed ? state.restsUntilMs : 0;

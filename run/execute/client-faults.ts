@@ -10,7 +10,7 @@ import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 
-/** In a simulation, a client dies this long after its request. That is less than most answers take. */
+/** In a simulation, a client dies this long after its request. The time is short so that few answers come first. */
 export const deathAfterNs = 1e6;
 
 /** The state of the clients of one server. `ClientCounts` explains the counts. */
@@ -23,7 +23,7 @@ interface NodeClients extends Mutable<Omit<ClientCounts, "unanswered">> {
   readonly died: Set<number>;
   /** The threads whose client has died, and which have had no answer since. */
   readonly unanswered: Set<number>;
-  /** The acknowledged writes. */
+  /** How many writes of these clients were acknowledged. */
   writes: number;
 }
 
@@ -53,16 +53,17 @@ export class ClientFaults implements ClientControl {
   /** Threads whose client dies and has not reported its operation's outcome yet. */
   readonly #dying = new Map<number, NodeName>();
   /**
-   * What the breakers learn about the clients. Its seed is fixed and not that of the run, because only real runs have
-   * connections, and no seed could repeat those exactly anyway.
+   * What the breakers learn about the clients (connection-breaker.ts). Its random numbers have a fixed seed, and not
+   * the run's: only real runs have connections, and no seed could repeat a real run exactly anyway.
    */
   readonly #memory: BreakerMemory = { random: createRandom(0, "connections"), lengths: new Map(), redials: new Set() };
   /** Whether any fault of connections has begun in this run. Until then, no breaker needs to hear of writes. */
   #hasBreakers = false;
 
   /**
-   * `kill` is asked to kill a thread's client. It must call `dies` a moment later, and close the client if that returns
-   * true. `serversOf` maps the target of a fault to the servers whose clients the fault hits.
+   * `kill` is called when a thread's client shall die. That callback must call the method `dies` a moment later, and
+   * close the client if `dies` returns true. `serversOf` maps the target of a fault to the servers whose clients the
+   * fault hits.
    */
   constructor(
     private readonly kill: (thread: number) => void,

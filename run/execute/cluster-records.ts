@@ -3,7 +3,10 @@ import type { ClusterEvent, LeaderChange } from "../../cluster/index.js";
 import type { HeaderRecord, NodeDetails, OtherRecord } from "../../history/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 
-/** The `model` in the header of a history that a user's own checker has judged. No checker of Minos has this name. */
+/**
+ * The header of a history names the model that the history is checked against. This value stands there instead if the
+ * workload has a checker that the user wrote, and no model. No model of Minos has this name.
+ */
 export const ownChecker = "own-checker";
 
 /** The header of a run's history. */

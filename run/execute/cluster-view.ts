@@ -10,8 +10,8 @@ export class ClusterView {
   /** The greatest epoch that was reported of each group. A group's epoch grows with each change of its members. */
   readonly #epochs = new Map<number, number>();
   /**
-   * The nodes that have reported a group. A node that its first report does not list as a member is a spare: a node
-   * that may join the group later.
+   * The nodes that have sent a status with a group in it. If a node's first such status does not list the node itself
+   * as a member, the node is a spare, which may join the group later.
    */
   readonly #nodesHeardFrom = new Set<NodeName>();
   /** The members of each group in its newest epoch. */
@@ -27,7 +27,8 @@ export class ClusterView {
 
   /**
    * Takes the members of a group from a node's status. Once a group is known, only a report with a greater epoch
-   * changes its members, because a node of a system without epochs may list just the members that it currently hears.
+   * changes its members. A report without an epoch is not trusted with a change, because it may list just the members
+   * that its node currently hears.
    */
   #updateMembers(node: NodeName, { group, epoch, members }: GroupStatus): void {
     const known = this.groups.find((layout) => layout.group === group);

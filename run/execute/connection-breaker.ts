@@ -25,8 +25,8 @@ import type { ClientCounts, ConnectionFault } from "../../nemesis/index.js";
 const allowance = { atFirst: 3, operationsForOne: 20 };
 /**
  * The share of the operations that are hit. Some must pass undisturbed, to show how many requests a function takes.
- * The small share `ofOthers` is for the operations in which a break seldom finds a bug: reads, and under
- * `closed-connections` operations of one request, which keep no state in their connection.
+ * The small share `ofOthers` is for the operations in which a break seldom finds a bug. These are reads, and under the
+ * fault `closed-connections` also operations of a single request, which keep no state in their connection.
  */
 const hitShare = { ofWrites: 0.75, ofOthers: 0.05 };
 /** For each function, the lengths of this many operations are kept. */
@@ -34,7 +34,7 @@ const rememberedLengths = 8;
 /** A break waits at most this long for a rival, which is another client's write of the same key. */
 const maxRivalMs = 300;
 
-/** What the faults of one run share. */
+/** What the breakers of one run have learned about its clients. It outlives each single fault. */
 export interface BreakerMemory {
   readonly random: Random;
   /** How many requests the last undisturbed operations took, by function. */
@@ -97,7 +97,7 @@ export class Breaker {
   readonly #usedAllowances = new Map<number, number>();
   /**
    * For each thread, the request that `late-requests` holds back until the thread's next write is over. No other
-   * operation of that thread is hit meanwhile.
+   * operation of that thread is hit meanwhile. `arrived` is called once the server has got the request.
    */
   readonly #held = new Map<number, { readonly held: HeldRequest; readonly arrived: (isAnswered: boolean) => void }>();
   /** The one operation whose break waits for a write of its key. */
@@ -115,7 +115,8 @@ export class Breaker {
 
   /**
    * Decides whether and where to break an operation that is about to be sent. The caller passes the returned `relayed`
-   * to the client, and calls the returned `completed` with the operation's outcome.
+   * to the client, and calls the returned `completed` with the operation's outcome. `seemsRead` says whether the
+   * operation looks like a read (see `BreakerMemory.hasWrites`).
    */
   begin({ thread, function: name, key, timeoutMs }: PlannedRequest, seemsRead: boolean) {
     const { random, lengths, redials, hasWrites = false } = this.memory;
@@ -130,9 +131,11 @@ export class Breaker {
       usedAllowance + 1 > allowance.atFirst ||
       (isRead && this.fault === "late-requests");
 
-    // The greater of two drawn lengths is used, because an operation that went on to write usually took more requests.
+    // The true length of this operation is not known yet, so it is guessed from earlier ones. The greater of two draws
+    // is used, which favours long operations: those are usually the ones that got as far as writing.
     const drawnLength = isSpared ? 0 : Math.max(random.pick(knownLengths), random.pick(knownLengths));
     const length = this.fault === "closed-connections" && redials.has(name) ? 1 : drawnLength;
+    // Whether a break of this operation is unlikely to find a bug (see `hitShare`).
     const isMinor = isRead || (this.fault === "closed-connections" && length === 1 && this.#hasBroken);
     const isHit = !isSpared && random.chance(isMinor ? hitShare.ofOthers : hitShare.ofWrites);
     const point = isHit ? drawPoint(this.fault, length, random) : null;
@@ -174,8 +177,8 @@ export class Breaker {
       return;
     }
 
-    // If the operation succeeded without a further request, it did not need the bytes that were dropped, or it got them
-    // late when the fault ended. That does not count as a break.
+    // A break does not count if the operation succeeded without a further request. The client then either did not need
+    // the answer that was dropped, or got the withheld bytes when the fault ended.
     const isUnhurt =
       broken.how === "answer-lost" || (broken.how.endsWith("withheld") && this.#faultEnded.signal.aborted);
     if (outcome === "ok" && isUnhurt && requests.length === broken.request) return;
@@ -195,6 +198,7 @@ export class Breaker {
     record(evidence);
     if (outcome !== "ok") operation.onReuse = () => record({ ...evidence, reused: true });
 
+    // A held request counts as a break only when it reaches the server.
     if (held === null) counts.broken += 1;
     else if (this.#faultEnded.signal.aborted) held.discard();
     else {

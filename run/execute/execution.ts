@@ -61,7 +61,10 @@ export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMe
 
 /** The load goes on this long after a violation, because later reads tell a stale read from a lost write. */
 const loadAfterViolationNs = 3e9;
-/** Up to this rate, each call is in the history file before its request leaves. Faster runs write in batches. */
+/**
+ * Up to this rate, each call is in the history file before its request leaves. A faster run collects several events
+ * and writes them to the file together.
+ */
 const unbatchedRatePerS = 1_000;
 const progressEveryMs = 250;
 /** The reason for ending a run early when a violation was seen. */
@@ -142,11 +145,13 @@ export class Execution {
           recording.cutByError(error);
         });
 
+    // The results of the load and of the teardown.
     let loaded, teardown;
     try {
       loaded = await this.#bootAndLoad();
     } catch (error) {
-      // If the system's description comes from a user's module, a mistake in it is reported as that module's error.
+      // A `DescriptionError` is a mistake in the `System` object. If that object comes from a module that the user
+      // wrote, the mistake is reported as an error of that module.
       if (error instanceof DescriptionError && isLoadedModule(system.name))
         moduleError ??= new ModuleError(system.name, error);
       throw moduleError ?? error;
@@ -197,13 +202,15 @@ export class Execution {
     this.#collectors.afterBoot();
 
     const driver = this.#runtime.begin();
-    // A simulated run gets a fixed id and date, because those of a folder would make two equal runs differ.
+    // A simulated run gets a fixed id and date. The id and the date of its folder differ each time, and two runs of one
+    // plan must have equal histories.
     const simulatedIdentity = { id: `simulation-${plan.seed}`, startedAt: new Date(0) };
     const { id, startedAt } = this.#isVirtual || folder === null ? simulatedIdentity : folder;
     const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#readerCount };
     const isBatched = plan.rate_per_s === "max" || plan.rate_per_s > unbatchedRatePerS;
     const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header, isBatched });
-    // A simulated run is short, so its events need not be packed for the report before its end.
+    // A real run compresses its events for the HTML report while it goes on. A simulated run is short, so this can wait
+    // until its end.
     if (!this.#isVirtual) folder?.packWhileRecording(recorder);
     recording.begin(recorder);
 
@@ -372,11 +379,12 @@ export class Execution {
   }
 
   /**
-   * Ends the run because of a violation, unless the plan says to go on or to freeze. A real run keeps its load a while.
+   * Ends the run because of a violation, unless the plan says to go on or to freeze. In a real run only the faults end
+   * at once, and the load goes on until the system has settled.
    */
   #endByViolation(): void {
     if (this.input.plan.on_violation === "continue" || this.#freeze !== null) return;
-    // A simulated run can be repeated, and a short one reads better, so its load ends too.
+    // A simulated run can be repeated, and a short history is easier to read, so the load ends at once too.
     if (this.#isVirtual) this.#recording.cutLoad(byViolation);
     this.#recording.cut(byViolation);
   }
@@ -413,7 +421,8 @@ export class Execution {
   #createExecutor(loop: RunLoop, recorder: Recorder, pace: ExecutorRun["pace"]): Executor {
     const { plan, system } = this.input;
     const minInFlight = plan.requirements.in_flight_at_fault;
-    // A paced fault may last only a millisecond, so by default it is prolonged until one operation was called.
+    // A paced fault (paced/pacing.ts) may last only a millisecond, so by default it is prolonged until one operation
+    // was called.
     const minCalled = plan.requirements.called_during_fault ?? (pace === undefined ? 0 : 1);
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, minCalled };
 
@@ -437,8 +446,8 @@ export class Execution {
       pace,
       pointMemory: this.input.pointMemory,
       clients: loop.clients,
-      // Without such requirements, a fault does not wait for the load. A workload with a fixed script of operations may
-      // depend on the exact times of its faults.
+      // The executor gets `load` only if a fault must wait for operations. Otherwise the faults keep their exact times,
+      // on which a workload with a fixed script of operations may depend.
       ...(minInFlight === undefined && minCalled === 0 ? {} : { load }),
     };
     return chooseExecutor(options, this.cluster, system);

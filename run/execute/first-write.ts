@@ -1,5 +1,6 @@
 // A fault that comes before the first acknowledged write has nothing to damage, and real systems can take seconds after
-// their boot to accept one. So the drawn faults of a real run wait for that write, and their times count from it.
+// their boot to accept one. So in a real run, the faults that were drawn from the seed wait for that write, and their
+// times count from it.
 import type { Runtime } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
 import { afterFirstWrite } from "../prepare/prepare.js";
@@ -26,7 +27,8 @@ export async function untilFirstWrite(
 ): Promise<boolean> {
   const written = new AbortController();
   const unsubscribe = recorder.subscribe((event) => {
-    // An `ok` event has no input. The output of a transaction repeats its steps, so it serves as the input here.
+    // `keysChanged` needs the input of a transaction, and an `ok` event has none. But the output of a transaction
+    // repeats its steps, so it serves as the input here.
     if (event.type === "ok" && keysChanged({ ...event, input: event.output }, workload).length > 0) written.abort();
   });
 

@@ -37,7 +37,8 @@ export function listOperations(events: readonly HistoryEvent[]): readonly Listed
 
   const callsOfLoad = calls.filter(({ phase }) => phase !== "final-read");
   return callsOfLoad.map(({ intended, time, thread, function: name, key, input, node }) => {
-    // The run loop rounds times up to whole nanoseconds. Half a nanosecond is subtracted so that it gets the original.
+    // The run loop will convert this time back to nanoseconds, and round it up. Half a nanosecond is subtracted here,
+    // so that an error of floating point cannot make the result one more than the original time.
     const atMs = ((intended ?? time) - 0.5) / 1e6;
     const operation = { at_ms: Math.max(0, atMs), thread, function: name, key, input };
     return node !== null && roamingThreads.has(thread) ? { ...operation, node: node as NodeName } : operation;
@@ -75,9 +76,9 @@ export function createLoad(
 
   const { ratePerS, nodes } = options;
   const { clientsRoute, onlyLeaderServes } = servingIn(test);
-  // Threads rest at a node that keeps refusing (back-off.ts), with two exceptions. A workload with `requirements` of
-  // its own follows a script, which needs each of its threads. And if a client chooses its node by itself, its errors
-  // say nothing about one node.
+  // Threads rest at a node that keeps refusing (back-off.ts), if the rate is unlimited or only the leader serves. There
+  // are two exceptions. A workload that states `requirements` follows a script, which needs each of its threads. And if
+  // a client chooses its node by itself, its errors say nothing about one node.
   const backsOff = workload.requirements === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
   if (operations === null) {
     const load = backsOff ? withBackOff(generated.load, { nodes, ratePerS }) : generated.load;

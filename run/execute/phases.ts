@@ -39,7 +39,7 @@ export interface PhasesOptions {
   readonly untilFaults?: (() => Promise<boolean>) | undefined;
   /** Called when the faults are over. Resolves when the final heal may begin. */
   readonly faultsOver?: (() => Promise<void>) | undefined;
-  /** Called after the final heal. Returns the nodes that permanently refuse to serve. */
+  /** Called after the final heal. Returns the nodes that refuse to serve because their files are damaged. */
   readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
 }
 
@@ -49,8 +49,8 @@ const pause = ({ runtime }: PhasesOptions): Promise<void> => runtime.delay(pollE
 const skippedHeal: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
 
 /**
- * A slow load may not reach every node and group. So after this time, the wait for the system to settle ignores those
- * that have had no request.
+ * A slow load may not reach every node and group. So after this time, the wait for the system to settle ignores the
+ * nodes and groups that have had no request.
  */
 const unaskedMs = 1_000;
 
@@ -153,6 +153,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   const endLoad = (): void => loadEnded.abort();
   noMoreLoad.addEventListener("abort", endLoad, { once: true });
   if (noMoreLoad.aborted) endLoad();
+  // Until this is set, the load is asked to go on beyond its time limit.
   let hasSettled = false;
   let isLoadRunning = true;
 
@@ -183,7 +184,8 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   if (options.system.guaranteesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoadRunning);
   hasSettled = true;
 
-  // Most of the load may still lie ahead, so a later violation must end it too.
+  // The system may settle long before the load reaches its time limit. From here on, whatever would have ended the
+  // faults, such as a violation, ends the load instead.
   noMoreFaults.addEventListener("abort", endLoad, { once: true });
   if (noMoreFaults.aborted) endLoad();
   await loading;
@@ -267,13 +269,15 @@ export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> 
   };
 
   const required = groups.flatMap(({ group, members }) => {
+    // Each member must reach the highest index that any member of its group has decided.
     const target = members.reduce((max, node) => Math.max(max, decidedIndexOf(node, group) ?? 0), 0);
     return members.map((node) => ({ node, group, target }));
   });
   const isBehind = ({ node, group, target }: (typeof required)[number]): boolean =>
     (decidedIndexOf(node, group) ?? target) < target;
 
-  // The judge decides by the sampled statuses, so the wait is longer by the time until each node is sampled once more.
+  // The judge sees only the sampled statuses, which lag behind the nodes. So the wait is prolonged by the time that it
+  // takes to sample each node once more.
   const deadlineMs = nowMs() + boundMs + sampleAllowanceMs;
   while (required.some(isBehind)) {
     if (nowMs() >= deadlineMs || signal?.aborted === true) return false;
@@ -300,6 +304,7 @@ async function untilConverged(options: PhasesOptions, read: () => Promise<unknow
   const { history } = recorder;
   const { initialValue: initial, onlyLeaderServes = false } = system;
   const known = { mode: "run", consistency, initial, onlyLeaderServes, isUnsettled: endsUnsettled(history) } as const;
+  /** Whether the checker finds that the replicas have not converged yet. */
   const lags = (): boolean =>
     resultsOf(linearizable("register"), growingRun({ ...known, history, faults: [] })).some(({ unknown }) =>
       unknown.some(({ code }) => code === "not-settled"),

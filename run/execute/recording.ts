@@ -1,6 +1,6 @@
-// The part of a run that all others report to. `Recording` writes their events into the history, and keeps the reason
-// why the run ends early. A failure of the machine, such as a full disk, ends the run in order and is no crash of
-// Minos.
+// `Recording` is the object to which all parts of a run report. It writes their events into the history, and keeps the
+// reason why the run ends early. A failure of the machine, such as a full disk, ends the run in an orderly way, and
+// does not count as a crash of Minos.
 //
 // A run can end early in three ways:
 //   cutLoad  ends the load, and leaves the faults on
@@ -28,7 +28,10 @@ export class Recording {
   #cutShort: CutShort | null = null;
   /** What showed that the disk of the run's folder is full, or null. */
   diskFull: string | null = null;
-  /** A system reports each assertion only once, so those of the boot wait here until the history begins. */
+  /**
+   * The reports of assertions that came during the boot. A system reports each assertion only once, so these reports
+   * must not be dropped. They wait here until the history begins.
+   */
   readonly #assertionsOfBoot: ClusterEvent[] = [];
 
   constructor(readonly note: (text: string) => void) {

@@ -56,8 +56,8 @@ export class RunLoop {
 
   constructor(private readonly options: RunLoopOptions) {
     const { nodes, concurrency, driver, clientsRoute = false } = options;
-    // A fault of a node's clients hits all clients if that node has none of its own, or if the clients choose their
-    // nodes.
+    // A fault of a node's clients hits the clients of all servers if that node is no server and so has no clients, or
+    // if the clients choose their nodes themselves.
     const serversOf = (node: NodeName) => (clientsRoute || !nodes.includes(node) ? nodes : [node]);
     const killClientSoon = (thread: number): void => {
       const die = (): void => {
@@ -152,7 +152,8 @@ class Drive {
     let wakeMs: number | null = null;
     if (this.signal.aborted || this.#failure !== null) this.#isExhausted = true;
 
-    // If no thread is free, wait for a completion. Timers for each arrival would only waste time.
+    // If no thread is free, no timer is set. No operation could start when it fired, and the next completion calls
+    // `pump` anyway.
     while (!this.#isExhausted && this.#freeThreads.length > 0) {
       const keepGoing = this.keepGoing();
       const { writesRest } = this.loop.clients;
@@ -201,6 +202,7 @@ class Drive {
 
     thread.open = operation;
     this.#freeThreads.splice(insertionIndex(this.#freeThreads, thread.thread), 1);
+    // What is known of this call so far: whether the history has it, its index there, and when its answer arrived.
     const call = { called: false, index: 0, receiveTime: null as ReceiveTime | null };
 
     const { driver, recorder, operationTimeoutMs, clients, counts, clientsRoute = false } = this.loop;
@@ -326,7 +328,7 @@ class Drive {
 
 /**
  * Converts milliseconds to nanoseconds, and rounds up even where floating-point errors would round down. A timer that
- * fired early would be set again for the same moment, and so stall virtual time.
+ * fired early would find nothing due and be set again for the same moment, so virtual time would never advance.
  */
 export function nanosecondsUntil(untilMs: number): number {
   const nanoseconds = Math.ceil(untilMs * 1e6);

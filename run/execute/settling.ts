@@ -33,7 +33,7 @@ export class Settling {
   readonly #groups: Heard<number> = { asked: new Set(), answered: new Set() };
   /** When the last fault ended, or the last node started. */
   #returnedNs: TimeNs | null = null;
-  /** Every node and every group has answered, so further operations add nothing. */
+  /** Set once every node and every group has answered. Further calls are then not tracked. */
   #hasHeardAll = false;
   /**
    * Whether the phase `quiet` has begun, which follows the final heal. Starts of nodes are ignored then, because a node

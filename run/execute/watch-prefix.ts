@@ -2,8 +2,8 @@
 //
 // The checks run in the runner's own thread, so the clients wait during each of them. On the real clock, a check is
 // therefore followed by a pause of many times its length, and the checks stop altogether if they become slow. On a
-// virtual clock they cost no time, and come at growing intervals. Either way, the finished run is judged once more in
-// full.
+// virtual clock the checks cost no time, and come at growing intervals. Either way, the finished run is judged once
+// more in full. The history so far is called a prefix, because the whole history will begin with it.
 import {
   all,
   faultSpans,
@@ -50,8 +50,8 @@ const maxRealPauseNs = 1e9;
 /** A pause is this many times as long as the check before it. */
 const pausePerCheck = 12;
 /**
- * The shortest pause in virtual time. It is long, because a simulated run can be repeated and so need not end promptly,
- * and because few checks keep a search through thousands of runs fast.
+ * The shortest pause in virtual time. The value is large, because a simulated run can be repeated and so need not end
+ * promptly, and because few checks keep a search through thousands of runs fast.
  */
 const minVirtualPauseNs = 1e9;
 /** A check that takes longer than this counts as slow. The clients wait during a check. */
@@ -69,7 +69,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
 
   const checker = all(...prefixCheckers);
   const { history } = recorder;
-  // Only a user's checker in an endless loop takes this long.
+  // The time limit of one check. Only a user's checker in an endless loop takes this long.
   const timeoutMs = isVirtual ? 60_000 : 10_000;
   const minPauseNs = minRealPauseNs[watch.isUrgent === true ? "urgent" : "normal"];
   const prefix = growingRun({
@@ -85,12 +85,14 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   /** When the next check is due. */
   let dueNs = isVirtual ? minVirtualPauseNs : 0;
   /**
-   * The earliest time of the next check, which follows from the length of the last. It holds even after `maxUnchecked`.
+   * The earliest time of the next check, which follows from how long the last check took. Once `maxUnchecked` answers
+   * wait, the next check is moved forward from `dueNs` to this time.
    */
   let soonestNs = 0;
   /** How long the latest slow checks in a row have taken together. */
   let slowStreakNs = 0;
   let uncheckedAnswers = 0;
+  /** Cancels the timer that is set for the next check or for a finding. Null if there is no such timer. */
   let cancel: (() => void) | null = null;
 
   // Only an `ok` or a `fail` can make a history wrong, so only these lead to a check.

@@ -36,7 +36,7 @@ interface Miss extends Read {
 
 export class WrittenOnceChecker {
   readonly name = "written-once";
-  /** A value that a read from this time on still lacks is lost. */
+  /** If a read that is called at or after this time still lacks a value, the write counts as lost. */
   lostFromNs = Infinity;
   /**
    * The keys for which some read has returned the written value. If there is none, the system's `get` and `put` may
@@ -74,7 +74,7 @@ export class WrittenOnceChecker {
     return [...this.#misses.values()].filter(({ lastNs }) => lastNs !== null).map(({ written }) => written);
   }
 
-  /** Reports one violation for each reader and class. */
+  /** Reports one violation for each reader and each class of violation, such as "lost write". */
   check({ isUnsettled = false }: { readonly isUnsettled?: boolean }) {
     const misses = this.shown.size === 0 ? [] : [...this.#misses.values()];
     const violations: Violation[] = [];

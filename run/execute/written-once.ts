@@ -1,10 +1,10 @@
 // Keys that are written only once, to find a replica that has skipped a write.
 //
 // A load overwrites its keys within moments, and so repairs such a replica before anyone reads it. So some runs also
-// put keys named once1, once2, … that nothing overwrites: those with paced faults (paced/pacing.ts), and those whose
-// consistency model allows stale reads. A sweep reads some of these keys through each server: after each paced fault,
-// and at the end. Two more clients of each server do all this outside of the history, so that neither the workload's
-// checker nor the measures of test strength depend on these keys. written-once-checker.ts judges the reads.
+// put keys named once1, once2, … that nothing overwrites. These are the runs with paced faults (paced/pacing.ts), and
+// the runs whose consistency model allows stale reads. A sweep reads some of these keys through each server: after each
+// paced fault, and at the end. Two more clients of each server do all this outside of the history, so that neither the
+// workload's checker nor the measures of test strength depend on these keys. written-once-checker.ts judges the reads.
 import { setMaxListeners } from "node:events";
 import { allowsStaleReads, judgesRegisters, type Violation } from "../../checker/index.js";
 import type { ClientReply, Driver, NodeName, Runtime } from "../../cluster/index.js";
@@ -36,14 +36,15 @@ interface Client {
   isWriteDue?: boolean;
   /**
    * Whether a sweep waits for this client. It turns false if the client's node is a follower that refuses reads, or if
-   * it has let a sweep time out, as a removed member does. It turns true again with the next successful read.
+   * the client did not finish an earlier sweep in time, as happens when its node was removed from the group. It turns
+   * true again with the next successful read.
    */
   isAwaited: boolean;
 }
 
 /**
- * A new key is written after every so many writes of the load. If a replica skips 50 entries of its log, one of them is
- * then such a key, even if the log has entries for reads too.
+ * A new key is written after every so many writes of the load. The value is small enough that a replica which skips 50
+ * entries of its log skips such a key, even if the log has entries for reads too.
  */
 const writesPerKey = 8;
 const pollMs = 10;
@@ -51,8 +52,9 @@ const retryMs = 100;
 /** In a linearizable system, a value that is still missing this long after the final reads began is lost, not stale. */
 const staleMs = 1_000;
 /**
- * A sweep reads the new keys. Of those that earlier sweeps have read, it reads the `newest` again, which a restart may
- * lose, and a random sample of `older` ones, which a snapshot may lose. It waits for at most `waitMs`.
+ * A sweep reads the keys that were written since the last sweep. Of the earlier keys, it reads the `newest` again,
+ * which a restart may lose, and a random sample of `older` ones, which a snapshot may lose. It waits for at most
+ * `waitMs`.
  */
 const sweepAfterFault = { newest: 8, older: 16, waitMs: 1_000 };
 const sweepAtEnd = { newest: 32, older: 224, waitMs: 5_000 };
@@ -99,7 +101,7 @@ export class WrittenOnce {
   readonly #calls = new Map<number, InvokeEvent>();
   /** The nodes whose files were damaged since the last sweep. */
   readonly #damaged = new Set<string>();
-  /** The writes of the load, the puts of these clients, and the keys that existed at the last sweep. */
+  /** The numbers of the load's writes, of the puts of these clients, and of the keys that the last sweep knew. */
   readonly #counts = { writes: 0, puts: 0, swept: 0 };
   /** Once this is aborted, the clients send nothing more. */
   readonly over = new AbortController();
@@ -178,12 +180,12 @@ export class WrittenOnce {
   }
 
   get coverage(): WrittenOnceCoverage {
-    // If only the leader serves, it is enough that its two clients have no unread keys. Otherwise no client may have
-    // any.
-    const allowedUnread = servingIn(this.test).onlyLeaderServes ? this.#clients.length - 1 : 1;
+    // If only the leader serves, it is enough that its two clients have read all their keys. Otherwise all clients must
+    // have done so. The number of clients with unread keys must stay below this limit.
+    const unreadLimit = servingIn(this.test).onlyLeaderServes ? this.#clients.length - 1 : 1;
     return {
       hasKeys: this.checker.shown.size > 0,
-      isReadEverywhere: this.#clientsWithUnread().length < allowedUnread,
+      isReadEverywhere: this.#clientsWithUnread().length < unreadLimit,
       hasLargeValues: this.test.system.maxValueBytes !== undefined,
     };
   }
@@ -234,7 +236,7 @@ export class WrittenOnce {
     }
 
     const isRight = this.checker.take({ written, reader, callNs, output });
-    // A violation is reported at once only so that it can end the load. During the final reads, that is over.
+    // A violation is reported at once only so that it can end the load. During the final reads, the load has ended.
     const isDuringLoad = this.checker.lostFromNs === Infinity;
     if (!isRight && isDuringLoad) {
       const [violation] = this.checker.check({}).violations;

@@ -21,13 +21,16 @@ export interface AnnotatedRun {
 interface Annotation {
   readonly apply: (verdict: Verdict, run: AnnotatedRun) => Verdict;
   /**
-   * Set if the annotation guesses a cause. It is then skipped in a canary run, in which Minos itself falsifies answers
-   * to show that the test can fail, so that the cause is known.
+   * Set if the annotation guesses a cause. Such an annotation is skipped in a canary run. There Minos itself falsifies
+   * answers to show that the test can fail, so there is no cause to guess.
    */
   readonly skipsCanary?: true;
 }
 
-/** The order matters: the annotations append to a violation's message, and some read what an earlier one has set. */
+/**
+ * The comment above each entry says what that annotation points out. The order matters: the annotations append to a
+ * violation's message, and some read what an earlier one has set.
+ */
 const annotations: readonly Annotation[] = [
   // A broken connection that fits the violation, or a hint at the user's client.
   {

@@ -113,7 +113,7 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
     // the violation's own operations.
     if (hasNodeFaultSince(hit) && !(isInvolved && isRepeated(suspect))) return 0;
     // A break that the client has reported can do harm in one way only. If the client goes on using the connection, it
-    // may take the late answer for that of a later operation, on any key.
+    // may mistake the late answer for the answer to a later operation, on any key.
     if (!isHidden(suspect)) return suspect.reused === true && isNear && isFollowedBy(hit, involved, history) ? 1 : 0;
 
     // A hidden break fits best if it hit an operation of the violation, and less if it hit a nearby write of its key.
@@ -168,6 +168,7 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
     };
   }
   if (isContinued(suspect)) {
+    // Whether the client has lost only the state of its connection, and no answer to a request that the server got.
     const hasLostOnlySession = suspect.how === "closed-after-answer" || !hasArrived(suspect);
     return {
       reaction: `went on over a new connection without starting again, and ${reported}`,

@@ -6,8 +6,8 @@ import { canonical, fieldOf, some, type History, type JsonValue, type Operation 
 import { brokenConnections, describeSuspect, suspectOf } from "./broken-connections.js";
 
 /**
- * The classes of violations that a second copy of a write can cause. If the system refuses the copy, the client reports
- * a failure although the first one has taken effect.
+ * The classes of violations that a second copy of a write can cause. That includes reads of failed writes: if the
+ * system refuses the copy, the client reports a failure although the original has taken effect.
  */
 const classesOfRepeatedWrites = ["resurrected write", "duplicate", "duplicate record", "read of a failed write", "G1a"];
 const repeatedWriteHint =

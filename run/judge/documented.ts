@@ -1,5 +1,5 @@
 // Marks the violations that the system's own documentation allows, such as writes that asynchronous replication loses
-// in a failover. A system's description lists them as `documentedWeaknesses`. A marked violation is still a violation.
+// in a failover. `System.documentedWeaknesses` lists them. A marked violation is still a violation.
 import { faultSpans, type FaultSpan, type Verdict, type Violation } from "../../checker/index.js";
 import type { DocumentedWeakness } from "../../cluster/index.js";
 import type { HistoryEvent } from "../../history/index.js";
@@ -29,7 +29,7 @@ export function withDocumentation(
     const weakness = weaknesses.find((candidate) => explains(candidate, violation, faults));
     if (weakness === undefined) return violation;
 
-    // A violation's optional `name` is an interpretation, such as that a stale read points to a lost write. That is
+    // A violation's optional `name` is an interpretation, such as that a stale read points to a lost write. The name is
     // dropped, because it does not hold for behaviour that the documentation allows.
     const { name: _, ...unnamed } = violation;
     return { ...unnamed, documented: { message: weakness.message, source: weakness.source } };

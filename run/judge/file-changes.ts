@@ -58,8 +58,9 @@ export function fileChangesChecker(events: readonly HistoryEvent[]): Checker | u
 }
 
 /**
- * The last fault between the violation's first operation and the violation that met a crash point or changed a file.
- * For a violation without operations, such as a crash, only the last two faults before it are considered.
+ * The fault that probably caused the violation: the last one that met a crash point or changed a file, among those that
+ * came between the violation's first operation and the violation itself. For a violation without operations, such as a
+ * crash, only the last two faults before it are considered.
  */
 function suspectOf(violation: Violation, faults: readonly FaultEvent[], history: History): FaultEvent | undefined {
   const { operations, writes = [], timeNs } = violation;
@@ -85,7 +86,7 @@ function describeCause(fault: FaultEvent, history: History): readonly string[] {
   return sentences;
 }
 
-/** Adds to each violation the fault at a file that fits it, unless a broken connection already explains it. */
+/** Names in each violation the fault that probably caused it, unless a broken connection already explains it. */
 export function withFileCauses(verdict: Verdict, history: History): Verdict {
   const faults = faultEventsAt(history.others, "confirmed-on");
 

@@ -1,5 +1,5 @@
-// Unless a description says otherwise, a `get` of an absent key must answer null. A client that answers 0 or "" instead
-// makes a correct system look as if it had invented a value. The violation then says what to change.
+// Unless `System.initialValue` says otherwise, a `get` of an absent key must answer null. A client that answers 0 or ""
+// instead makes a correct system look as if it had invented a value. The violation then says what to change.
 import type { Verdict } from "../../checker/index.js";
 import { canonical, fieldOf, type History, type JsonValue } from "../../history/index.js";
 

@@ -29,7 +29,8 @@ export interface JudgedRun {
 
 /**
  * Judges the history, and writes the verdict, the decided logs, the faults, the history as EDN and the report.
- * Throws ClusterError if the disk was full at any time: the nodes share it, so their failures would prove nothing.
+ * Throws ClusterError if the disk was full at any time: the nodes share that disk, so their failures would prove
+ * nothing.
  */
 export function judgeRun(input: RunInput, folder: RunFolder, record: RunRecord): JudgedRun {
   let { diskFull } = record;
@@ -114,7 +115,7 @@ function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples
   const report = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
 
   // A report with a trace of messages draws a diagram, which needs the events as objects. Any other report can use the
-  // compact form that was prepared during the load (`RunFolder.packWhileRecording`).
+  // compact form that was prepared during the load (see `RunFolder.packWhileRecording`).
   const packed = report.trace === undefined ? folder.packed : null;
   writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
 }

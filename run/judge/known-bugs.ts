@@ -73,8 +73,8 @@ function violationsExplainedBy(
     return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
   });
 
-  // If the bug's line also came during the boot, or long before any violation, then a healthy system writes it too. It
-  // proves nothing, so only the failed assertions count.
+  // If the bug's line also came during the boot, or long before any violation, then a healthy system writes that line
+  // too. The line then proves nothing, so only the failed assertions count.
   const firstCausedNs = timesOf(caused).reduce((minNs, timeNs) => Math.min(minNs, timeNs), Infinity);
   const isLineHarmless = loggedNs.some((timeNs) => timeNs < Math.max(0, firstCausedNs - withinNs));
   if (isLineHarmless) return failedAssertions;

@@ -60,6 +60,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
 function logExcerptsOf({ directory, verdict }: ReportOfRun, zeroMs: number | null) {
   const violation = verdict.violations.find(({ timeNs }) => timeNs !== null);
   const causeNs = violation?.timeNs ?? null;
+  // For a crash, only the lines of the process that crashed are shown, and not those after its restart.
   const isOneLife = violation?.class === "crash";
 
   return storedNodes(directory).flatMap((node) => {

@@ -1,4 +1,5 @@
-// What a run has reached, so that a search through many runs can tell whether they still find anything new.
+// Collects the states that a run has reached, so that a search through many runs can tell whether its runs still find
+// anything new.
 //
 // A state is a short text for something that happened: a crash point that a node came to, an assertion that it reached,
 // or a kind of line in its log. The kind of a line is its first plain words, so "Elected leader at term 7" and "Elected

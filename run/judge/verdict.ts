@@ -113,7 +113,8 @@ function listTested(
 function notTestedByWrittenOnce({ writtenOnce }: RunRecord, { plan, workload }: PreparedTest): readonly NotTested[] {
   if (writtenOnce !== undefined) return gapsOfWrittenOnce(writtenOnce.coverage);
 
-  // A workload that only appends, or that keeps moving on to new keys, overwrites nothing, and so needs no such keys.
+  // A workload that keeps moving on to new keys, or that has final reads of its own (such as one that only appends), is
+  // assumed not to overwrite the damage, and so needs no such keys.
   const keepsDamage = workload.createsKeys ?? workload.hasOwnFinalReads ?? false;
   return timingOf(plan.nemesis) === "paced" && !keepsDamage ? [entriesOfStatuses.noWrittenOnce] : [];
 }

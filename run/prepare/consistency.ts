@@ -1,6 +1,6 @@
-// Chooses the consistency model that a run requires. The workload's checker, the user and the system's description may
-// each name one, in this order of precedence. A model that the workload cannot check is refused if the user asked for
-// it.
+// Chooses the consistency model that a run requires. The workload's checker, the user and the system's `defaults` may
+// each name one, in this order of precedence. A model that the workload cannot check is refused, unless it is only the
+// system's default and does not apply to this workload.
 import { consistencyModels, consistencyNamed, defaultIsolation, isolationLevelNamed } from "../../checker/index.js";
 import { isWeaker, judgesRegisters, whyNoLevel } from "../../checker/index.js";
 import type { Plan, System } from "../../cluster/index.js";

@@ -146,7 +146,8 @@ function assertSpellingOf(part: unknown, schemas: Schemas, path: string): void {
 }
 
 function isMisspelling(name: string, value: unknown, knownName: string): boolean {
-  // A field such as `names` may well be the object's own. A misspelt `name` is noticed anyway, since it is required.
+  // A field such as `names` may well hold the object's own state, so it is not taken for a misspelt `name`. A real
+  // misspelling is noticed anyway, since `name` is required.
   if (knownName === "name") return false;
   // An object may also keep a `port` or `parts` of its own, so the value must look like `ports` too.
   if (knownName === "ports" && fieldOf(value, "client") === undefined) return false;

@@ -1,6 +1,6 @@
 // Keeps a load within the number of operations that one history can hold. A load with `--rate max` could reach that
-// limit long before its time is over. So it may use nine tenths at any speed, and the last tenth is spread over the
-// time limit. The remaining faults then still meet operations, and the run ends as planned.
+// limit long before its time is over. So the load may send nine tenths of its operations at any speed, and the last
+// tenth is spread over the time limit. The remaining faults then still meet operations, and the run ends as planned.
 import { maxEvents } from "../../history/index.js";
 import type { Generator } from "../../workloads/index.js";
 
@@ -23,6 +23,7 @@ interface HistoryLimit {
 /** The same load, which starts at most `operations` until the time limit. */
 export function withinHistoryLimit(load: Generator, limit: HistoryLimit): Generator {
   const { timeLimitMs, operations = maxPlannedOperations } = limit;
+  // The operations that may start at any speed, and the time between two of the remaining ones.
   const unthrottledCount = (1 - reserve) * operations;
   const gapMs = timeLimitMs / (reserve * operations);
 

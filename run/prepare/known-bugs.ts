@@ -33,7 +33,10 @@ const entrySchema = v.strictObject(
 
 /** An entry of a list, with what follows from its fields. ../judge/known-bugs.ts matches it with violations. */
 export interface KnownBug extends v.InferOutput<typeof entrySchema> {
-  /** The names of the system that the entry is for: as it is written, and as the path of a module beside the list. */
+  /**
+   * The names that the entry's `system` can mean: the text as it is written, and the absolute path that results if the
+   * text is read as the path of a module, relative to the list's folder.
+   */
   readonly names: readonly string[];
   /** The entry's `log` as a regular expression. */
   readonly line: RegExp | null;
@@ -41,14 +44,17 @@ export interface KnownBug extends v.InferOutput<typeof entrySchema> {
   readonly classes: string[];
   /** How long after the bug's line or assertion a violation may come. */
   readonly withinNs: number;
-  /** Whether the user has named this list, so that the bug fails no campaign or hunt. */
+  /**
+   * Whether the user has named this list with `--known-bugs`. A violation that the bug explains then does not make a
+   * campaign or a hunt fail.
+   */
   readonly isAccepted: boolean;
   /** When any node logged the line. The judge adds this after the run. */
   readonly loggedNs?: readonly number[];
 }
 
 function readBugs(path: string, isAccepted: boolean): KnownBug[] {
-  // This schema keeps the version 3.10 from becoming the number 3.1.
+  // YAML's "failsafe" schema reads every value as a text, so the version 3.10 does not become the number 3.1.
   const entries = parseYaml(readText(path, `the list of known bugs ${path}`), path, "failsafe") ?? [];
   const refusal = (why: string) => new UsageError(`${path}: ${why}`, "see docs/campaigns.md#known-bugs");
   if (!Array.isArray(entries)) throw refusal("expected a list of bugs");

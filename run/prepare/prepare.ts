@@ -99,7 +99,10 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   return { system, on, workload, plan, bugs: knownBugsOf({ system, plan }, test.knownBugs) };
 }
 
-/** Operations that start in bursts of this size overlap all the time, and not only while the system stalls. */
+/**
+ * If the load comes in bursts, each has this many operations, which start together. Operations then overlap all the
+ * time, and not only while the system stalls.
+ */
 const burstSize = 3;
 
 /** Fills in the defaults of the system, and chooses the form of the workload that fits the system's functions. */
@@ -222,7 +225,10 @@ const fieldsOfHunt = [
   "recovery_bound_ms", "requirements", "checker",
 ] as const satisfies readonly (keyof Plan)[];
 
-/** Completes the plan of a hunt's seed. A hunt makes hundreds in a second, so this skips the checks of `prepare`. */
+/**
+ * Makes the plan for one seed of a hunt. A hunt makes hundreds of plans in a second, so this skips the checks of
+ * `prepare`.
+ */
 export function planOfHunt(huntTest: HuntTest): Plan {
   const test = { ...huntTest, name: "hunt", on: simulation(), budget: { timeMs: 20_000, memoryMb: 512 } };
   const { system, nemesis, requirements, labels, load } = test;
@@ -243,8 +249,8 @@ export function planOfHunt(huntTest: HuntTest): Plan {
 }
 
 /**
- * Returns a test that already has its plan. Throws UsageError if the plan has a user's kind of fault that is not
- * loaded.
+ * Checks a test that already has its plan, and returns it unchanged. Throws UsageError if the plan has a user-defined
+ * kind of fault whose code is not loaded.
  */
 export function withKindsLoaded(test: PreparedTest): PreparedTest {
   const { faults: planned } = test.plan.nemesis;
@@ -288,14 +294,18 @@ function assertHasFaults(
   }
 }
 
-/** The plan keeps the exact versions, so that it means the same on another machine. */
+/**
+ * The plan's `upgrade_to`. It has the exact versions, and not abbreviations such as 3.5, so that the plan means the
+ * same on another machine.
+ */
 async function upgradeOf({ system, upgradeTo }: CompleteTest): Promise<Pick<Plan, "upgrade_to">> {
   const steps = await upgradeStepsOf(system, upgradeTo);
   return steps.length === 0 ? {} : { upgrade_to: steps.map(({ version }) => version).join(",") };
 }
 
 /**
- * Adds the user's kinds of faults that the nemesis brings to those of the system, where all later code looks for them.
+ * Returns the system with the user-defined kinds of faults that the nemesis brings. They are added to `system.faults`,
+ * because all later code looks for such kinds there.
  */
 function withFaultKindsOfNemesis({ system, nemesis }: CompleteTest): System {
   const { kinds = [] } = nemesis ?? {};
@@ -346,7 +356,7 @@ function numbersOf(test: CompleteTest): PlanNumbers {
     name: "replication" | "time_limit_ms" | "keys" | "operation_timeout_ms" | "recovery_bound_ms",
   ): number => defaults?.[name] ?? optionTable[name].default;
   const nodes = nodeCountOf(test);
-  // A system that has defaults, but none for the replication, is one group.
+  // If a system has `defaults` without a replication, all its nodes form one group.
   const replication = defaults === undefined ? defaultOf("replication") : (defaults.replication ?? nodes);
 
   return {

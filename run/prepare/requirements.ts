@@ -1,8 +1,8 @@
 // Sets the test-strength requirements of a test: the minimums and limits that a run must keep to be valid.
 //
-// Each row in checker/strength/requirements.ts gives a default for the planned test. Some requirements hold only under
-// a preset of faults, and only if the run is long and fast enough to meet them. The plan keeps the reason for each of
-// those that is waived. The user's own `requirements` replace any default.
+// Each row in checker/strength/requirements.ts gives a default for the planned test. Some requirements hold only if the
+// faults come from a preset, such as `standard`, and only if the run is long and fast enough to meet them. If such a
+// requirement is waived, the plan keeps the reason. The user's own `requirements` replace any default.
 import { requirementNames, requirementTable, isWeaker, maxRunnerLagMs, nodeIsUnknown } from "../../checker/index.js";
 import type { RequirementName, Requirements, PlannedTest } from "../../checker/index.js";
 import { servingOf } from "../../cluster/index.js";
@@ -22,7 +22,10 @@ export const noRequirements: Requirements = {
   max_runner_lag_ms: maxRunnerLagMs,
 };
 
-/** A shorter or slower run cannot meet the requirements of presets. `--rate max` counts as `minRatePerS`. */
+/**
+ * A run that is shorter or slower than these two limits cannot meet the requirements of presets. A run with
+ * `--rate max` is treated as if its rate were `minRatePerS`.
+ */
 const minTimeMs = 20_000;
 const minRatePerS = 100;
 
@@ -43,6 +46,7 @@ export function requirementsOf(
 ): PlannedRequirements {
   const options = loadOptions.ratePerS === Infinity ? { ...loadOptions, ratePerS: minRatePerS } : loadOptions;
   const { workload, nemesis } = test;
+  // Only a preset has `requirementsBeyond`: the requirements that its faults cannot meet, each with the reason.
   const isPreset =
     nemesis?.requirementsBeyond !== undefined && workload.ownFaults == null && workload.requirements === undefined;
   const whyAllWaived = whyNoPresetRequirements(test, options);

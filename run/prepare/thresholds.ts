@@ -1,6 +1,7 @@
 // Chooses the thresholds of a run. A threshold is a limit of the system, such as the number of entries between two
-// snapshots. With its usual value, a short run never reaches the code behind it. So a system's description lists small
-// values for it, and some presets of faults draw one from the seed (docs/deep.md#small-thresholds).
+// snapshots. With its usual value, a short run never reaches the limit, and so never runs the code that handles it. So
+// `System.thresholds` lists small values for it, and some presets of faults draw one of them from the seed
+// (docs/deep.md#small-thresholds).
 import { unknownName, UsageError, createRandom } from "../../common/index.js";
 import { thresholdsIn, type Plan } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";

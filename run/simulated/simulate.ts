@@ -9,8 +9,9 @@ import type { RunRecord } from "../run-record.js";
 export interface SimulateInput
   extends PreparedTest, Pick<ExecutionInput, "live">, Pick<WorldClusterOptions, "invariants" | "trace"> {
   /**
-   * The code of the nodes, for Minos' own simulation of network, disks and clocks, which is called a world. Default:
-   * that of the system. A system without such code must bring a virtual backend of its own, as Maelstrom programs do.
+   * The code of the nodes, to be run in a world: Minos' own simulation of network, disks and clocks. Default: the code
+   * that `System.deterministic` gives. A system without such code must bring a virtual backend of its own, as Maelstrom
+   * programs do.
    */
   readonly deterministic?: DeterministicSystem | undefined;
 }

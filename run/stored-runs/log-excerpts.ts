@@ -2,8 +2,8 @@
 // This file also masks the secrets in stored logs.
 //
 // Log lines need not have timestamps. The runner therefore polls each log while it grows, and stores a mark for each
-// new piece: `[endByte, previousPollMs, seenMs]` (`LogMark`). The marks lead from the violation's time to a part of the
-// file.
+// new piece: `[endByte, previousPollMs, seenMs]` (`LogMark`). The marks show which part of the file was written at the
+// time of the violation.
 import { closeSync, openSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";

@@ -2,9 +2,9 @@
 // streamed, so only the requested window of time is ever in memory.
 //
 // A log line gets its time from a mark (`LogMark`). While a node runs, the runner polls its log, and stores for each
-// new piece `[endByte, previousPollMs, seenMs]`: where it ends, and the Unix times of the previous poll and of this
-// one. A line was written between those two times. If it has a timestamp of its own that lies between them, that is
-// used.
+// new piece `[endByte, previousPollMs, seenMs]`: where the piece ends, and the Unix times of the previous poll and of
+// this one. A line was written between those two times. If the line contains a timestamp that lies between them, that
+// timestamp is used.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -74,6 +74,7 @@ export async function* mergedLogs(directory: RunDirectory, query: LogQuery): Asy
 /** Merges sorted streams. Ties go to the earlier stream. */
 async function* merge(streams: readonly AsyncGenerator<LogEntry>[]): AsyncGenerator<LogEntry> {
   try {
+    // The next entry of each stream.
     const heads = await Promise.all(streams.map((stream) => stream.next()));
     for (;;) {
       let earliestIndex = -1;
@@ -125,6 +126,7 @@ export async function* linesOf(
       if (seenMs >= fromMs) break;
     }
 
+    // The time of the previous line. No line gets an earlier time, because the merge needs sorted streams.
     let lastNs = -Infinity;
     for await (const line of readLines(log, await lineStart(log, skippedBytes))) {
       while (line.endByte > mark[0]) {

@@ -80,8 +80,8 @@ export const readStoredPlan = ({ planFile }: RunDirectory): Plan =>
   readStored(planFile, planSchema, planVersion) as Plan;
 
 /**
- * The verdict of a run with more operations is stored without its linearizations. They take up to 9 bytes for each
- * operation, and the file must stay below `maxBytesOf.document` to be read again.
+ * The verdict of a run with more operations than this is stored without its linearizations. They take up to 9 bytes for
+ * each operation, and the file must stay below `maxBytesOf.document` to be read again.
  */
 const maxOperationsWithLinearizations = 10_000_000;
 
@@ -133,13 +133,17 @@ export function readStoredVerdict({ historyFile, verdictFile }: RunDirectory): V
 }
 
 /**
- * A run's plan and verdict, or why one cannot be read. With neither verdict nor damage, it is under way or was killed.
+ * A run's plan and verdict, or why one of them cannot be read. A run with neither a verdict nor damage is still under
+ * way, or was killed.
  */
 export type RunFiles =
   | { readonly plan: Plan; readonly verdict: Verdict | null; readonly damage: null }
   | { readonly plan: Plan | null; readonly verdict: null; readonly damage: DamagedFile };
 
-/** Reads a run's plan and verdict for a listing. It returns damage, and throws only other errors, such as EMFILE. */
+/**
+ * Reads a run's plan and verdict for a listing. A damaged file is reported in the result. Only other errors, such as
+ * EMFILE, are thrown.
+ */
 export function readRunFiles(directory: RunDirectory): RunFiles {
   const plan = orDamage(() => readStoredPlan(directory));
   if (plan instanceof DamagedFile) return { plan: null, verdict: null, damage: plan };

@@ -135,7 +135,8 @@ export class DiskTrace {
   }
 
   /**
-   * The effect of a sync. The dirty tags are noted at its start, because it covers only the writes that ended before.
+   * The effect of a sync. The dirty tags are noted when the sync starts, because a sync covers only the writes that had
+   * ended by then.
    */
   #sync(files: readonly File[]): Effect {
     const covered = files.flatMap((file) => [...file.dirty].map((tag) => ({ file, tag })));
@@ -147,6 +148,7 @@ export class DiskTrace {
     if (!this.syncedMs.has(tag)) this.syncedMs.set(tag, atMs);
   }
 
+  /** The effect of a call that returns a new descriptor. `syncs` says whether each write through it is synced. */
   #open(syncs: boolean): Effect {
     return (result) => {
       const { number, path } = descriptorAt(result);

@@ -26,14 +26,15 @@ export const syncedCopiesOf = ({ checkers }: Verdict): SyncedCopies | null =>
  * Counts the copies of all writes. `aheadMs` is how far the clock of the traces is ahead of the clock of the writes.
  */
 export function countCopies(writes: readonly Write[], disks: readonly DiskTrace[], aheadMs: number): SyncedCopies {
-  const unique = writes.flatMap(({ tag, calledMs, answeredMs }) =>
+  // The number of copies of each write with a unique value, or null where the traces cannot tell.
+  const copiesOfUniqueWrites = writes.flatMap(({ tag, calledMs, answeredMs }) =>
     tag === null ? [] : [copiesOf(tag, calledMs + aheadMs, answeredMs + aheadMs, disks)],
   );
-  const found = unique.filter((copies) => copies !== null).toSorted((a, b) => a - b);
+  const knownCopies = copiesOfUniqueWrites.filter((copies) => copies !== null).toSorted((a, b) => a - b);
   return {
-    counted: [...groupBy(found, Number)].map(([copies, { length }]) => ({ copies, writes: length })),
-    not_found: unique.length - found.length,
-    not_unique: writes.length - unique.length,
+    counted: [...groupBy(knownCopies, Number)].map(([copies, { length }]) => ({ copies, writes: length })),
+    not_found: copiesOfUniqueWrites.length - knownCopies.length,
+    not_unique: writes.length - copiesOfUniqueWrites.length,
   };
 }
 

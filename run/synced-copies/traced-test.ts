@@ -14,7 +14,8 @@ import { requireStrace, trace, type EndTrace } from "./tracer.js";
 const defaults = { timeLimitMs: 10_000, ratePerS: 30 };
 const maxLoad = { timeLimitMs: 120_000, ratePerS: 200 };
 /**
- * The counts are dropped if the wall clock, which strace reads, has moved by more than this against the steady clock.
+ * The counts are dropped if the wall clock, which strace reads, has moved by more than this against the steady clock
+ * (`steadyUnixMs`), which gives the times of the writes. The two sets of times could then not be compared.
  */
 const clockToleranceMs = 0.2;
 
@@ -81,7 +82,9 @@ function tagged(system: System, tags: () => Tags): System {
 function traced(cluster: Cluster, directory: string, newTags: () => Tags): Cluster {
   const boot = cluster.boot.bind(cluster);
   const teardown = cluster.teardown.bind(cluster);
+  // For each traced node, the function that ends its trace.
   const ends: EndTrace[] = [];
+  // Set at the end of the boot: the tags of this run, and what `wallClockAheadMs` gave then.
   let begun: { readonly tags: Tags; readonly aheadMs: number } | null = null;
   let result = notCounted("the nodes were not traced");
 

@@ -5,7 +5,10 @@ import { getOrCreate, type NodeDecisions } from "../../../checker/index.js";
 import type { GroupLayout, NodeName, Runtime, StatusSample, Decision } from "../../../cluster/index.js";
 import type { Collector, CollectorContext } from "./collector.js";
 
-/** A system without `decisions` gets no collector, because an empty log would make every write look lost. */
+/**
+ * Returns null for a system that cannot give its decided logs (`System.decisions`). Its logs would seem to be empty,
+ * and every write would then look lost.
+ */
 export function collectDecidedLogs({ test, runtime, recording }: CollectorContext): Collector | null {
   if (test.system.decisions === undefined) return null;
 
@@ -100,8 +103,8 @@ const maxPages = 10_000;
 /** During the run, fewer new decisions than this are not worth a request. */
 const minNewDecisions = 25;
 /**
- * The same minimum for a node whose latest snapshot ends within what was read already. It is higher because there is no
- * hurry: a node trims only the decisions that a snapshot holds.
+ * Replaces `minNewDecisions` for a node whose latest snapshot ends within what was read already. This minimum is higher
+ * because there is no hurry: a node trims only the decisions that a snapshot holds, and all of those have been fetched.
  */
 const minNewWithoutSnapshot = 250;
 /** During the run, a page with fewer decisions than this is taken to be the current end of the log. */

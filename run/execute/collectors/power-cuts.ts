@@ -1,5 +1,6 @@
 // Records what each node did with its disks around the power cuts of a real run: when it last wrote before a cut, and
-// whether it read that again afterwards. run/judge/not-tested/power-cuts.ts decides from this what a cut has tested.
+// whether it read the written data afterwards. run/judge/not-tested/power-cuts.ts decides from this what a cut has
+// tested.
 import type { Collector, CollectorContext } from "./collector.js";
 
 export function collectPowerCuts({ test, cluster, runtime, recording }: CollectorContext): Collector | null {

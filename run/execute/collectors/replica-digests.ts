@@ -1,9 +1,10 @@
 // Compares the replicas after the final reads, by the digest that each node gives of its data. This finds a replica
 // that has diverged where no client happened to read it.
 //
-// Only a difference that stays is a violation, because an indeterminate write may still land, and few systems read
-// their data and their position in the log together. So the comparison is repeated until the replicas agree, or one
-// difference has lasted: 5 s if the digests state the same position, and the recovery bound if they state none.
+// Only a difference that stays is a violation. A brief one is harmless: an indeterminate write may still land, and a
+// digest may not match the position in the log that it states, because few systems read both atomically. So the
+// comparison is repeated until the replicas agree, or one difference has lasted: 5 s if the digests state the same
+// position, and the plan's `recovery_bound_ms` if they state none.
 import {
   canonical,
   endsUnsettled,
@@ -40,9 +41,10 @@ export interface ComparisonInput extends Pick<PreparedTest, "plan" | "system"> {
   readonly heal: HealReport | null;
 }
 
+/** The digest of one node's copy of one group's data. */
 type Replica = Digest & { readonly node: NodeName; readonly group: number };
 
-/** The digests of one round. */
+/** The digests that the nodes gave when all of them were asked once. */
 interface Round {
   /** Each set has the replicas that must be equal: those of one group and shard, at one position. */
   readonly sets: readonly (readonly Replica[])[];
@@ -80,6 +82,7 @@ export async function compareReplicas(input: ComparisonInput): Promise<Checker |
   if (!hasRecovered || !mustConverge || runtime.inside !== undefined || signal.aborted) return undefined;
 
   const beganMs = runtime.nowMs();
+  /** When each difference was first seen, by its summary. */
   const firstSeenMs = new Map<string, number>();
   for (;;) {
     const askedMs = runtime.nowMs();
@@ -93,6 +96,7 @@ export async function compareReplicas(input: ComparisonInput): Promise<Checker |
     );
 
     const briefDifferences = differences.map(({ summary }) => `${summary}, but not for long`);
+    // The reasons to ask again. A lasting difference settles the matter, so then there are none.
     const doubts = lasting.length > 0 ? [] : [...round.leftOut, ...briefDifferences];
     const limitMs = patienceMs + (firstSeenMs.size === 0 ? 0 : 2 * plan.recovery_bound_ms);
     if (doubts.length === 0 || askedMs - beganMs >= limitMs) {
@@ -152,8 +156,8 @@ async function readReplicas({ cluster, system, groups, heal }: ComparisonInput, 
 
   const sets: (readonly Replica[])[] = [];
   for (const ofShard of groupBy(intact, ({ group, shard }) => canonical([group, shard ?? null])).values()) {
-    // Only the replicas at the most common position are compared. Two that lag alike may be in the middle of a
-    // catch-up.
+    // Only the replicas at the most common position are compared. Two replicas that lag by the same amount are not
+    // compared with each other, because they may be in the middle of a catch-up.
     const byPosition = [...groupBy(ofShard, ({ position }) => position ?? null).values()];
     const [commonest = [], ...others] = byPosition.toSorted((a, b) => b.length - a.length);
     for (const { node, position } of others.flat()) {

@@ -1,6 +1,6 @@
 // Counts the snapshots in the nodes' logs. A run may lower a threshold of the system, such as the number of entries
-// between two snapshots, so that nodes take them often. Only these counts show that they did. The system's description
-// has the patterns of the log lines, in `snapshotLines`.
+// between two snapshots, so that nodes take them often. Only these counts show that the nodes really did so. The
+// patterns of the log lines come from `System.snapshotLines`.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { logFile } from "../../../cluster/index.js";
@@ -22,6 +22,7 @@ export function collectSnapshotCounts({ test, cluster, directory }: CollectorCon
 
     async afterTeardown() {
       let taken = 0;
+      // A snapshot that one node has received was sent by another, so the lines about receiving are counted as sent.
       let sent = 0;
       for (const { path, fromByte } of logs) {
         for await (const { text } of readLines(path, fromByte)) {

@@ -24,13 +24,13 @@ export interface PacedLoadOptions {
   readonly boundMs: number;
   /**
    * Called if the system has not served within `boundMs`. `pendingServers` have yet to answer. If that list is empty,
-   * all have answered the sweep, and it is the load's own write or read that has not succeeded.
+   * the sweep is complete, but no write, or no read, of the workload has succeeded.
    */
   readonly onStall: (pendingServers: readonly NodeName[]) => void;
 }
 
 const pollEveryMs = 10;
-/** A node with damaged files need not answer. It gets this long for its reads once the others have served. */
+/** A node with damaged files need not answer. It gets this long for its reads once the intact nodes have served. */
 const damagedGraceMs = 2_000;
 
 export class PacedLoad implements Generator {
@@ -90,6 +90,7 @@ export class PacedLoad implements Generator {
     this.#sinceFault = since;
 
     const giveUpMs = runtime.nowMs() + boundMs;
+    // When the system was first seen to serve.
     let servedMs = Infinity;
     while (!signal.aborted) {
       const pendingServers = sweep.pendingServers.filter((node) => !this.#damaged.has(node));
@@ -112,7 +113,7 @@ export class PacedLoad implements Generator {
 
   /**
    * Starts no operation of the workload for this long. An idle system takes short cuts that a busy one never takes,
-   * such as reads from what it has already confirmed.
+   * such as answering a read without asking the other nodes, and a fault may want to test those.
    */
   hold(forMs: number): void {
     this.#idleUntilMs = this.#nowMs + forMs;

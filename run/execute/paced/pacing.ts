@@ -24,8 +24,8 @@ interface PacingContext extends WrittenOnceOptions {
 }
 
 /**
- * Some workloads keep replacing their keys with new ones. A sweep then reads only the newest keys: this many times as
- * many as are in use at once.
+ * Some workloads keep replacing their keys with new ones. A sweep then reads only the newest keys. Their number is this
+ * factor times the number of keys that are in use at once.
  */
 const sweptGenerations = 4;
 
@@ -50,7 +50,8 @@ export function pacing(
   const { plan, workload } = test;
   const isPaced = timingOf(plan.nemesis) === "paced";
 
-  // Under a model with stale reads, only a key that is written once shows that a fault has lost a write.
+  // Paced runs have keys that are written only once. So have runs whose consistency model allows stale reads, because
+  // there an old value of an ordinary key is legal, and does not show that a fault has lost a write.
   const writtenOnce =
     isPaced || allowsStaleReads(plan.consistency) ? writeOnce(test, { ...clients, runtime }) : undefined;
   if (writtenOnce !== undefined) recorder.subscribe((event) => writtenOnce.see(event));
@@ -105,7 +106,7 @@ export function pacing(
 
 export type Leaders = Pick<StatusWatch, "groups" | "leaderOf" | "statusOf">;
 
-/** Each node is asked for its status at least twice in this time. */
+/** The statuses are up to date after this time, because each node is asked for its status at least twice in it. */
 const freshWithinMs = 1_000;
 const pollEveryMs = 10;
 

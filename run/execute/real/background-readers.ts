@@ -29,8 +29,9 @@ const steadyPerNode = (plan: Plan, clientsRoute: boolean): number =>
   timingOf(plan.nemesis) === "paced" && !clientsRoute ? 2 : 0;
 
 /**
- * The number of background readers of a test. It is 0 for a simulation, for a system that wraps the driver, and for a
- * workload that follows a script (it has `requirements`), because further threads would alter such runs.
+ * The number of background readers of a test. It is 0 if the workload has no reads. It is also 0 for a simulation, for
+ * a system that wraps the driver (as a canary does), and for a workload that follows a script (it has `requirements`),
+ * because further threads would alter such runs.
  */
 export function backgroundReaderCount(test: PreparedTest): number {
   const { system, on, workload } = test;
@@ -42,9 +43,11 @@ export function backgroundReaderCount(test: PreparedTest): number {
 }
 
 /**
- * The endless reads of the patient readers. An answer slower than `slowAnswerMs` means that its node has just returned.
+ * The endless reads of the patient readers. If an answer takes longer than `slowAnswerMs`, the node is assumed to have
+ * just returned from a fault, and its reader then reads more often.
  */
 function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: number): Generator {
+  // For each thread: when its next read is due, and until when it reads every `quickEveryMs`.
   const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
   let readCount = 0;
   return {
@@ -123,7 +126,7 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
   const { declared } = run.setup ?? {};
   const reads = () =>
     declared?.finalReads.filter((request) => declared.reads.includes(request.function)) ?? getsOf(run.keys);
-  const { concurrency, operation_timeout_ms: waitedMs, recovery_bound_ms: boundMs, rate_per_s: rate } = plan;
+  const { concurrency, operation_timeout_ms: limitMs, recovery_bound_ms: boundMs, rate_per_s: rate } = plan;
   const longestFaultMs = Math.max(0, ...plan.nemesis.faults.map((fault) => fault.for_ms));
   const steadyCount = steadyPerNode(plan, clientsRoute);
 
@@ -137,7 +140,7 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
   const patientLoop = loopOf(0, 1, longestFaultMs + boundMs);
   let cancelHangUp = (): void => undefined;
   const onEnd = (): void => {
-    cancelHangUp = driver.at(driver.now() + waitedMs * 1e6, () => patientLoop.hangUp());
+    cancelHangUp = driver.at(driver.now() + limitMs * 1e6, () => patientLoop.hangUp());
   };
   signal.addEventListener("abort", onEnd, { once: true });
 
@@ -151,11 +154,11 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
 
     const nextRead = () => reads().find(({ key }) => key === lastWrittenKey) ?? reads()[0];
     const everyMs = Math.max(quickEveryMs, rate === "max" ? 0 : (1000 * nodes.length) / (steadyShare * rate));
-    const load = steadyReads(nextRead, nodes.length, { everyMs, hangingMs: Math.max(everyMs, waitedMs / steadyCount) });
-    await loopOf(nodes.length, steadyCount, waitedMs).drive(load, signal).finally(unsubscribe);
+    const load = steadyReads(nextRead, nodes.length, { everyMs, hangingMs: Math.max(everyMs, limitMs / steadyCount) });
+    await loopOf(nodes.length, steadyCount, limitMs).drive(load, signal).finally(unsubscribe);
   };
 
-  const patientReading = patientLoop.drive(patientReads(reads, waitedMs), signal);
+  const patientReading = patientLoop.drive(patientReads(reads, limitMs), signal);
   await Promise.all([patientReading, steadyCount > 0 && readSteadily()]);
   cancelHangUp();
 }

@@ -6,7 +6,7 @@ import type { Plan } from "../../../cluster/index.js";
 /** In a run of up to this many operations, inlining costs more than it saves. */
 const maxOperations = 50_000;
 
-/** The small runs that are going on. The flag holds for the whole process, so the last of them restores it. */
+/** How many small runs are going on. The flag holds for the whole process, so the last run to end restores it. */
 let smallRuns = 0;
 
 /** Turns inlining off while a small run goes on. Returns a function that turns it on again. */

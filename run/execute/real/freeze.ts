@@ -113,11 +113,11 @@ export class Freeze {
 
     const confirmedAfterMs = paused.map(({ confirmed_after_ms: ms }) => ms).filter((ms) => ms !== null);
     const areAllPaused = paused.every(({ state }) => state !== "not paused") && confirmedAfterMs.length > 0;
-    const allMs = areAllPaused ? Math.max(...confirmedAfterMs) : null;
+    const allPausedAfterMs = areAllPaused ? Math.max(...confirmedAfterMs) : null;
     note(
-      allMs === null
+      allPausedAfterMs === null
         ? `${frozenNote}not every node could be paused`
-        : `${frozenNote}${confirmedAfterMs.length} nodes seen paused, the last ${allMs.toFixed(1)} ms after the violation was seen (${describePauses(paused)})`,
+        : `${frozenNote}${confirmedAfterMs.length} nodes seen paused, the last ${allPausedAfterMs.toFixed(1)} ms after the violation was seen (${describePauses(paused)})`,
     );
 
     const copyBeganMs = performance.now();
@@ -130,7 +130,7 @@ export class Freeze {
     const heldMs = (): number => Math.round(performance.now() - detectedMs);
     const interim: FrozenReport = {
       version: 1,
-      all_paused_after_ms: allMs,
+      all_paused_after_ms: allPausedAfterMs,
       nodes,
       copied_ms,
       held_ms: heldMs(),
@@ -232,6 +232,7 @@ export class Freeze {
 /** The time since a reading of `performance.now()`, rounded to a tenth of a millisecond. */
 const sinceMs = (startMs: number): number => Math.round((performance.now() - startMs) * 10) / 10;
 
+/** Says how soon the last pause was carried out, or that faults had paused the nodes before the freeze. */
 function describePauses(nodes: readonly FrozenNode[]): string {
   const askedAfterMs = nodes.map((node) => node.asked_after_ms).filter((ms) => ms !== null);
   if (askedAfterMs.length === 0) return "by faults before";

@@ -18,6 +18,7 @@ const ringEveryMs = 50;
 export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void) {
   let expectedMs = performance.now() + everyMs;
   let worstLagMs = 0;
+  // Two histograms: how late the timer has fired, and how long the rings have waited.
   const delays = createHistogram();
   const rings = createHistogram();
 

@@ -30,8 +30,8 @@ export function readTimes(pids: readonly number[]): NodeTimes {
       times.set(thread, { ranMs: ranNs / 1e6, waitedMs: waitedNs / 1e6 });
   }
 
-  // Newer kernels do not count the time that a CPU quota holds a thread back as waiting, so it gets an entry of its
-  // own.
+  // Newer kernels do not count the time that a CPU quota holds a thread back as waiting. So that time is added as if
+  // it were one more thread, which only waits.
   const quota = pids[0] === undefined ? null : readThrottling(pids[0]);
   if (quota !== null) times.set(`quota of ${pids[0]}`, { ranMs: 0, waitedMs: quota.ms });
   return times;

@@ -102,7 +102,7 @@ export function createRealDriver(
         timers.delete(timer);
       };
     },
-    // A microtask runs before any answer can arrive from a socket.
+    // A microtask runs before any answer can arrive from a socket, so the callback comes before the answer.
     soon: (callback) => queueMicrotask(callback),
     invoke,
     retire,

@@ -1,6 +1,6 @@
 // The runtime of every cluster on the real clock. A runtime is all that an execution needs of time and I/O: timers,
-// clients, and the statuses and decided logs that the nodes give on their admin ports. A simulated cluster brings its
-// own.
+// clients, and the statuses and decided logs that the nodes give on their admin ports. A simulated cluster does not use
+// this file, because it has a runtime of its own.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { connectTo, relayedClient, sampleStatus } from "../../../cluster/index.js";
@@ -19,7 +19,8 @@ export interface RunAddresses {
 }
 
 /**
- * How often each node is asked for its status, unless the system says otherwise. `urgent` applies during an election.
+ * How often each node is asked for its status, unless the system says otherwise. `urgent` applies while a group has no
+ * leader.
  */
 const statusEveryMs = { normal: 250, urgent: 100 };
 /** Nodes are asked at least this often, because `ClusterView` ignores a status after a second. */

@@ -31,7 +31,10 @@ function whyErrorNotTested(candidate: Candidate, errors: readonly FileChange["wh
   return whyMostReplicasNotHit(candidate);
 }
 
-/** The observed crash points at syncs where no node has had an error, time to live on, and then a power cut. */
+/**
+ * The observed crash points at syncs that still lack a test. A test is a fault that makes the sync fail, lets the node
+ * live on for a while, and then cuts its power.
+ */
 export function pointsWithoutFailedSync(facts: RunFacts): readonly string[] {
   const endsInPowerCut = (fault: FaultSpan): boolean => facts.specOf(fault, "crash-point")?.power_cut === true;
   const isTried = (point: string): boolean => errorFaultsAt(facts, point).some(endsInPowerCut);
@@ -40,13 +43,17 @@ export function pointsWithoutFailedSync(facts: RunFacts): readonly string[] {
   return observedPoints.filter((point) => isAtCall(point, "sync") && !isTried(point));
 }
 
-/** The observed crash points at all other changes of files where no node has had an error and time to live on. */
+/**
+ * The observed crash points at changes of files, other than syncs, that still lack a test. A test is a fault that makes
+ * the call fail, and lets the node live on for a while.
+ */
 export function pointsWithoutFailedWrite(facts: RunFacts): readonly string[] {
   const isTried = (point: string): boolean => {
     const faults = errorFaultsAt(facts, point);
     if (!isAtCall(point, "write")) return faults.length > 0;
 
-    // Many libraries hide a short write from their caller, so a write needs both a short write and a failed one.
+    // Many libraries hide a short write by writing the rest themselves, so it may never reach the system's error
+    // handling. A point at a write therefore needs both a short write and a failed one.
     const changes = faults.flatMap((fault) => fault.targets.flatMap((node) => fileChangesOf(facts, fault, node)));
     return changes.includes("short") && changes.includes("write-failed");
   };

@@ -144,7 +144,7 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   },
 };
 
-/** No fault of Minos gives a witness for these, so every run lists them. */
+/** No fault of Minos can be a witness of these entries, so every run lists them. */
 export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
   "late-fsyncs": {
     topic: "late fsyncs",

@@ -30,7 +30,10 @@ export function whyMostReplicasNotHit(candidate: Candidate): Rejection | null {
   return whyReplicasHideLoss(candidate, candidate.fault.targets);
 }
 
-/** A fault that waits for a crash point kills its node even if the node never comes there. That does not count. */
+/**
+ * A fault that waits for a crash point kills its node even if the node never comes there. Such a kill is no test of a
+ * crash point.
+ */
 export function whyCrashPointNotReached({ fault, node, facts }: Candidate): Rejection | null {
   const crashPoint = facts.evidenceAt(fault, "confirmed-on").nodes?.[node]?.crash_point ?? null;
   return crashPoint === null ? { why: `${node} did not reach its crash point` } : null;

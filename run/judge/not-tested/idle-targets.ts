@@ -15,7 +15,8 @@ export function whyIdle(candidate: Candidate): Rejection | null {
   const diskOf = (target: string) => diskActivityOf({ ...candidate, node: target });
   const withPowerCut = nodesOf(fault).filter((target) => diskOf(target) !== undefined);
   const withUnusedDisk = withPowerCut.filter((target) => diskOf(target)?.isWritten === false);
-  // A power cut may also kill other nodes, but only to prepare the cut. Those kills are as useless as the cut is.
+  // A power-cut fault may also kill nodes whose power it does not cut, but only to prepare the cut. If all disks that
+  // lost their power were unused, those kills have tested nothing either.
   const areAllDisksUnused = withPowerCut.length > 0 && withUnusedDisk.length === withPowerCut.length;
   if (withUnusedDisk.includes(node) || areAllDisksUnused) {
     const nodes = withUnusedDisk.join(", ");

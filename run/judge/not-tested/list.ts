@@ -87,7 +87,7 @@ function blindSpotsOf({ workload, consistency }: ListInput): BlindSpots {
   return hasWeakRegisters ? { ...blindSpotsOfWeakModels, ...declared } : { ...declared };
 }
 
-/** The entries that a fault of this kind can test. A user's own kind has none. */
+/** The entries that a fault of this kind can test. A kind of fault that a user has defined tests none. */
 const entryIdsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds.get(kind)?.tests ?? [];
 
 const wordsOf = (id: string): string => id.replaceAll("-", " ");
@@ -108,6 +108,7 @@ function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSp
   const isWorkloadBlind = id in blindSpots || (entry.loss !== undefined && "lost-writes" in blindSpots);
 
   const witnessByService = new Map<string, Witness>();
+  // For each service, the sentence that says why its first fault is no witness.
   const firstRejectionByService = new Map<string, string>();
   for (const fault of faults) {
     if (!entryIdsOf(fault).includes(id)) continue;
@@ -186,7 +187,8 @@ const describeOperation = ({ function: name, callNs }: Operation): string =>
 function notTestedByClients({ system, faults, mayMissNodes, isOpaque }: ListInput): readonly NotTested[] {
   if (mayMissNodes !== true || isOpaque === true) return [];
 
-  // The doubt is shown in the terminal only if the client is a user's command, which opens its connections by itself.
+  // This entry is shown in the terminal only if the run has faults and the client is a command that the user wrote.
+  // Such a command opens its connections by itself, so Minos cannot know where they lead.
   const isShown = system.clientCommand !== undefined && faults.length > 0;
   const topic = isShown ? "whether the clients reach these nodes" : undefined;
   return [{ ...entriesOfStatuses.otherCopy, topic }];

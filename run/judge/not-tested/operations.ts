@@ -6,7 +6,7 @@ import { keysChanged, type Functions } from "../../../workloads/index.js";
 
 /**
  * A search for a loss may pass the whole history and find nothing, and a long run has thousands of faults. So once
- * all searches together have passed the history this often, each further one is short.
+ * all searches together have passed the history this often, each further search is limited to `shortSearchLength`.
  */
 const maxPasses = 5;
 /** A short search ends this many operations after the heal of its fault. */
@@ -57,17 +57,20 @@ export class Operations {
    * Finds the last acknowledged write of some key before the heal, and a read that would have shown its loss.
    *
    * The search goes through the successful operations that were called after the fault began and ended after the heal
-   * began. Only the first read of each key among them is tried. That read shows a loss if no overwrite can have
-   * replaced the value before it ended, or if it returned the old value and no such overwrite has the same one.
+   * began. Only the first read of each key among them is tried. That read would have shown a loss in two cases. Either
+   * no overwrite can have replaced the value before the read ended. Or the read returned the value from before the
+   * heal, and none of those overwrites has written the same value.
    */
   findReadThatShowsLoss(loss: PossibleLoss): { readonly write: Operation; readonly read: Operation } | undefined {
     const { writtenSinceNs, faultBeganNs, healNs, canBeLost } = loss;
     const { history } = this;
     const lastWriteOf = this.#lastWritesByKey(writtenSinceNs, healNs);
     const endOfShortSearch = history.calledBy(healNs) + shortSearchLength;
-    // In the next two collections, keys and values are held as canonical JSON.
+    // The keys that can no longer show a loss, and for the remaining keys the values of their overwrites. Keys and
+    // values are held as canonical JSON.
     const ruledOutKeys = new Set<string>();
     const overwritesByKey = new Map<string, Set<string>>();
+    // The index of the first operation that `scanOverwrites` has not looked at yet.
     let nextUnscanned = history.calledBy(faultBeganNs);
 
     /** Notes the values of the overwrites that may have taken effect between the heal and the end of this read. */
@@ -115,8 +118,8 @@ export class Operations {
 
   /**
    * Returns a test for the keys that depend on the nodes that were down between these times. If no read was answered
-   * meanwhile, all keys do. Otherwise a cache, a replica or another shard has data too, and only those keys count that
-   * clients tried to read, and never got.
+   * meanwhile, all keys depend on them. Otherwise a cache, a replica or another shard has data too. A key then counts
+   * only if clients tried to read it meanwhile, and never got an answer.
    */
   keysThatNeedDownNodes(fromNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => boolean {
     const { history, workload } = this;
@@ -159,7 +162,8 @@ export class Operations {
   }
 
   /**
-   * Returns a function that finds the last write of a key between these times. All its calls share one pass backwards.
+   * Returns a function that finds the last write of a key between these times. All calls of that function share one
+   * backward pass through the history.
    * A read without a key may show any write, so the key null finds the last write of all.
    */
   #lastWritesByKey(sinceNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => Operation | undefined {

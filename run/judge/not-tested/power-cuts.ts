@@ -22,9 +22,9 @@
 //    node's being ready and the cut. So a lock file, which changes only at a start, does not count, and neither does a
 //    text log, which is never read. A simulated node has no other disk, and needs no such proof. (`diskActivityOf`)
 // 4. The same fault hit more than half of the node's replicas. That includes replicas that it only killed: with
-//    `behind_ms`, some are killed early so that they miss the write, and the others come back last. A replica whose
-//    disk shows that it fails condition 3 has lost nothing, and does not count. (`whyFsyncNotTested`, and
-//    `whyReplicasHideLoss` in fault-rules.ts)
+//    `behind_ms`, some replicas are killed early so that they miss the write, and the peers that got the write come
+//    back last. A replica whose disk shows that it fails condition 3 has lost nothing, and does not count.
+//    (`whyFsyncNotTested`, and `whyReplicasHideLoss` in fault-rules.ts)
 // 5. The last acknowledged write of some key before the heal was recent enough to be unsynced: it was called after the
 //    node was ready, and at most 5 s before the fault was requested (or confirmed, if it waits for a crash point). If
 //    the fault first lets other replicas fall behind (`behind_ms`) or watches names (`unsynced-names`), the write was
@@ -85,7 +85,8 @@ function unsyncedSinceNs(candidate: Candidate): TimeNs {
 }
 
 /**
- * A cut tests for a missing fsync of a folder if it tests for one of a file, and the node created or renamed a file.
+ * A cut tests for a missing fsync of a folder under two conditions: the node has created or renamed a file, and the cut
+ * counts as a test for a missing fsync of a file.
  */
 export function whyUnsyncedNamesNotTested(candidate: Candidate): Rejection | null {
   const hadNewNames = diskActivityOf(candidate)?.hadNewNames === true;

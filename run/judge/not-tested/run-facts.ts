@@ -79,8 +79,8 @@ export class RunFacts {
   }
 
   /**
-   * Since when the process that the fault has hit was ready: the confirmed end of the earlier fault that restarted the
-   * node, or else the start of the process. The result is 0 if the node has run since the boot.
+   * The time since which the node's process was ready when this fault hit it. That is the confirmed end of the earlier
+   * fault that restarted the node, or else the start of the process. It is 0 if the node has run since the boot.
    */
   readySinceNs(fault: FaultSpan, node: string): TimeNs {
     const { history, faults } = this.input;

@@ -43,7 +43,8 @@ export function findProof(candidate: Candidate, entry?: FaultEntry): Proof | Rej
 }
 
 /**
- * A fault before the first write is no witness. But if its node kept running, it may have met the writes that followed.
+ * Rejects a fault that came before the first acknowledged write. If its node kept running and a write was acknowledged
+ * before the heal, the fault may still have tested something, so the rejection then lacks `testedNothing`.
  */
 function rejectEarlyFault({ fault, node, facts }: Candidate): Rejection {
   const why = "it came before the first acknowledged write";

@@ -23,7 +23,10 @@ export type PlanOptions = Fields<NameWith<"always">> & Partial<Fields<NameWith<"
 export interface RunOption extends OptionRow {
   /** The field of a plan. */
   readonly name: OptionName;
-  /** The flag of the command line, without its leading dashes. It has no unit, because its value does, as in `30s`. */
+  /**
+   * The flag of the command line, without its leading dashes. The flag's name has no unit, because the user writes the
+   * unit in the value, as in `--time-limit 30s`.
+   */
   readonly flag: string;
 }
 

@@ -31,7 +31,7 @@ export interface OptionRow {
   /** An option without a default is optional, or its value follows from other options. */
   readonly default?: number | string;
   readonly group: (typeof optionGroups)[number];
-  /** `--help` prints it up to the first semicolon, and `--help-all` all of it. */
+  /** The help text. `--help` prints it up to the first semicolon, and `--help-all` prints all of it. */
   readonly help: string;
   /** The flag of the command line. Default: the field's name without its unit, with dashes. */
   readonly flag?: string;

@@ -34,7 +34,7 @@ const isNot =
   ({ input }: v.BaseIssue<unknown>): string =>
     `${JSON.stringify(input)} is not ${expectation}`;
 
-/** The limits and the two schemas of a number. */
+/** The limits and the two schemas of a number. `kind` checks its type, such as that it is a whole number. */
 function between(min: number, max: number, kind: v.GenericSchema<number>, unit = "") {
   const describeIssue = ({ received }: v.BaseIssue<unknown>): string =>
     `${received}${unit} is outside ${min}${unit} … ${max}${unit}`;
