@@ -13,8 +13,8 @@ export interface AdminActions {
   /** The actions that can be performed in this cluster. */
   readonly offered: readonly ({ readonly name: string } & Pick<AdminAction, "on" | "nodes">)[];
   /**
-   * Asks the node at once, and resolves with the evidence that it was done. Rejects otherwise, and when `signal`
-   * aborts.
+   * Asks the node at once to perform the action `name`, and resolves with the evidence that it was done. Rejects if
+   * there is no such evidence, and when `signal` aborts.
    */
   perform(name: string, node: NodeName, signal: AbortSignal): Promise<JsonValue>;
 }
@@ -37,6 +37,7 @@ export interface AdminAction {
 /** What `AdminAction.perform` gets: the node that is asked, and the means to reach it and the other nodes. */
 export interface AdminActionSite {
   readonly node: NodeName;
+  /** The addresses of that node's ports for clients and for administration. */
   readonly client: Address;
   readonly admin: Address;
   /** All other nodes. The list begins after `node` and wraps around, so its first entry differs for each node. */
@@ -63,7 +64,10 @@ const pollMs = 50;
 /** The time limit of one such request. */
 const statusLimitMs = 1_000;
 
-/** The system's admin actions, by name, without those that no node of this cluster could perform. */
+/**
+ * The system's admin actions, by name, without those that no node of this cluster could perform. `replication` is the
+ * number of nodes in one group.
+ */
 const offeredBy = ({ adminActions = {}, electsLeaders }: System, replication: number, allNodes: readonly string[]) =>
   Object.entries(adminActions)
     .filter(([, { needsPeers }]) => needsPeers !== true || replication > 1)
@@ -73,7 +77,7 @@ const offeredBy = ({ adminActions = {}, electsLeaders }: System, replication: nu
 /** How long Minos waits for one admin action. A transfer of leadership may need several elections. */
 export const adminActionLimitMs = ({ timing }: System): number => 10_000 + 4 * timing.electionTimeoutMs;
 
-/** Creates the part `adminActions` for a cluster whose nodes have real addresses. */
+/** Creates `Cluster.adminActions` for a cluster whose nodes have real addresses. */
 export function adminActionsOf(
   cluster: ReachableCluster,
   { system, replication }: Pick<ClusterOptions, "system" | "replication">,
@@ -87,13 +91,13 @@ export function adminActionsOf(
         if (action === undefined) throw new Error(`${system.name} has no admin action "${name}"`);
         limited.throwIfAborted();
 
-        // A transfer is confirmed when another node leads. That is true from the start if this node has already lost
-        // its leadership, so Minos refuses to begin then.
+        // A transfer of leadership is confirmed when another node leads. If this node had lost its leadership before,
+        // the transfer would be confirmed without having done anything, so Minos refuses to begin in that case.
         const isTransfer = action.needsPeers === true && needsLeader[action.on];
         if (isTransfer && !(await leadsGroupOf(cluster, node, node, limited))) throw new Error(`${node} does not lead`);
 
         const evidence = await unlessAborted(limited, action.perform(siteOf(cluster, node, limited)));
-        // No compiler checks a description in JavaScript, so its `perform` may return nothing. That confirms nothing.
+        // The user may have written the action in plain JavaScript, so it may return nothing in spite of its type.
         if (evidence == null || evidence === false) throw new Error(`the admin action "${name}" returned no evidence`);
         return evidence;
       }),

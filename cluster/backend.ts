@@ -1,5 +1,6 @@
-// A backend is where the nodes of a test run: local processes, Docker containers, or the simulation. It is the `on` of
-// a test. A backend creates a `Cluster` for each run, and answers the questions that come up before there is one.
+// A backend is where the nodes of a test run: local processes, Docker containers, or the simulation. A test chooses it
+// with the option `on`. A backend creates a `Cluster` for each run, and answers the questions that come up before that
+// cluster exists, such as what its nodes are called.
 import { ClusterError, type Cluster, type ClusterOptions } from "./cluster.js";
 import { nodeNames, type NodeName } from "./names.js";
 
@@ -14,14 +15,15 @@ export interface Backend {
   nodeNames?(count: number): readonly NodeName[];
   /** Creates a cluster without starting anything, so a caller may create one just to ask what faults it supports. */
   create(options: ClusterOptions): Promise<Cluster>;
-  /** Throws ClusterError if this machine cannot carry a run of this size. */
+  /** Throws ClusterError if this machine cannot carry a run with this many nodes and client threads. */
   assertMachineSuffices?(size: { readonly nodes: number; readonly concurrency: number }): void;
   /** Returns the ids of earlier runs whose Minos process was killed, and whose nodes therefore still exist. */
   abandonedRuns?(): Promise<readonly string[]>;
 }
 
 /** The names that the backend gives to this many nodes. */
-export const nodesOn = (on: Backend, count: number): readonly NodeName[] => on.nodeNames?.(count) ?? nodeNames(count);
+export const nodesOn = (backend: Backend, count: number): readonly NodeName[] =>
+  backend.nodeNames?.(count) ?? nodeNames(count);
 
 /** Throws ClusterError on Windows, which lacks the signals that faults send to processes. */
 export function assertUnix(backend: string): void {

@@ -2,7 +2,8 @@
 // capabilities that it needs, and Minos checks them before a run starts.
 //
 // A capability is supported if the cluster has the part that provides it (cluster/parts.ts), and neither the cluster
-// nor the system's description gives a reason against it. The reason ends up in the message that refuses a plan.
+// nor the `System` object, which describes the system under test, gives a reason against it. Such a reason ends up in
+// the message that refuses a plan.
 import { ClusterError, type Cluster } from "./cluster.js";
 import { sparesOf } from "./membership.js";
 import type { LinkShape } from "./parts.js";
@@ -13,7 +14,9 @@ const partFor = {
   kill: "processes",
   terminate: "processes",
   pause: "processes",
+  /** The cluster can pause one program of a node that consists of several. */
   "pause-program": "nodePrograms",
+  // The three ways to cut a link (`CutMode` in parts.ts), and then the ways to degrade one (`LinkShape`).
   "cut-reset": "links",
   "cut-drop": "links",
   "cut-stall": "links",
@@ -27,7 +30,9 @@ const partFor = {
   "count-lost-bytes": "links",
   "wipe-disk": "disks",
   "damage-file": "disks",
+  /** The cluster can make a sector of a disk unreadable. */
   "latent-error": "disks",
+  /** The cluster can make a node's time of day wrong. */
   clock: "clocks",
   /** The cluster can make a node's monotonic clock run slow or fast. */
   "clock-rate": "clocks",
@@ -36,6 +41,7 @@ const partFor = {
   /** The cluster can make a running node's disk fail its syncs, fill up or slow down. Only the simulation can. */
   "simulated-disk": "disks",
   "power-cut": "power",
+  /** The cluster can hold a node just before it changes a file or logs a line (real/interceptor/contract.ts). */
   "crash-points": "interceptors",
   "admin-actions": "adminActions",
   upgrade: "versions",
@@ -51,6 +57,7 @@ const partFor = {
   /** A group recovers without an operator after a time in which no member could reach a majority. */
   "lose-majority": null,
   "change-members": "members",
+  /** Nodes that began outside of a group can join it. */
   "spare-nodes": "members",
   /** A group shrinks to one member, and grows again. */
   "lone-member": "members",
@@ -72,13 +79,13 @@ export const isFaultTarget = (key: unknown): boolean => Object.values(partFor).s
 
 export const needsLinks = (name: CapabilityName): boolean => partFor[name] === "links";
 
-/** The capabilities that the system's description rules out, on any cluster. */
+/** The capabilities that the system itself rules out, on any cluster, each with the reason. */
 export function unsupportedBySystem(system: System): UnsupportedReasons {
   const { name, repeatsRequests, membership } = system;
   const unlessDeclared = (isDeclared: boolean | undefined, claim: string) =>
     isDeclared === true ? null : `${name} does not say that ${claim}`;
   const whyMembersAreFixed = unlessDeclared(membership !== undefined, "it can change its members (membership)");
-  const whyNoNodeOutside =
+  const whyOutsidersCannotServe =
     membership?.removedNode === "serves"
       ? null
       : `a node of ${name} does not serve outside of its group; the other changes of members add their targets again`;
@@ -94,7 +101,7 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
     "lose-majority":
       system.needsSurvivor === true ? `${name} may need an operator once a majority was down (needsSurvivor)` : null,
     "change-members": whyMembersAreFixed,
-    "spare-nodes": whyMembersAreFixed ?? whyNoNodeOutside ?? (sparesOf(system) === 0 ? noSpare : null),
+    "spare-nodes": whyMembersAreFixed ?? whyOutsidersCannotServe ?? (sparesOf(system) === 0 ? noSpare : null),
     "lone-member": whyMembersAreFixed,
   };
 }

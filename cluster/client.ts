@@ -42,16 +42,15 @@ export interface ClientHooks {
   /** Call this in the data handler of the final reply, before parsing it, at most once. */
   returned(): void;
   /**
-   * While a fault repeats requests, call this for each extra copy that is sent and for each extra answer that arrives,
-   * even after the invocation has ended.
+   * While a fault repeats requests (see `RequestRepeat`), call this for each extra copy that is sent and for each extra
+   * answer that arrives, even after the invocation has ended.
    */
   repeated?(event: "sent" | "answered"): void;
 }
 
 /**
- * Asks a client to send each request of an operation several times.
- * After `fail`, the client sends no more copies. It may report `fail` only if every copy was
- * refused too.
+ * Asks a client to send each request of an operation several times, to test that the system applies it only once.
+ * The client may report `fail` only if the system has refused the request and every copy, and must then send no more.
  */
 export interface RequestRepeat {
   /** The maximum number of extra copies. */
@@ -65,7 +64,7 @@ export interface RequestRepeat {
 export interface ClientInvocation extends ClientRequest {
   /** The operation must end within this time, if necessary with the outcome `info`. */
   readonly timeoutMs: number;
-  /** Set by a fault, and only if the system declares `repeatsRequests`. */
+  /** Present while a fault repeats requests. Such a fault runs only if the system declares `repeatsRequests`. */
   readonly repeat?: RequestRepeat | null;
   /** Instructions for the TCP relay that breaks this client's connections (cluster/relay/). The client ignores them. */
   readonly relayed?: RelayedOperation | undefined;

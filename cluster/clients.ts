@@ -61,12 +61,13 @@ export interface ClientSite {
   /** Starts one process of a client command. Default: the process runs on this machine. */
   readonly start?: StartClient | undefined;
   /**
-   * Default: the relay listens on a free loopback port. That works only for a client that dials the port it is told.
+   * Puts a relay between a client and a node, for a fault of connections. Default: the relay listens on a free loopback
+   * port. That works only for a client that dials the port it is told.
    */
   readonly relayTo?: RelayTo;
   /** The clients put this text before each key. Default: none. */
   readonly prefix?: string;
-  /** Reports an event to the run, as the cluster does with its own. */
+  /** Reports an event to the run, in the same way as the cluster reports its events. */
   readonly emit: (event: ClusterEvent) => void;
 }
 

@@ -18,8 +18,9 @@ import type { Versions } from "./upgrades/contract.js";
 import type { Signatures } from "./clients/signature.js";
 
 /**
- * One cluster: a core, and a part for each thing that faults can target. Minos refuses a fault
- * whose part is missing before anything starts. So creating a cluster must start nothing.
+ * One cluster. Besides the methods below, it has a "part" for each thing that faults can target, such as `links` or
+ * `disks` (see `Parts`). Before a run starts, Minos creates the cluster and refuses any fault whose part is missing.
+ * So creating a cluster must start nothing; only `boot` does.
  */
 export interface Cluster extends Partial<Parts> {
   readonly nodes: readonly NodeName[];
@@ -31,8 +32,8 @@ export interface Cluster extends Partial<Parts> {
    */
   readonly clients?: Clients | undefined;
   /**
-   * Decides which exits and panics of nodes are crashes. If this is present, the cluster has already passed its events
-   * through it. Otherwise the run judges the events with an `ExpectedExits` of its own.
+   * Decides which exits and panics of nodes are crashes. If this is present, the cluster's events have been judged by
+   * it already. Otherwise the run creates an `ExpectedExits` and judges the events itself.
    */
   readonly exits?: ExpectedExits | undefined;
   /**
@@ -206,13 +207,14 @@ export class SystemFailed extends ClusterError {}
 /** A client broke its contract in a way that leaves the run without an honest history. */
 export class ClientFailed extends SystemFailed {}
 
-/** The boot failed because the system's description gave an invalid status or launch. */
+/** The boot failed because the user's `System.status` or `System.launch` returned something invalid. */
 export class DescriptionError extends SystemFailed {}
 
 /** The options that all clusters take. */
 export interface ClusterOptions {
   readonly system: System;
   readonly nodes: readonly NodeName[];
+  /** The number of nodes in one replication group. */
   readonly replication: number;
   /** Appears in labels, directory names and process titles. Lower-case letters, digits and "-". */
   readonly runId: string;
@@ -227,7 +229,8 @@ export interface ClusterOptions {
   /** What the workload declares about each function, such as the form of its answers (clients/signature.ts). */
   readonly signatures?: Signatures;
   /**
-   * Whether a cluster that carries the messages keeps them for a trace. That never changes a history. Default: true.
+   * Whether a cluster that carries the messages between nodes itself, such as a simulation, records them in a trace
+   * (trace.ts). That never changes a history. Default: true.
    */
   readonly isTraced?: boolean;
 }

@@ -1,11 +1,12 @@
-// The defaults of a system's description, and of what its `launch` and `status` return.
+// Fills in the defaults of a system's description, the object in which a user tells Minos about the system (system.ts),
+// and the defaults of what its methods `launch` and `status` return.
 //
 // A default must not assume a promise that the user has not made. So it either switches a feature off (no disk is
 // wiped, there is one group), or it is a guess that cannot produce a violation when it is wrong: with the wrong ports,
 // stop signal or boot time, a node does not start or stop in time, and the run is unknown. The one other default is
 // `initialValue: null`, which repeats the protocol of all clients: a `get` of an absent key answers null.
 //
-// `functions`, `status` and the election time have no default, because a wrong guess would go unnoticed.
+// `functions`, `status` and `timing.electionTimeoutMs` have no default, because a wrong guess would go unnoticed.
 import { DescriptionError } from "./cluster.js";
 import type { Launch, LaunchDescription, NodeContext } from "./launch.js";
 import { sparesOf } from "./membership.js";
@@ -45,7 +46,10 @@ export function completeSystem(description: SystemDescription): System {
   return fields.groupOfKey == null ? asOneGroup(system) : system;
 }
 
-/** Makes all nodes one replication group by default, refuses any other size, and accepts short statuses. */
+/**
+ * Adapts a system whose nodes all form one replication group. The result has three nodes by default, refuses a plan
+ * with several groups, and lets `status` return a `ShortStatus`.
+ */
 function asOneGroup(system: System): System {
   const { refuses, status } = system as Pick<System, "refuses"> & Pick<SystemDescription, "status">;
   const hasFixedMembers = system.membership == null;
@@ -84,7 +88,8 @@ function completeStatus(
   if (!isPlainObject || "groups" in answer || "node" in answer) return answer as NodeStatus;
 
   assertOnlyFields(answer, shortStatusFields, "a status");
-  // The default, all nodes, would be wrong here: it would list removed nodes, and new ones before they have joined.
+  // By default, all nodes count as members. That would be wrong if members can change, because it would list removed
+  // nodes, and new ones before they have joined.
   if (!hasFixedMembers && answer.members === undefined)
     throw new Error("a system with `membership` must report `members`");
 
@@ -106,8 +111,8 @@ const launchFields: readonly (keyof Launch)[] = ["program", "args", "environment
 /** Fills in the defaults of what `launch` has returned. Throws DescriptionError if a field seems to be misspelt. */
 export function completeLaunch(launch: LaunchDescription): Launch {
   const { environment = {}, files = [] } = launch;
-  // A missing field may be a misspelt one, such as `env` for `environment`. The node would then silently run with other
-  // settings than its user believes, so unknown fields are refused in that case.
+  // If `environment` or `files` is missing, it may have been misspelt, as in `env`. The node would then silently run
+  // with other settings than its user believes, so unknown fields are refused in that case.
   if (launch.environment === undefined || launch.files === undefined)
     assertOnlyFields(launch, launchFields, "a launch");
   return { ...launch, environment, files };
@@ -128,14 +133,14 @@ function assertOnlyFields(value: object, knownFields: readonly string[], subject
  */
 export function plainCopyOf<T extends object>(original: T): T {
   const fields = new Map<string, unknown>();
-  let level: object | null = Object(original) as object;
-  while (level !== null && level !== Object.prototype) {
-    for (const name of Object.getOwnPropertyNames(level)) {
+  let objectInChain: object | null = Object(original) as object;
+  while (objectInChain !== null && objectInChain !== Object.prototype) {
+    for (const name of Object.getOwnPropertyNames(objectInChain)) {
       if (fields.has(name) || name === "constructor") continue;
       const value: unknown = Reflect.get(original, name);
       fields.set(name, typeof value === "function" ? value.bind(original) : value);
     }
-    level = Reflect.getPrototypeOf(level);
+    objectInChain = Reflect.getPrototypeOf(objectInChain);
   }
   return Object.fromEntries(fields) as T;
 }

@@ -5,8 +5,8 @@
 // 2. The machine caused it, for example by a full disk or an OOM kill. The run is unknown.
 // 3. The node ends by design, or is a job: a service that does one task, such as a migration, and then exits. The end
 //    is expected, or unknown if that is only a guess.
-// 4. The interceptor, which holds system calls at crash points (cluster/real/interceptor/), caused it. The run is
-//    unknown.
+// 4. The interceptor caused it. That is a helper process of Minos, which holds back system calls of the node so that a
+//    fault can strike just before them (cluster/real/interceptor/). The run is unknown.
 //
 // `ExpectedExits` (expected-exits.ts) gathers the evidence.
 import { constants } from "node:os";
@@ -27,7 +27,10 @@ export type UnknownEnd = {
 export interface Evidence {
   /** Since the node's last start, Minos has given it a reason to end, such as an injected error. */
   readonly hasReason?: boolean;
-  /** Minos has injected errors into disks earlier in the run, which a log may quote at any time. */
+  /**
+   * Minos has injected errors into disks earlier in the run. A log line about a full disk may then quote such an error,
+   * so it does not show that the machine's disk is full.
+   */
   readonly wereErrorsInjected?: boolean;
   /** What the node has logged in its last seconds. Default: its last line. */
   readonly recentLog?: string;
@@ -73,7 +76,10 @@ const noSpace = /\b(?:ENOSPC|EDQUOT)\b|no space left on device|dis[ck] quota exc
 const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/im;
 const handledSignal =
   /\b(?:received|caught|got)\b.{0,30}(?:\bSIG(?:TERM|INT)\b|signal\W+(?:terminated|interrupt|15)\b)/i;
-/** The interceptor may miss an interrupted call, if the signal arrives just as it lets the call go on. */
+/**
+ * Matches the error of an interrupted system call. The log is searched for it too, because the interceptor does not
+ * notice an interruption if the signal arrives just as it lets the call go on.
+ */
 const interrupted = /\bEINTR\b|interrupted system call/i;
 /** The line that the start script logs when a further program of the node (`Launch.companions`) has ended. */
 const companionEnd = /^minos: companion \d+ ended with code (\d+)$/;
@@ -142,6 +148,7 @@ function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   if (isDuringFault === true && wouldDockerRestart)
     return { ...unknown("may-exit-by-design", "it has a restart policy, and ended during a fault"), restarts: true };
 
+  // A node that exits with code 0, and is not known to be a server, may be a job that the user has not declared.
   const isServer = hasListened ?? isDeclaredServer;
   if (code !== 0 || isServer) return null;
   return unknown("may-be-a-job", "it was never seen to listen on a port, so it may be a job");

@@ -1,5 +1,5 @@
-// What Minos no longer requires of a node once a fault has damaged its disk. The node may refuse to run, and its log
-// may be wrong. The system as a whole must still give correct answers.
+// What Minos no longer requires of a node once a fault has damaged its disk. The node may refuse to run, and what it
+// reports about its replicated log may be wrong. The system as a whole must still give correct answers.
 import { normalize } from "node:path";
 import { panicAsNotice, type ExitRule } from "./expected-exits.js";
 import type { Launch } from "./launch.js";
@@ -20,9 +20,9 @@ export const isRewritten = (path: string, files: Launch["files"]): boolean =>
 export type DiskState = "wiped" | "full" | "corrupt";
 
 /**
- * Returns the rule for the ends that are no crash on a disk in this state. A panic in the log is always allowed. On a
- * wiped or full disk, an exit is allowed only with a code other than 0. On corrupt files any exit is allowed, also by
- * a signal, because many programs abort when a checksum is wrong.
+ * Returns the rule that says which exits and panics of a node are no crash, if its disk is in this state. A panic in
+ * the node's output is always allowed. On a wiped or full disk, an exit is allowed only with a code other than 0. On
+ * corrupt files any exit is allowed, also by a signal, because many programs abort when a checksum is wrong.
  */
 export const exitOnDamage = (state: DiskState): ExitRule => ({
   cause: "damaged-disk",

@@ -130,7 +130,7 @@ export interface NodeOutput {
   readonly answers: readonly { readonly connection: number; readonly response: unknown }[];
 }
 
-/** A node's protocol state, for the invariants that a simulation checks. */
+/** A node's protocol state, for the invariants that a simulation checks (cluster/simulation/invariants.ts). */
 export interface NodeInspection {
   readonly group: number;
   /** Grows with each change of the group's members. */
@@ -180,6 +180,7 @@ export interface DeterministicNode {
   /** `wallMs` is the node's time of day. During a turn, `Date` and `Math.random` are virtual too. */
   turn(inputs: readonly NodeInput[], wallMs?: number): NodeOutput;
   status(): NodeStatus;
+  /** The decided entries of the node's log above the index `from`, as in `System.decisions`. */
   decisions(from: number): readonly Decision[];
   /** Null before the node belongs to a group. */
   inspect(): NodeInspection | null;
@@ -258,21 +259,30 @@ export interface DeterministicSystem {
    * which case a hunt may move clocks by any amount.
    */
   leaseOf?(settings: string): LeaseTerms | null;
-  /** An id, unique per client, for a request that a fault may repeat; null for other requests. */
+  /**
+   * A fault may send a request several times, to test that it is applied only once. Returns an id, unique per client,
+   * if this request may be repeated in that way, and null otherwise.
+   */
   repeatableRequest?(request: unknown): string | null;
   /** The id of the repeatable request that a response answers. */
   repeatedAnswer?(response: unknown): string | null;
-  /** With `claimOf`, lets the simulation check that no node promises or accepts before that is durable. */
+  /**
+   * Reads the protocol state from a disk. Together with `claimOf`, this lets the simulation check that a node sends a
+   * promise or an acceptance only after it has made it durable.
+   */
   inspectDisk?(disk: unknown): DiskInspection;
   /** Returns what a message claims about its sender's disk, or null if it claims nothing. */
   claimOf?(message: unknown): MessageClaim | null;
   /** The name of a message's kind, for faults that wait for one. */
   nameOf?(message: unknown): string;
-  /** The kinds of consensus messages: first those sent per election, then those per request. */
+  /** The kinds of consensus messages, as `nameOf` names them: first those of an election, then those of a request. */
   readonly messageNames?: readonly string[];
   /** The kinds of messages that a change of members causes. A hunt may start a fault when such a message is sent. */
   readonly changeMessageNames?: readonly string[];
-  /** The name of the setting that gives the system spare nodes. Without it, hunts draw none. */
+  /**
+   * The name of the setting that gives the system spare nodes, which begin outside of any group and may join one.
+   * Without it, no run of a hunt has spare nodes.
+   */
   readonly sparesSetting?: string;
   /** Encodes messages for a text protocol, such as Maelstrom's. Default: JSON. */
   encode?(messages: readonly unknown[]): string;

@@ -1,10 +1,12 @@
-// A driver is all that the load of a run uses of the outside world: a clock, timers, and a client for each thread.
-// The same loop therefore runs on real nodes and in a simulation; only the driver differs.
+// The loop that issues a run's operations needs three things from the outside world: a clock, timers, and a client for
+// each thread. A driver provides them. So the same loop runs on real nodes and in a simulation; only the driver
+// differs.
 import type { Phase, TimeNs } from "../history/index.js";
 import type { ClientReply, ClientHooks, ClientInvocation } from "./client.js";
 import type { NodeName } from "./names.js";
 
 export interface InvocationEvents extends ClientHooks {
+  /** Called when the operation has its outcome. */
   done(reply: ClientReply): void;
 }
 

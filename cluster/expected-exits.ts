@@ -7,9 +7,9 @@ import { judgeEnd, type Evidence, type NodeEnd, type UnknownEnd } from "./crashe
 import type { NodeName } from "./names.js";
 
 /**
- * The reasons for which a node may end: the interceptor has injected an error, the node leaves or joins its group, its
- * disk is damaged, or it is a job, a service that does one task and exits. If several rules allow an end, the one whose
- * cause comes first in this list reports it.
+ * The reasons for which a node may end: the interceptor (real/interceptor/contract.ts) has made one of its system calls
+ * fail, the node leaves or joins its group, its disk is damaged, or it is a job, a service that does one task and
+ * exits. If several rules allow an end, the rule whose cause comes first in this list reports it.
  */
 const causes = ["interceptor", "membership", "damaged-disk", "finished-job"] as const;
 
@@ -20,7 +20,10 @@ export interface ExitRule {
   readonly until?: () => boolean;
   /** Whether the rule covers this end. Default: it covers all. */
   readonly allows?: (end: NodeEnd) => boolean;
-  /** Called once for each end that this rule covers. The returned events follow an exit, or replace a panic. */
+  /**
+   * Called once for each end that this rule covers. For an exit, the returned events are reported after it. For a
+   * panic, they are reported in its place.
+   */
   readonly report?: (end: NodeEnd) => readonly ClusterEvent[];
 }
 
@@ -38,6 +41,7 @@ export class ExpectedExits {
   readonly #rules = new Map<NodeName, Partial<Record<ExitRule["cause"], ExitRule>>>();
   /** The functions that `addEvidence` has registered. */
   readonly #evidenceSources: ((node: NodeName) => Evidence)[] = [];
+  /** How often each node has been started. */
   readonly #startCounts = new Map<NodeName, number>();
   /**
    * The evidence that holds for all nodes. `failure` is the first failure of the test or the machine. It is kept for
@@ -84,7 +88,8 @@ export class ExpectedExits {
       this.#evidenceOfRun.failure ??= { cause: "test-failed", why: `the test itself had failed: ${firstLine}` };
     }
 
-    // A node that has a reason to end has the same reason to restart its server, so that is not reported.
+    // `server-replaced` means that a supervisor inside the node has restarted a server process, which normally shows a
+    // crash. But if the whole node may end now, that process may end too, so the event is dropped.
     if (event.type === "server-replaced" && this.#rulesInForce(event.node).length > 0) return [];
 
     if (event.type === "assertion" && event.state === "failed") {

@@ -75,7 +75,10 @@ export interface ImageProgram {
   readonly reference: string;
   /** Replaces the image's entry point. An empty list keeps the entry point. */
   readonly command: readonly string[];
-  /** Runs in place of the image, with the same arguments: on the local backend, and if Docker cannot get the image. */
+  /**
+   * A program of this machine that runs in place of the image, with the same arguments. It is used on the local
+   * backend, and if Docker cannot get the image.
+   */
   readonly otherwise?: Executable;
 }
 

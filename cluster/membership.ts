@@ -22,10 +22,10 @@ export type RemovedNode = "serves" | "stops" | "loses-disk";
 export interface Membership {
   readonly removedNode: RemovedNode;
   /**
-   * Asks `site.node` to make the change. Resolves if the change is made, also if that was so before, and rejects
-   * otherwise. Minos tries one node after the other, until this resolves and a majority of the new members list the
-   * change.
-   * From then on, the group must not need a removed node's disk, and must be able to rely on an added node.
+   * Asks `site.node` to make the change. Resolves if the change is made, also if it had been made before, and rejects
+   * otherwise. Minos tries one node after the other, until this resolves and a majority of the new members report the
+   * new list of members. From then on, the group must not need a removed node's disk, and must be able to rely on an
+   * added node.
    */
   change(change: MemberChange, site: ChangeSite): Promise<void>;
   /** Returns the voting members as `site.node` knows them, or rejects. Default: `members` in the node's status. */

@@ -1,11 +1,14 @@
 // The file system of a simulated node: one folder in memory, with a page cache.
 //
-// Each file exists twice: in the cache, which reads see, and on the disk, which a power cut leaves. A sync copies the
+// Each file exists twice: in the cache, which reads see, and on the disk, which survives a power cut. A sync copies the
 // changed ranges from the cache to the disk. Names work alike: a new, renamed or removed name is durable only after a
 // sync of the folder. At a power cut, each unsynced sector and name may or may not survive.
 import type { Files, SlowCall } from "./deterministic.js";
 
-/** The unit in which a power cut keeps or loses data. It is far below a real sector, so that short writes tear too. */
+/**
+ * The unit in which a power cut keeps or loses data. It is far smaller than a real sector, so that even a small write
+ * can survive in part.
+ */
 const sectorBytes = 64;
 
 /** Bytes that grow like a file. */
@@ -102,6 +105,7 @@ export class MemoryFiles implements Omit<Files, "later"> {
    * If a sync fails, its bytes no longer count as dirty, as on Linux, so no later sync stores them.
    */
   begin({ call, name }: SlowCall): (succeeds: boolean) => void {
+    // The name "." stands for the folder, whose sync makes the current names durable.
     if (name === ".") {
       const names = new Map(this.#names);
       const number = ++this.#folderSyncsBegun;

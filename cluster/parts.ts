@@ -1,8 +1,8 @@
 // The parts of a cluster. Each is a small interface for one thing on which faults act, such as processes, links or
 // disks, and has methods that change it and methods that observe it. A cluster has only the parts that it can provide.
 //
-// A method that changes something resolves when the underlying API reports success. Only an
-// observation confirms the effect. Every method waits at most ten seconds.
+// A method that changes something resolves when the tool behind it, such as Docker or a proxy, reports success. That
+// does not prove an effect, so a fault confirms it with a method that observes. Every method waits at most ten seconds.
 import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
@@ -107,8 +107,8 @@ export type DiskFault = (typeof diskFaults)[number];
 /** The disks of stopped nodes, and in the simulation also of running ones. */
 export interface Disks {
   /**
-   * Makes the next start begin on an empty disk. With `isReplaced`, the node joins as a new member and must serve
-   * again.
+   * Makes the next start begin on an empty disk. `isReplaced` says that the node will be added to its group as a new
+   * member, so that it must serve again. Any other wiped node may be rejected by its group.
    */
   wipe(node: NodeName, isReplaced?: boolean): Promise<void>;
   /** Returns `System.dataFiles`: the patterns of the files that hold a node's data, if the system names them. */
@@ -163,7 +163,7 @@ export interface Members {
   mark(node: NodeName, standing: Standing): void;
 }
 
-/** Where a node stands in a change of members. It goes through these in order, and then is a member again. */
+/** Where a node stands in a change of members. A node passes the four in this order, and then is a member again. */
 export type Standing = "member" | "leaving" | "removed" | "joining";
 
 /** The part of a cluster that carries all messages itself, as Maelstrom does, instead of giving its nodes a network. */
@@ -185,7 +185,7 @@ export interface Inspection {
 }
 
 /**
- * How a directed link is cut. ACKs still flow below the proxy.
+ * How a directed link is cut. A proxy makes the cut, so the sender's TCP packets are still acknowledged.
  * - `reset`: connections end (FIN), and new ones are refused.
  * - `drop`: bytes are discarded, and the connection ends when the link heals.
  * - `stall`: bytes are held, and delivered when the link heals.
@@ -284,6 +284,10 @@ export const unsyncedFates = ["drop", "tear", "zero"] as const;
 export type CutFile = {
   /** The file's path below the node's data directory or volume. */
   readonly file: string;
+  /**
+   * `dropped`, `torn` and `zeroed` are the `unsyncedFates` of the file's data. The other two mean that the cut has
+   * undone an unsynced change of the file's name (see `PowerCut.watchNamesMs`).
+   */
   readonly what: "dropped" | "torn" | "zeroed" | "name-lost" | "name-undone";
   readonly offset: number;
   readonly bytes: number;

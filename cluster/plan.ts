@@ -1,7 +1,6 @@
 // A plan is everything that decides a run, with all defaults filled in and all faults drawn. It is stored as JSON.
-// The type is declared here and not in run/, because the layers that run/ builds on read plans too, such as the
-// simulation and the nemesis.
-// Most of its fields come from the table of options in run/prepare/options/table.ts.
+// The type is declared here and not in run/, because code that must not import run/ reads plans too, such as the
+// simulation and the nemesis. Most of its fields come from the table of options in run/prepare/options/table.ts.
 import type { Requirements } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
@@ -15,7 +14,7 @@ export interface Plan extends PlanOptions {
   readonly nemesis: {
     readonly name: string;
     readonly options: { readonly [name: string]: JsonValue };
-    /** The schedule that the seed drew, so that a plan file replays without the generator. */
+    /** The faults that were drawn from the seed. They are stored, so that repeating the plan draws nothing anew. */
     readonly faults: readonly Fault[];
   };
   /** The test-strength requirements: the minimums and limits, such as a number of operations, of a valid run. */

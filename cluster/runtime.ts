@@ -1,6 +1,6 @@
-// A runtime is what a run needs while time passes: a clock, clients, statuses and decided logs. It hides whether time
-// is real or virtual. The simulation has its own runtime, and all other clusters get that of
-// run/execute/real/runtime.ts.
+// A runtime is what a run needs while time passes: a clock, clients, and the statuses and committed ("decided") log
+// entries of the nodes. It hides whether time is real or virtual. The simulation has its own runtime, and all other
+// clusters get that of run/execute/real/runtime.ts.
 import type { Driver } from "./driver.js";
 import type { NodeName } from "./names.js";
 import type { StatusSample } from "./real/status-sampler.js";
@@ -44,7 +44,10 @@ export interface Inside {
   trace(): string;
   /** How many events the simulation has processed, and how many messages and disk writes the nodes have made. */
   counts(): { readonly events: number; readonly messages: number; readonly writes: number };
-  /** The listener is called as soon as a node takes a snapshot, so that it can read the log before it is trimmed. */
+  /**
+   * The listener is called as soon as a node takes a snapshot, so that the listener can read the node's log before the
+   * node discards the entries that the snapshot covers.
+   */
   onSnapshot?(listener: (node: NodeName, group: number) => void): void;
   /** The listener is called when the simulation finds one of the protocol's invariants broken. */
   onViolation?(listener: (violation: { readonly invariant: string; readonly message: string }) => void): void;

@@ -21,8 +21,8 @@ import { cacheFolder } from "./real/private-folder.js";
 import { UsageError } from "../common/index.js";
 
 /**
- * The names of settings that are not secret: those that choose a behaviour, a size or a location. Harmless names are
- * listed instead of secret ones, because a setting of any other name may hold a secret.
+ * The names of settings that are not secret: those that choose a behaviour, a size or a location. The pattern lists
+ * harmless names instead of secret ones, so that a setting with an unforeseen name errs on the side of being hidden.
  */
 const harmlessName =
   /(?:path|opt|option|flag|(?:^|[_-])(?:variant|mode|level|read|write|consistency|isolation|durability|f?sync|ack|engine|arg|bug|mistake|version|tag|image|env|size|byte|limit|timeout|ms|folder|dir|file|home|host|port))s?$/i;
@@ -65,7 +65,7 @@ function placeholderOf(value: string): string {
   return name;
 }
 
-/** The name under which the cache holds a value. A new value is stored first. */
+/** Returns the placeholder under which the cache holds a secret. A new secret first gets one, and is stored. */
 function storedName(value: string): string {
   const name = `masked-${randomBytes(4).toString("hex")}`;
   try {

@@ -10,13 +10,16 @@ export interface Serving {
    * that routes gets that server only as its first contact.
    */
   readonly servers: readonly NodeName[];
-  /** The servers that must each answer operations. Empty if the clients route, because the history then names none. */
+  /**
+   * The servers that must each answer operations. Empty if the clients route, because the history then does not say
+   * which server has answered.
+   */
   readonly answering: readonly NodeName[];
   /** Whether each client chooses a node by itself. */
   readonly clientsRoute: boolean;
   /**
    * Whether the clients of followers get only errors. This is false, whatever the system declares, if the clients route
-   * or talk to servers in front of the nodes, because those find the leader.
+   * or talk to servers in front of the nodes, because such clients and servers find the leader by themselves.
    */
   readonly onlyLeaderServes: boolean;
 }

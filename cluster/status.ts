@@ -6,7 +6,7 @@ import type { NodeName } from "./names.js";
 
 /**
  * One replication group, as one node sees it.
- * Each optional field that is present is a promise, which Minos checks. Leave out what the system does not have.
+ * Minos checks each optional field that is present against the rules below. Leave out what the system does not have.
  */
 export interface GroupStatus {
   /** The number of the group, from 0. */
@@ -22,7 +22,7 @@ export interface GroupStatus {
    */
   readonly leads?: boolean | undefined;
   /**
-   * The term, epoch or view that the node promised, such as `3.0.n2`.
+   * The highest term or view that the node has joined (in Paxos: has promised), such as `3.0.n2`.
    * At most one node of a group leads under a ballot, and a node never returns to a ballot that it has left. If the
    * text begins with a number, that number never falls on one node.
    */

@@ -125,7 +125,8 @@ export interface RequiredFields {
   launch(context: NodeContext): LaunchDescription;
   /**
    * Asks the admin port of `asked.node` for its status. Rejects if the node does not answer.
-   * A cluster passes the same array `asked.nodes` in every call, so a WeakMap with that key can hold state per cluster.
+   * A cluster passes the same array object as `asked.nodes` in every call. To keep state for each cluster, use that
+   * array as the key of a WeakMap.
    */
   status(
     admin: Address,
@@ -236,7 +237,8 @@ export interface ClientBehaviour {
 }
 
 /**
- * Replaces or wraps the clients of `connect`. Minos uses this for `--client`, and to falsify answers in a canary run.
+ * Replaces or wraps the clients of `connect`. Minos uses this for `--client`, and for a canary: a run in which it
+ * falsifies some answers, to show that the test can fail.
  */
 export interface ClientReplacement {
   /** The shell command of the clients, if they are processes. A stored plan keeps it. */
@@ -340,7 +342,10 @@ export interface Guarantees {
    * summaries of all replicas at its end.
    */
   digest?(site: DigestSite): Promise<Digest | null>;
-  /** Reads a page of a group's decided log: entries above the index `from`, except trimmed ones. Indexes begin at 1. */
+  /**
+   * Reads some entries of a group's decided (committed) log, beginning after the index `from`. Entries that the node
+   * has discarded after a snapshot are left out. Indexes begin at 1.
+   */
   decisions?(admin: Address, group: number, from: number, signal: AbortSignal): Promise<readonly Decision[]>;
 }
 

@@ -3,6 +3,7 @@
 // nanoseconds since the load began, and negative before that.
 //
 // A ballot (Raft's term) is written as `3.n2` (number and node), as `3.1.n2` (number, priority and node), or as `none`.
+// A decided entry of a log is a committed one. A batch is the set of changes that a node writes to its disk at once.
 import type { JsonValue } from "../history/index.js";
 
 /** A command of a log, or a request that may become one. */

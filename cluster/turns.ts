@@ -1,6 +1,6 @@
 // In virtual time, a user's program runs on the simulator's own thread. If it loops for ever or fills the memory, only
 // another thread can stop it. The simulator therefore publishes its progress in shared memory, where a watchdog thread
-// can see whether one turn never ends, and how much memory is in use.
+// can see how much memory is in use, and whether a "turn", the program's reaction to one timer or input, never ends.
 import { getHeapStatistics } from "node:v8";
 
 // The shared memory holds three 32-bit integers, called cells here. These constants are their indexes.
@@ -24,7 +24,8 @@ export class Turns {
   }
 
   /**
-   * Marks the start of a turn. Plain stores suffice, because only one thread writes and the reader may lag a little.
+   * Marks the start of a turn. The first two cells are written without `Atomics`, which is safe because only one thread
+   * writes them, and the reader may lag a little.
    */
   begin(): void {
     const earlierTurns = this.#cells[turnCountCell] ?? 0;

@@ -1,5 +1,6 @@
-// Asks a node for its status. A system's description is user code, so this catches its errors,
-// validates its answer and limits the wait.
+// Asks a node for its status, by calling `System.status`. That method is part of the system's "description", the object
+// that the user writes to tell Minos about the system (cluster/system.ts). It may have bugs, so this file catches its
+// errors, validates its answer and limits the wait.
 import { ReasonTally } from "../../history/index.js";
 import { DescriptionError, SystemFailed } from "../cluster.js";
 import { unlessAborted } from "../../common/index.js";
@@ -11,9 +12,11 @@ export interface StatusQuestion {
   readonly system: Pick<System, "status">;
   /** The node to ask. */
   readonly node: NodeName;
+  /** All nodes of the cluster. */
   readonly nodes: readonly NodeName[];
+  /** The address of the node's port for status requests. */
   readonly admin: Address;
-  /** Ends the wait, even if the description ignores the signal. */
+  /** Ends the wait, even if `System.status` ignores the signal. */
   readonly signal: AbortSignal;
 }
 
@@ -53,11 +56,13 @@ export function whyNotReady(status: Promise<NodeStatus>): Promise<string | null>
 /** Collects the reasons why a node was not ready while Minos waited for it. */
 export class Readiness {
   readonly #reasons = new ReasonTally();
+  /** Whether the last recorded reason is a mistake of `System.status` itself. */
   #blamesDescription = false;
 
   /**
-   * Returns whether the status says that the node is ready, and records the reason if not. Once `until` has aborted, a
-   * failure is probably only that abort, so it is recorded only if there is no other reason.
+   * Returns whether the status says that the node is ready, and records the reason if not. `until` is the signal that
+   * ends the wait for the boot. A request that fails after that has probably just been aborted, which tells the user
+   * nothing, so its reason is recorded only if there is no other.
    */
   async isReady(status: Promise<NodeStatus>, until?: AbortSignal): Promise<boolean> {
     const reason = await whyNotReady(status);
@@ -71,7 +76,10 @@ export class Readiness {
     return reason === null;
   }
 
-  /** Creates the error for a boot that has timed out. The last reason decides whether it blames the description. */
+  /**
+   * Creates the error for a boot that has timed out. It is a DescriptionError if the last recorded reason is a mistake
+   * of `System.status`, and a plain SystemFailed otherwise.
+   */
   error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): SystemFailed {
     const ErrorClass = this.#blamesDescription ? DescriptionError : SystemFailed;
     return new ErrorClass(this.message(node, withinMs), hint, logTail);

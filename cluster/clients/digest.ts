@@ -20,9 +20,10 @@ export interface Digest {
   readonly shard?: number | string | null | undefined;
 }
 
-/** The replica that `System.digest` reads, and its node's ports. */
+/** What `System.digest` is told: the node to read, the group whose replica is wanted, and the node's addresses. */
 export type DigestSite = Pick<AdminActionSite, "node" | "client" | "admin" | "signal"> & { readonly group: number };
 
+/** The schema of `position` and of `shard`. */
 const label = v.nullish(v.union([v.number(), v.string()]));
 // Unknown fields are refused. If a misspelt `position` were ignored, a replica that only lags would count as wrong.
 const schema = v.nullable(v.strictObject({ data: v.record(v.string(), v.unknown()), position: label, shard: label }));
@@ -41,7 +42,7 @@ export async function askDigest(
     fromClients.then((answer) => (answer === undefined ? askSystem() : answer)),
   );
 
-  // The round trip leaves only JSON values, whatever the user's code has returned.
+  // Writing the digest as JSON and parsing it again leaves only JSON values, whatever the user's code has returned.
   const answer: unknown = JSON.parse(JSON.stringify(digest ?? null));
   if (v.is(schema, answer)) return answer as Digest | null;
   throw new Error("a digest is null, or has the object `data` and optionally `position` and `shard`");

@@ -1,5 +1,5 @@
-// Runs one operation through a client. A client is user code: if it throws, hangs or gives an
-// invalid answer, the operation still gets an honest outcome.
+// Runs one operation through a client. A client is user code, so it may throw, hang or give an invalid answer. The
+// operation then still gets an outcome: `fail` only if its request was certainly not sent, and otherwise `info`.
 import { brokenContract, notJsonIn, outcomes } from "../../history/index.js";
 import { errorText } from "./ask-status.js";
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientReply } from "../client.js";

@@ -1,5 +1,6 @@
-// Builds a `Client` around a system's own client library, so that a description only has to open a connection and send
-// requests. The wrapper connects when needed, keeps the time limit, calls the hooks, and turns errors into outcomes.
+// Builds a `Client` around a system's own client library, so that the user's code only has to open a connection and
+// send requests. The wrapper connects when needed, keeps the time limit, calls the `ClientHooks` that record the times
+// of the history, and turns errors into outcomes.
 //
 // The outcome errs on the safe side. An operation is `fail` only if it was never sent, if it is a read, or if its error
 // is listed as a definite refusal. Any other error of a write is `info`.
@@ -91,8 +92,9 @@ export function libraryClient(options: LibraryClientOptions): Client {
 
 const closed = "the client was closed";
 /**
- * An abort signal is reused for at most this many operations. A signal keeps a reference to every signal that
- * `AbortSignal.any` has derived from it, and no listener reveals those. Unlimited reuse would therefore leak memory.
+ * An abort signal is reused for at most this many operations. If a library derives another signal from it with
+ * `AbortSignal.any`, the reused signal keeps a reference to the derived one. Unlike a listener, such a reference cannot
+ * be detected, so unlimited reuse would leak memory.
  */
 const maxUsesOfSignal = 1_000;
 
@@ -114,7 +116,8 @@ class LibraryClient implements Client {
     const controller = this.#takeController();
     const { signal } = controller;
 
-    // `untilAborted` waits for a promise until `abort` is called. It adds no listener to the signal, which is slow.
+    // `untilAborted` waits for a promise, and rejects early if `abort` is called. `rejectWait` is how `abort` ends the
+    // current wait. The usual way, a listener on the signal, would be too slow for every operation.
     let rejectWait: (reason: Error) => void = () => undefined;
     const untilAborted = <T>(promise: Promise<T>): Promise<T> =>
       new Promise((resolve, reject) => {
@@ -166,6 +169,7 @@ class LibraryClient implements Client {
     this.#disconnect();
   }
 
+  /** Returns the abort controller for the next operation: the previous one if it can be reused, or else a new one. */
   #takeController(): AbortController {
     this.#operations += 1;
     const reusable = this.#operations % maxUsesOfSignal === 0 ? null : this.#reusableController;
@@ -187,13 +191,14 @@ class LibraryClient implements Client {
   }
 
   /**
-   * Turns the error of an operation that was sent into its outcome. `isLate` says that the operation was aborted first.
+   * Turns the error of an operation that was sent into its outcome. `wasAborted` says that the operation had timed out,
+   * or its client had been closed, before the error came.
    */
-  #answerTo(invocation: ClientInvocation, thrown: unknown, isLate: boolean): ClientAnswer {
+  #answerTo(invocation: ClientInvocation, thrown: unknown, wasAborted: boolean): ClientAnswer {
     const { reads = ["get"] } = this.options;
-    const text = isLate && !this.#isClosed ? timedOut : errorText(thrown);
+    const text = wasAborted && !this.#isClosed ? timedOut : errorText(thrown);
     // An error after the abort may come from the abort itself, so it is never taken for a definite refusal.
-    const known = isLate ? undefined : this.#findKnownError(text);
+    const known = wasAborted ? undefined : this.#findKnownError(text);
     const isRefused = known?.outcome === "fail";
 
     // Unless the node has refused the request, its answer may still come, and would then be taken for the answer to the

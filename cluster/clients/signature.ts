@@ -1,5 +1,6 @@
 // A signature is what a workload declares about one function that it calls: whether it only reads, which values it
-// writes, and what form its answer has. Client commands are checked against it (cluster/clients/command/outputs.ts).
+// writes, and what form its answer has. If the client is a program in another language (`--client`), Minos checks its
+// answers against the signatures (cluster/clients/command/outputs.ts).
 import type { JudgedSignature } from "../../checker/index.js";
 import type { JsonValue } from "../../history/index.js";
 

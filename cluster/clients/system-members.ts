@@ -1,4 +1,4 @@
-// The part `members` of every cluster. It adds and removes nodes through the system's `membership`
+// Implements `Cluster.members` for every backend. It adds and removes nodes through the system's `membership`
 // (cluster/membership.ts), and tracks the standing of each node: member, leaving, removed or joining. The standing
 // decides how a node is launched, and whether its exit is a crash.
 import type { ClientInvocation, ClientReply } from "../client.js";
@@ -28,7 +28,9 @@ export interface MemberCalls {
   readonly exits?: ExpectedExits | undefined;
 }
 
+/** How long a node may take to list the members of its group. */
 const listLimitMs = 1_000;
+/** A death by one of these signals is a crash, even while the node leaves or joins its group. */
 const crashSignals = new Set<string | null>(["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE"]);
 
 const realCalls = (system: System, cluster: ControlledCluster): MemberCalls => ({
@@ -107,6 +109,7 @@ export class SystemMembers implements Members {
     this.calls.exits?.expectExit(node, {
       cause: "membership",
       until: () => this.#standingOf(node) === "member",
+      // A removed node may end in any way. The rule expires when the node is a member again.
       allows: (end) => standing === "removed" || this.#isOrderly(end),
       report: panicAsNotice("outside of its group"),
     });
@@ -121,13 +124,14 @@ export class SystemMembers implements Members {
     return this.#joined.get(node) ?? { times: 0, members: this.cluster.nodes };
   }
 
-  /** Whether an end is allowed for a node that leaves or joins. Such a node may exit, but it must not crash. */
+  /** Whether an exit or a logged panic is allowed for a node that leaves or joins. It may exit, but must not crash. */
   #isOrderly(end: NodeEnd): boolean {
     const { mayEndWith } = this.#membership;
     if (end.type === "panic") return mayEndWith?.test(end.line) === true;
 
-    // A node may abort after it has logged a line of `mayEndWith`. So if the system has such lines, an abort is
-    // allowed. If the node has logged another panic instead, that line is judged by itself, and counts as a crash.
+    // `mayEndWith` matches the log lines with which such a node may give up, and a program may call abort() after such
+    // a line. So if the system declares the pattern, SIGABRT is allowed. That hides no other panic, because a panic in
+    // the log is judged separately, by the test above.
     if (end.signal === "SIGABRT") return mayEndWith !== undefined;
     return !crashSignals.has(end.signal);
   }

@@ -111,6 +111,7 @@ class Inbox implements EventSink {
  * Adds the functions of the workload `watch` to a connection. A connection has at most one watcher, which ends with it.
  */
 export function withWatches(connection: Connection, directories: Directories): Connection {
+  // The inbox of the connection's watcher, or null before the first `watch`.
   let inbox: Inbox | null = null;
 
   async function watch(key: JsonValue, { watcher, from }: WatchInput): Promise<null> {

@@ -1,7 +1,8 @@
 // Assigns all ports of a local cluster in advance, because nodes and proxies must know each other's before they start.
 //
 // All nodes share 127.0.0.1, so each port that a system declares is replaced by a free one for each node. Each directed
-// link gets further ports for its proxies. Every port has a "purpose", a key such as "link n1 n2 2380".
+// link gets further ports for its proxies. Every port has a "purpose", a key such as "link n1 n2 2380", which stands
+// for the proxy through which n1 reaches the declared port 2380 of n2.
 import { peerPortsOf, sharesAddresses, type Address, type Addresses, type NodeName, type System } from "../index.js";
 import type { ProxyRole } from "../toxiproxy/index.js";
 import { leasePorts } from "./ports.js";
@@ -14,7 +15,10 @@ export interface PortPlan extends Addresses {
   readonly shared: readonly SharedAddress[];
   /** The port of the proxy server's API. */
   readonly proxyApi: number;
-  /** The port of the API of a built-in server that runs the router beside a real Toxiproxy. */
+  /**
+   * A real Toxiproxy has no router, so a built-in proxy server then runs beside it for that. This is the port of that
+   * second server's API.
+   */
   readonly routerApi: number;
   /** Lets other runs use the ports. */
   readonly release: () => void;

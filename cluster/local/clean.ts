@@ -28,6 +28,7 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
       continue;
     }
 
+    // The `stubborn` processes are those that still live some seconds after SIGKILL.
     const { killed, stubborn } = await killSurvivors(record, operatingSystem);
     removed.push(...killed.map((child) => `${name}: ${describeChild(child)}`));
     failed.push(...stubborn.map((child) => `${name}: ${describeChild(child)} did not go`));

@@ -1,6 +1,6 @@
 // Takes from a local node the rights that it does not need. At best, the node runs as the user `nobody`, without
-// capabilities, and with mounts and shared memory of its own. Not every machine allows all that. So Minos tries the
-// methods from the strictest down, and takes the first under which the node can still reach its files.
+// Linux capabilities, and with mounts and shared memory of its own. Not every machine allows all that. So Minos tries
+// the methods from the strictest down, and takes the first under which the node can still reach its files.
 // docs/security.md says what each method protects.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -31,7 +31,7 @@ export interface ConfineOptions {
   readonly launch: Launch;
   /** The node's folder, `<run>/nodes/<n>`, in which `data` must exist already. */
   readonly directory: string;
-  /** Arguments before the command, which run it in another mount namespace. */
+  /** Arguments to put before a command, which run it in the mount namespace of the node's disk. Empty without one. */
   readonly enter: readonly string[];
 }
 
@@ -50,7 +50,8 @@ const checkTimeoutMs = 30_000;
 const pathOf = (name: string): string => findProgram(name) ?? name;
 
 /**
- * Finds the strictest method that works. Throws ClusterError if Minos is root, and the node would keep a capability.
+ * Finds the strictest method that works. If none does, the node keeps the rights of Minos. For a Minos that runs as
+ * root, that would be too dangerous, so this throws ClusterError instead.
  */
 export async function confine(options: ConfineOptions): Promise<Confinement> {
   const { level, launch, directory, enter } = options;
@@ -87,7 +88,7 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
   );
 }
 
-/** Returns the users as which a node may run, the best first. */
+/** Returns the ids of the users as which a node may run, the best first. 0 is root, and null is Minos' own user. */
 function usersToTry(level: ConfineOptions["level"], isRoot: boolean): readonly (number | null)[] {
   if (!isRoot) return [null];
   if (level === "never-root") return [nobody];

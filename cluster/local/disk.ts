@@ -13,7 +13,8 @@ export async function writeConfiguration(directory: string, files: Launch["files
     if (once && existsSync(target)) continue;
 
     await mkdir(dirname(target), { recursive: true });
-    // The node may have put a link here, to a file that only Minos may write. So whatever is here is removed first.
+    // The node may have put a symbolic link at this path, to a file that only Minos may write. Writing through that
+    // link would overwrite the file, so whatever is at the path is removed first.
     await rm(target, { force: true });
     // A file with `once` is synced, because a power cut could leave it empty, and it would never be written again.
     await writeFile(target, content, { flag: "wx", flush: once });

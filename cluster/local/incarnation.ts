@@ -40,8 +40,8 @@ export const endsWithin = ({ ended }: Incarnation, ms: number): Promise<boolean>
   Promise.race([ended.then(() => true), elapse(ms, false, { ref: false })]);
 
 /**
- * Whether the processes that remain after the spawned one count as a daemon. They do at once if it has exited with code
- * 0. If it has failed, they first get a moment to exit too.
+ * Whether the processes that remain after the exit of the spawned one count as a daemon. If it has exited with code 0,
+ * they count at once. If it has failed, they may be about to exit too, so they count only after `daemonAfterMs`.
  */
 export function isOutlived({ exit }: Incarnation): boolean {
   return exit !== null && (exit.code === 0 || performance.now() - exit.atMs > daemonAfterMs);
@@ -62,5 +62,8 @@ export function classifyExit({ endRequested, exit, isOutlived }: Incarnation) {
   return { code, signal, expected: wasKilled ? signal === "SIGKILL" : wasRequested };
 }
 
-/** Names a process uniquely. Neither part would do alone: pids are reused, and start times are too coarse. */
+/**
+ * Returns a unique name for a process: its pid and its start time. Neither would do alone, because pids are reused, and
+ * several processes may have the same start time.
+ */
 export const incarnationOf = ({ pid, startTime }: ChildRecord | ProcessFacts): string => `${pid}.${startTime}`;

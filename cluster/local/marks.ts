@@ -1,7 +1,8 @@
 // Finds all processes of a run, even daemons that have left their parent and their session. For that, each process that
 // Minos starts gets a "mark", which names its run and its node, and which all its descendants inherit. The mark is
 // carried in two ways:
-// - In environment variables. Some programs, such as PostgreSQL and nginx, overwrite those to show a title.
+// - In environment variables. These alone are not enough, because some programs, such as PostgreSQL and nginx,
+//   overwrite their environment to show a title in `ps`.
 // - In a huge limit of resident memory (`ulimit -m`), whose digits encode the mark. Kernels ignore this limit, and
 //   programs rarely set it. Only Linux shows it for other processes.
 import type { ProcessFacts, ProcessTable } from "../index.js";
@@ -70,7 +71,8 @@ export interface Census {
 type CachedProcess = { readonly process: MarkedProcess; readonly readAtMs: number };
 
 /**
- * How long a process without a mark stays cached. The kernel does not reuse a pid so soon, as it assigns them in turn.
+ * How long a process without a mark stays cached. The cache would be wrong if a process of the run got the same pid
+ * meanwhile. But the kernel assigns pids in turn, so it does not reuse one so soon.
  */
 const unmarkedCacheMs = 5_000;
 /**
@@ -82,7 +84,7 @@ const cache = new WeakMap<ProcessTable, ReadonlyMap<number, CachedProcess>>();
 /** Lists all processes. To save time, it rereads unmarked ones only every few seconds. */
 export function takeCensus(table: ProcessTable): Census {
   const nowMs = performance.now();
-  const next = new Map<number, CachedProcess>();
+  const newCache = new Map<number, CachedProcess>();
   let hasMissed = false;
 
   for (const pid of table.pids()) {
@@ -91,7 +93,7 @@ export function takeCensus(table: ProcessTable): Census {
     // because it has Minos' environment until it executes its program.
     const isUnrelated = earlier?.process.mark === null && earlier.process.parent !== process.pid;
     if (isUnrelated && nowMs - earlier.readAtMs < unmarkedCacheMs) {
-      next.set(pid, earlier);
+      newCache.set(pid, earlier);
       continue;
     }
 
@@ -105,11 +107,11 @@ export function takeCensus(table: ProcessTable): Census {
     const mark = isMarkKnown
       ? earlier.process.mark
       : (markOfLimit(table.residentLimitOf(pid)) ?? markOfEnvironment(table.environmentOf(pid)));
-    next.set(pid, { process: { ...facts, mark }, readAtMs: nowMs });
+    newCache.set(pid, { process: { ...facts, mark }, readAtMs: nowMs });
   }
 
-  cache.set(table, next);
-  return { processes: [...next.values()].map((cached) => cached.process), hasMissed };
+  cache.set(table, newCache);
+  return { processes: [...newCache.values()].map((cached) => cached.process), hasMissed };
 }
 
 /** The processes that satisfy `isOurs`, and all their descendants. */

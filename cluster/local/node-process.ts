@@ -70,6 +70,7 @@ export class NodeProcess {
   readonly dataDirectory: string;
   readonly #processes: NodeProcesses;
   #current: Incarnation | null = null;
+  /** What the system's `launch` returned for the latest start. */
   #launch: Launch | null = null;
   #confinement: Confinement | null = null;
   /** The processes without a mark (marks.ts) that have been added to the run's record. */
@@ -281,8 +282,9 @@ export class NodeProcess {
   /** Kills the node, even if paused. The wait is limited, because the kernel may hold a process. */
   async destroy(): Promise<void> {
     this.#destroyed = true;
-    // Checks of the processes run one at a time, so a start that has begun to track its process does so before this
-    // search. If the search fails, the cluster later kills the node's process group.
+    // A start may be under way. `NodeProcesses` runs its checks one at a time, so if that start has begun to track its
+    // process, the search below waits for it and finds the process. If the search fails, the cluster later kills the
+    // node's process group.
     const isNeverStarted = this.#current === null && !this.#starting;
     const observation = isNeverStarted ? null : await this.#processes.search().catch(() => null);
 
@@ -330,6 +332,7 @@ export class NodeProcess {
     return incarnation;
   }
 
+  /** Begins to wait for the end of the incarnation in the background, unless that wait has begun already. */
   #watchEnd(incarnation: Incarnation): void {
     if (incarnation.isAwaited) return;
     incarnation.isAwaited = true;
@@ -340,7 +343,10 @@ export class NodeProcess {
       .finally(incarnation.reported);
   }
 
-  /** Waits until all processes are gone, after the spawned one exits or an end is requested. */
+  /**
+   * Waits until all processes are gone, and then reports the node's exit. This is called when the spawned process has
+   * exited, or when Minos has requested an end.
+   */
   async #awaitEnd(incarnation: Incarnation): Promise<void> {
     const { companions = [] } = this.#launch ?? {};
     for (;;) {

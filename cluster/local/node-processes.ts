@@ -1,5 +1,5 @@
 // Tracks all processes of one local node: the one that Minos has spawned, its descendants, any other with the node's
-// mark (marks.ts), and any that listens on the node's ports.
+// mark (an inherited label, see marks.ts), and any that listens on the node's ports.
 //
 // Showing that the node runs is cheap, because one running process is enough. Showing that it is paused or gone takes a
 // scan of all processes of the machine, because a child that Minos has not seen yet may still run.
@@ -10,7 +10,10 @@ import { takeCensus, withDescendants, type Mark, type MarkedProcess } from "./ma
 const refreshMs = 15_000;
 /** The first such scan comes this soon after the start, because most nodes start their other processes early. */
 const firstRefreshMs = 5_000;
-/** A search ends after this many scans, because on a busy machine every scan may miss a process. */
+/**
+ * A search scans the machine's processes until two scans agree. On a busy machine that may never happen, so it gives up
+ * after this many scans.
+ */
 const maxScans = 10;
 
 export interface NodeObservation {
@@ -46,7 +49,10 @@ export class NodeProcesses {
   #firstStartTime = Infinity;
   /** The CPU time of the node's processes that have ended. */
   #endedCpuMs = 0;
-  /** Whether no process of the node has run since the last full scan, so that there can be no new ones. */
+  /**
+   * Whether `#known` certainly has all processes of the node. That holds if none of them has run since the last full
+   * scan, because only a running process can start another.
+   */
   #isListComplete = false;
   /** Whether a process that Minos cannot identify listens on the node's ports. The node then counts as running. */
   #hasUnknownListener = false;
@@ -137,7 +143,10 @@ export class NodeProcesses {
     }
   }
 
-  /** Finds the node's processes in a list of all, and begins to track the new ones. The result includes dead ones. */
+  /**
+   * Finds the node's processes in a list of all, and begins to track the new ones. Returns all that it has found, also
+   * those that have exited and are still listed.
+   */
   #add(processes: readonly MarkedProcess[]): readonly ProcessFacts[] {
     const { mark, onUnmarked } = this.options;
     const isKnown = (facts: ProcessFacts): boolean => this.#known.get(facts.pid)?.startTime === facts.startTime;
@@ -155,8 +164,8 @@ export class NodeProcesses {
   }
 
   /**
-   * Begins to track unknown processes that listen on the node's ports, as one does that a service manager has started
-   * for the node. Returns whether it found any.
+   * Begins to track unknown processes that listen on the node's ports. Such a process is no descendant of the node if,
+   * for example, the node has asked a service manager to start it. Returns whether it found any.
    */
   async #addListeners(): Promise<boolean> {
     const { os, ports, onUnmarked } = this.options;

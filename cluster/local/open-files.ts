@@ -9,7 +9,10 @@ type Size = { readonly nodes: number; readonly concurrency: number };
 /** The descriptors for the files that every run opens, and for connections that are still closing. */
 const reserve = 64;
 
-/** Estimates the need of one process: a listener and two sockets for each directed link, and for each client. */
+/**
+ * Estimates how many descriptors the busiest process needs. A proxied connection takes three: a listener and two
+ * sockets. The estimate allows that many for each directed link, and for each client.
+ */
 function openFilesNeeded({ nodes, concurrency }: Size): number {
   return 3 * nodes * (nodes - 1) + 3 * concurrency + reserve;
 }

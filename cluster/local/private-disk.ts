@@ -43,8 +43,8 @@ export class PrivateDisk extends LoopDisk {
 
   /** Starts the disk holder. `nodeDirectory` is `<run>/nodes/<n>`. */
   constructor(nodeDirectory: string, { node, emit }: Pick<LoopDiskOptions, "node" | "emit">) {
-    // The folder is reached through /proc/PID/root below. An absolute link in its path would lead back out of the
-    // holder's namespace, so all links are resolved first.
+    // Minos reaches the folder through /proc/PID/root of the holder (`inside`, below). An absolute symbolic link in its
+    // path would lead back out of the holder's namespace, so all links are resolved first.
     const directory = realpathSync(nodeDirectory);
     const holder = spawnDiskHolder(join(directory, "disk"));
     const answers = new PassThrough();

@@ -47,6 +47,7 @@ const recordSchema = v.object({
 });
 export type RunRecord = Readonly<v.InferOutput<typeof recordSchema>>;
 
+/** Returns the folder of the records of runs, or of the claims of ports, and creates it if necessary. */
 function subdirectory(name: "runs" | "ports"): string {
   const directory = join(privateFolder(), name);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -171,15 +172,15 @@ function parseRecord(text: string): RunRecord | null {
 
 /**
  * Claims a block of ports, unless a living process holds it. Returns whether that succeeded.
- * The claim is written to a temporary file, and then linked to its name, so exactly one of two racing processes gets
- * it.
+ * The claim is written to a temporary file, which then gets a hard link under the claim's name. A link fails if the
+ * name exists, so exactly one of two racing processes gets the claim.
  */
 export function claimPortBlock(firstPort: number): boolean {
   const path = join(subdirectory("ports"), String(firstPort));
   const draft = draftOf(path);
   try {
     writeFileSync(draft, formatOwner(currentOwner()), { mode: 0o600 });
-    // A link creates the file with its content atomically, unless the name exists.
+    // Returns whether the link was made. The claim then appears with its whole content at once.
     const link = (): boolean => orElse(false, () => linkSync(draft, path)) !== false;
     return link() || (removeDeadClaim(path) && link());
   } finally {

@@ -1,6 +1,6 @@
 // Gives each link its own proxy even if all nodes must dial the same address for a peer.
 //
-// Some systems spread one address for each node among their members, so Minos cannot hand each caller the address of
+// In some systems, nodes tell each other the addresses of their peers, so Minos cannot hand each caller the address of
 // its own proxy. Then a router listens at the shared address. For each connection, it finds the process that holds the
 // calling socket, and so the calling node, and connects it to the proxy of that link:
 //
@@ -52,7 +52,10 @@ export class Callers {
     return callers;
   }
 
-  /** Yields the processes that may be the caller. The search comes last, because it looks at all of the machine's. */
+  /**
+   * Yields the processes that may be the caller: the known ones of the nodes, Minos itself, and then those that a new
+   * search finds. The search comes last because it is slow: it looks at every process of the machine.
+   */
   async *#candidates(): AsyncGenerator<readonly [number, Caller]> {
     for (const lookup of ["known", "search"] as const) {
       for (const [node, pids] of await this.pids(lookup)) for (const pid of pids) yield [pid, { kind: "node", node }];
@@ -109,8 +112,9 @@ export class Router {
   }
 
   async #routeTo({ node, address, routeFrom }: SharedAddress): Promise<Route> {
-    // An unknown caller may be any node, such as one that wrote and hung up at once. So its bytes may pass only while
-    // no link of the target has a fault. Only Minos' process knows that, so it forwards these connections itself.
+    // An unknown caller may be any node, such as one that wrote and hung up at once. Its bytes might then cross a link
+    // that is cut, so they may pass only while no link of the target has a fault. The proxy server's router does not
+    // know when that is, so it sends these connections to a forwarder in Minos' own process.
     const mayPass = (): boolean => this.options.isUntouched(node);
     const forwarderAddress = await this.#unknownCallers.open(
       { ...address, port: 0 },

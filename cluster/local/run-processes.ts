@@ -18,7 +18,8 @@ export const describeChild = ({ what, pid }: ChildRecord): string => `${what}, p
  */
 export async function killSurvivors(record: RunRecord, os: OperatingSystem, node?: number) {
   const giveUpMs = performance.now() + goneWithinMs;
-  // A process without the run's mark (marks.ts) is recognised only while its parent lives, so each is remembered here.
+  // A process without the run's mark (marks.ts) is recognised only as the child of a process of the run. Once its
+  // parent is killed, a later scan would miss it, so every process that was found is remembered here, by pid.
   const seen = new Map<number, ChildRecord>();
 
   for (let emptyScans = 0; ;) {
@@ -37,7 +38,10 @@ export async function killSurvivors(record: RunRecord, os: OperatingSystem, node
   }
 }
 
-/** The record of a run's processes (registry.ts), with the means to kill them. If Minos exits before `end`, it does. */
+/**
+ * The record of a run's processes (registry.ts), with the means to kill them. If Minos exits before `end` was called,
+ * an exit handler kills them.
+ */
 export class RunProcesses extends RunRegistration {
   /** The process groups that are killed as a last resort. */
   readonly #groups = new Set<number>();
@@ -69,7 +73,10 @@ export class RunProcesses extends RunRegistration {
     await killSurvivors(this.record(), this.os, node);
   }
 
-  /** Kills all processes, and describes any that may be left. If there are such, the record stays for `minos clean`. */
+  /**
+   * Kills all processes, and returns descriptions of any that may still live. In that case, the record stays on disk,
+   * so that `minos clean` can try again.
+   */
   async end(): Promise<readonly string[]> {
     const leftBehind = await killSurvivors(this.record(), this.os).then(
       ({ stubborn }) => stubborn.map(describeChild),

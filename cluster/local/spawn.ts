@@ -1,6 +1,7 @@
 // Spawns the process of a local node, with its log as output and a minimal environment. Several wrappers run first, and
-// lead to the node's program: a shell that sets the mark (marks.ts), then as needed `nsenter` for a private disk, the
-// confinement (confine.ts), and the interceptor of system calls.
+// lead to the node's program: a shell that sets the mark by which Minos finds the node's processes (marks.ts), then as
+// needed `nsenter` for a disk that can lose power (private-disk.ts), the programs that take rights away (confine.ts),
+// and the interceptor of system calls (cluster/real/interceptor/).
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
@@ -18,7 +19,7 @@ export interface SpawnOptions {
   /** The working directory. */
   readonly directory: string;
   readonly logPath: string;
-  /** Arguments before the command, which run it in another mount namespace. */
+  /** Arguments to put before the command, which run it in the mount namespace of the node's disk. Empty without one. */
   readonly enter: readonly string[];
   /** Without a confinement, the node has the rights of Minos. */
   readonly confinement?: Confinement | null;

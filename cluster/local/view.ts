@@ -1,4 +1,5 @@
-// Plans which files a confined node sees, in a mount namespace of its own (see confine.ts).
+// Plans which files a confined node sees. Such a node runs with fewer rights than Minos, and in a mount namespace of
+// its own (see confine.ts).
 //
 // The node's user may not enter a folder such as /root, but its program or its data may lie below one. So an empty file
 // system, a "cover", is mounted over each such folder, and only what the node needs is mounted back at the same path.
@@ -7,10 +8,10 @@ import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from "nod
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { findProgram, headOf, withoutImage, type Launch } from "../index.js";
 
-/** This folder is always covered, so that nothing in it outlives the node. */
+/** This folder is always covered, so that the files which a node creates in it vanish with the node. */
 export const sharedMemory = "/dev/shm";
 
-/** Returns the existing paths that a node needs: its programs, the files that they name, and their interpreters. */
+/** Returns the existing paths that a node needs: its programs, the files in their `needs`, and their interpreters. */
 export function filesOf({ program, companions = [] }: Launch): readonly string[] {
   const programs = [program, ...companions.map((companion) => companion.program)].map(withoutImage);
   const names = programs.flatMap((part) => {
@@ -48,7 +49,8 @@ function installationOf(file: string): string {
 }
 
 /**
- * Adds each link on the way to an existing path to `links`, and returns the real path. `from` is the working folder.
+ * Resolves an existing path, and returns the real path. Adds each symbolic link that it meets on the way to `links`.
+ * A relative path is resolved from the folder `from`.
  */
 function followLinks(path: string, links: Set<string>, from = "/"): string {
   let real = isAbsolute(path) ? "/" : from;
@@ -71,6 +73,7 @@ type Step = readonly [kind: "cover" | "link" | "file" | "folder", from: string, 
 
 /** Returns the steps that show these paths to a node. `isOtherUser` means that the node's user owns none of them. */
 export function viewSteps(paths: readonly string[], isOtherUser: boolean): readonly Step[] {
+  // `shown` has the real files and folders that the node must see, and `links` the symbolic links that lead to them.
   const links = new Set<string>();
   const shown = paths.flatMap((path) => {
     const real = followLinks(path, links);
@@ -84,6 +87,7 @@ export function viewSteps(paths: readonly string[], isOtherUser: boolean): reado
   const needsCover = (folder: string): boolean =>
     folder === sharedMemoryPath || (isOtherUser && isClosedToOthers(folder));
   const coverOf = (path: string): string | undefined => foldersAbove(path).find(needsCover);
+  // A path needs no step of its own if a folder above it is mounted back anyway.
   const isShownWithParent = (path: string): boolean =>
     foldersAbove(path).some((folder) => shown.includes(folder) && coverOf(folder) !== undefined);
   const belowCovers = [...new Set([...shown, ...links])].filter(

@@ -15,8 +15,8 @@ import type { NodeName } from "../names.js";
  */
 export const assertionsVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT";
 /**
- * The path at which a container mounts the file. Below /dev, the mount hides no file of any image, and the interceptor
- * does not take a write to it for a crash point (interceptor/contract.ts).
+ * The path at which a container mounts the file. It is below /dev for two reasons. There the mount hides no file of any
+ * image, and a write to the file is no crash point, a change of a file at which a fault may kill the node.
  */
 export const assertionsInside = "/dev/minos-assertions.jsonl";
 /** The path of a node's file on this machine. */
@@ -58,7 +58,7 @@ export function followAssertions(node: NodeName, path: string, emit: (event: Clu
   const file = openSync(path, "w+");
   chmodSync(path, 0o666);
 
-  /** One key for each event that was emitted. */
+  /** One key for each event that was emitted, so that a repeated line is not reported again. */
   const reported = new Set<string | number>();
   const closed = new AbortController();
   /** The last bytes that were handled. They begin at `offset` in the file, and so does the next read. */
@@ -94,8 +94,9 @@ export function followAssertions(node: NodeName, path: string, emit: (event: Clu
       if (assertion === null) return close(excerptOf(line));
       if (reported.size === maxReports) return close("there are too many");
 
-      // Each failure is reported, because an earlier one may have been excused by a fault. So a failure gets a number
-      // as its key, which is always new. Any other state is reported once for each assertion.
+      // Each failure is reported, because an earlier one may not have counted, if a fault had given the node a reason
+      // to fail. So a failure gets a number as its key, which is always new. Any other state is reported once for each
+      // assertion.
       const key = assertion.state === "failed" ? reported.size : `${assertion.state} ${assertion.id}`;
       if (reported.has(key)) continue;
       reported.add(key);
@@ -122,7 +123,7 @@ export function followAssertions(node: NodeName, path: string, emit: (event: Clu
 /** Shortens a text that a node wrote, and replaces its control characters. */
 const excerptOf = (text: string): string => text.slice(0, maxQuotedLength).replaceAll(/\p{Cc}/gu, " ");
 
-/** Go's SDK fails this assertion by itself, which says nothing about the system. */
+/** Go's SDK has an assertion with this id about how the program was compiled. Its failure is no bug of the system. */
 const idAboutCgo = "Go application under test compiled with CGO enabled";
 /** Python writes NaN and Infinity as values, which JSON does not allow. */
 const nonFiniteNumber = /-?(?:NaN|Infinity)(?=[,}\]])/g;

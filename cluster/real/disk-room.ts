@@ -3,7 +3,10 @@
 import { statfsSync } from "node:fs";
 import { orElse } from "../../common/index.js";
 
-/** A disk counts as full below these limits. They are above zero, because a node that ends frees a little space. */
+/**
+ * A disk counts as full if it has fewer free bytes or inodes than this. The limits are above zero, because a node that
+ * dies of a full disk frees a little space as it ends, and the disk must still count as full afterwards.
+ */
 const fullBelowBytes = 1024 * 1024;
 const fullBelowInodes = 4;
 

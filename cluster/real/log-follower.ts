@@ -29,7 +29,7 @@ const recentMs = 3_000;
 
 /** An error or an exit quotes at most this many of the last lines of a log. */
 export const tailLines = 40;
-/** These lines are looked for in so many bytes at the end of the log. */
+/** Those last lines are taken from this many bytes at the end of the log. */
 const tailBytes = 16 * 1024;
 
 /** The functions that `poll` calls, and their common timer. */
@@ -152,8 +152,8 @@ export class LogFollower {
   }
 
   /**
-   * Call this before Minos ends the node. From then on, a panic is reported only if it is certain (see panics.ts),
-   * and none at all if Minos makes the node run out of memory.
+   * Call this before Minos ends the node. From then on, a panic is reported only if it is certain, that is, if only a
+   * dying process prints such text (see panics.ts). None is reported at all if Minos makes the node run out of memory.
    */
   expectEnd(cause: "signal" | "out-of-memory" = "signal"): void {
     void this.catchUp();
@@ -168,8 +168,8 @@ export class LogFollower {
   async endLife(
     report: (evidence: { readonly logTail: readonly string[]; readonly panic?: Panic }) => void,
   ): Promise<void> {
-    const held: string[] = [];
-    this.#deferredMatches = held;
+    const deferredMatches: string[] = [];
+    this.#deferredMatches = deferredMatches;
     // If a fault has ended the node, the rest of the log is read in the background. A long log would delay the fault.
     if (this.#requestedEnd !== null) void this.finishLine();
     else await this.finishLine();
@@ -178,7 +178,7 @@ export class LogFollower {
     const panic = this.#requestedEnd === null ? this.#panics.find(() => true) : undefined;
     report({ logTail: await this.tail(), ...(panic && { panic }) });
     this.#deferredMatches = null;
-    for (const line of held) this.onMatch(line, false);
+    for (const line of deferredMatches) this.onMatch(line, false);
   }
 
   /** Reports a panic in the lines so far, without waiting for more of them. */
@@ -186,7 +186,7 @@ export class LogFollower {
     clearTimeout(this.#panicTimer);
     const panic = this.#panics.find((program) => this.#requestedEnd === null && this.hasEnded(program));
     if (panic === undefined || this.#requestedEnd === "out-of-memory") return;
-    // `judge` has already reported a line that matches a crash pattern.
+    // If the line matches a crash pattern, `judge` has reported it already, and it must not be reported twice.
     if (this.#matchesCrashPattern(panic.line)) return;
     if (this.#reportCount++ < maxReports) this.onMatch(panic.line, panic.isException);
   }
@@ -194,7 +194,7 @@ export class LogFollower {
   /**
    * Call this when a server process that ended at `atMs` has been replaced by a new one. If it logged a panic shortly
    * before its end, that panic did not count then, because the process still ran. So it is reported now.
-   * Returns false, and reports nothing, if Minos itself is ending the node.
+   * Returns whether the replacement is worth reporting: false if Minos itself is ending the node, and true otherwise.
    */
   reportReplaced({ program, atMs }: { readonly program: string; readonly atMs: number }): boolean {
     if (this.#requestedEnd !== null) return false;

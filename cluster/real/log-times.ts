@@ -7,7 +7,7 @@ import { LimitedFile } from "./limited-file.js";
 
 export const logFile = "log.txt";
 export const logTimesFile = "log-times.jsonl";
-/** Has a line `[byte, unixMs]` for each restart of the node: where its new life begins in the log, and when. */
+/** This file has a line `[byte, unixMs]` for each restart of the node: the size of the log then, and the time. */
 export const logRestartsFile = "log-restarts.jsonl";
 
 /** One line of log-times.jsonl, called a mark. The times are those of `steadyUnixMs`. */

@@ -102,6 +102,7 @@ export class LoopDisk {
    */
   async cutPower(user: DiskUser, cut: PowerCut): Promise<CutResult> {
     const { hangMs, flush, unsynced = "drop", seed = 0, watchNamesMs = 0 } = cut;
+    // The holder watches for files that are created or renamed, so that the cut can undo what was not synced of that.
     if (watchNamesMs > 0 && !flush) await this.#ask("watch-names");
 
     // During a hang, the disk is frozen and the node's writes block. A control has no hang, because its flush could not
@@ -129,7 +130,8 @@ export class LoopDisk {
     const results = answers.map((text) => this.#parse(text, cutResultShape) as CutResult);
 
     // The marker is a file that the holder writes without a sync just before the cut. A real cut must lose it, and a
-    // control must keep it. If any file system has done the opposite, the result of the whole cut says so.
+    // control must keep it. A file system that has done the opposite is `spoiled`, and its marker is then reported for
+    // the whole cut, so that the caller sees that the cut has not worked.
     const spoiled = results.find(({ marker }) => marker === (flush ? "lost" : "kept"));
     return { marker: spoiled?.marker ?? (flush ? "kept" : "lost"), files: results.flatMap(({ files }) => files) };
   }

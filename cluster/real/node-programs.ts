@@ -37,8 +37,9 @@ export function programsOf(
     async setPaused(node, name, isPaused) {
       const { living, byName } = await processesOf(node);
       const named = byName.get(name) ?? [];
-      // Resuming is not limited to the named program, but takes every paused process of the node. `su` and `runuser`
-      // stop themselves when their child stops, and a process that was new at the pause may have another name by now.
+      // Resuming is not limited to the named program, but takes every paused process of the node, for two reasons. `su`
+      // and `runuser` stop themselves when their child stops. And a process that had just started when it was paused
+      // may show another name by now.
       const targets = isPaused ? named : living.filter((facts) => named.includes(facts) || facts.state === "paused");
 
       const signalAll = async () => targets.forEach((facts) => sendSignal(facts, isPaused ? "SIGSTOP" : "SIGCONT"));

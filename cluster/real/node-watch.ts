@@ -19,7 +19,10 @@ import type { RealNode } from "./real-node.js";
 const restartAfterMs = 500;
 /** The interval between two checks of the disks and of the known servers. */
 const disksEveryMs = 250;
-/** The first interval between two searches for servers. A search is costly, so the interval doubles after each one. */
+/**
+ * The first interval between two searches for servers. A search is costly, and most servers start early, so the
+ * interval doubles after each search.
+ */
 const firstSearchMs = 200;
 /** While no server is known, the interval does not grow beyond this. */
 const maxSearchMs = 2_000;
@@ -89,8 +92,8 @@ export class NodeWatch {
   see(event: ClusterEvent): void {
     if (event.type !== "started" && event.type !== "exited") return;
 
-    // Read the assertions now. The next start may empty their file, and a failure must be judged while the excuses of
-    // this life still hold, such as an injected disk error.
+    // Read the assertions now, for two reasons. The next start may empty their file. And if a fault has given the node
+    // a reason to fail, such as an injected disk error, that reason counts only until the next start.
     this.assertions.read(event.type === "exited");
     this.#stopPolling();
     this.#servers.clear();

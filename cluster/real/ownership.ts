@@ -1,6 +1,6 @@
 // Decides whether the leftovers of a run may be removed. The owner of a run is the Minos process that started it, and
-// its record is stored with the run's processes, containers and folders. `minos clean` removes them only if the owner
-// is certainly dead.
+// a record that identifies the owner is stored with the run's processes, containers and folders. `minos clean` removes
+// these only if the owner is certainly dead.
 //
 // A pid does not identify a process: pids are reused, and mean nothing on another machine or in another PID namespace.
 // So the record also has the start time of the process, the id of the machine's boot, and the namespaces.
@@ -59,8 +59,8 @@ const namespacedPidsOf = (pid: number | "self"): readonly string[] =>
 
 /**
  * Finds out whether a process still runs. `isSame` says whether the process that now has the pid is the same one; it
- * is called only if the pid belongs to our own namespace. Without a `bootId`, only the machine's name in `place` says
- * whether the process ran here.
+ * is called only if the pid belongs to our own namespace. If the caller knows no `bootId`, the machine's name in
+ * `place` alone decides whether the process ran on this machine.
  */
 export function fateOfProcess(
   { pid, place = placeOfProcess(), bootId }: Pick<Owner, "pid" | "place"> & Partial<Pick<Owner, "bootId">>,
@@ -90,8 +90,8 @@ export function fateOfProcess(
     const visibleNamespace = showsOwnNamespace && pids.length === 1 ? ownNamespace : pidNamespaceOf(visiblePid);
     if (visibleNamespace === namespace && pids.length > 0) seesOwnersNamespace = true;
 
-    // A living process that has the owner's pid in its own namespace is the owner if that namespace is the owner's. If
-    // its namespace cannot be read, it may be.
+    // The last of `pids` is the pid by which the visible process knows itself. If that is the owner's pid, and the
+    // process lives in the owner's namespace, it is the owner. If its namespace cannot be read, it may be the owner.
     if (Number(pids.at(-1)) !== pid || startTimeOf(visiblePid) === null) continue;
     if (visibleNamespace === namespace) return alive(" of another namespace");
     if (visibleNamespace === "") return hidden("of another PID namespace");

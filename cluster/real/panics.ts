@@ -65,7 +65,7 @@ const suspiciousLine =
 
 /**
  * Matches the prefix that a supervisor such as pm2 puts before a line of an exception. The prefix has the same width in
- * each line, so `find` cuts that many characters off all lines.
+ * each line, so `find` also searches a copy of the lines from which that many characters have been cut off.
  */
 const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
 
@@ -79,7 +79,7 @@ const lostConnection =
 
 /** At least this many lines before a suspicious one are kept, because a panic may begin earlier. */
 const contextLines = 64;
-/** The most lines that are collected for one search, and the most panics that are remembered. */
+/** The most lines that are collected for one search, and also the most entries of `#seenPanics`. */
 const maxLines = 2_000;
 /** Longer lines are cut. */
 const maxLineLength = 500;

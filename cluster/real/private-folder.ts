@@ -88,7 +88,8 @@ const removedAtExit = new Set<string>();
 export const processFolder = (): string => processFolderIn(join(privateFolder(), "tmp"));
 
 /**
- * Creates this process's folder in `parent`. The first call of the main thread also removes those of dead processes.
+ * Creates this process's folder in `parent`, and returns it. When the main thread first asks for a folder, this also
+ * removes the folders of dead processes.
  */
 function processFolderIn(parent: string): string {
   // The owner is recorded in the folder's name, and not in a file in it. So even if the process is killed right after
@@ -125,7 +126,10 @@ export const scratchFolder = (purpose: string): string => mkdtempSync(join(proce
 /** The folder of Minos in the user's cache. It may not exist. */
 export const cacheFolder = (): string => resolve(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "minos");
 
-/** The path contains the host name, because machines may share a home and cannot see each other's processes. */
+/**
+ * The folder in the user's cache that holds the folders of processes. Its path contains the host name, because machines
+ * that share a home cannot see each other's processes, and so cannot tell whether each other's folders are abandoned.
+ */
 const temporaryInCache = (): string => join(cacheFolder(), "tmp", hostname());
 
 /**

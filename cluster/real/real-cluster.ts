@@ -74,8 +74,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly #watches = new Map<NodeName, NodeWatch>();
 
   /**
-   * `unsupported` says for each ability that this cluster lacks why it does. `site` overrides the defaults of what the
-   * system's clients are told about the cluster.
+   * `unsupported` says for each capability that this cluster lacks why it does. `site` overrides the defaults of what
+   * the system's clients are told about the cluster.
    */
   constructor(
     private readonly clusterOptions: RealClusterOptions,
@@ -88,8 +88,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
     this.nodes = nodes;
 
-    // The judge of exits learns what was seen of the node while it ran, and whether it may exit by design. A node with
-    // a damaged disk has its own rule (`markDamaged`).
+    // To judge an exit, `exits` needs two kinds of evidence: what was seen of the node while it ran, and whether the
+    // node may exit by design. The second is left out for a node with a damaged disk, to which the rule of
+    // `markDamaged` applies instead.
     this.exits.addEvidence((node) => (this.realNodes.has(node) ? this.watchOf(node).evidence() : {}));
     this.exits.addEvidence((node) =>
       this.realNodes.has(node) && !this.damaged.has(node) ? this.exitsByDesignOf(node) : {},
@@ -127,7 +128,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       assertValidOptions(this.clusterOptions);
       await this.versions.open();
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
-      // `prepare` lists the abilities that the run's faults will need.
+      // `prepare` lists the capabilities that the run's faults will need. Only the supported ones are set up.
       const prepared = this.clusterOptions.prepare?.filter((name) => this.whyUnsupported(name) === null) ?? [];
       await this.interceptors.open(this.nodes, (node) => this.directoryOf(node), prepared);
       this.clients?.warmUp(this.clusterOptions.plan?.concurrency ?? 1);
@@ -139,7 +140,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await this.versions.booted();
       this.interceptors.endBoot();
       // Make the state after the boot durable, so that a power cut hits an established cluster. Otherwise a node could
-      // lose all its files, and would then only wait for the others, which tests nothing.
+      // lose all its files, and would then only wait for the other nodes, which tests nothing.
       await allOrFirstError([...this.loopDisks.values()].map((disk) => disk.flush()));
       this.stage = "running";
       return { bootMs: performance.now() - beganMs, details };
@@ -320,7 +321,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return join(resolve(this.clusterOptions.directory), "nodes", node);
   }
 
-  /** The watch of a node (see node-watch.ts). The first call creates and starts it. */
+  /**
+   * The object that follows a node's log, disks and processes (node-watch.ts). The first call creates and starts it.
+   */
   protected watchOf(node: NodeName): NodeWatch {
     const directory = this.directoryOf(node);
     const { crashPatterns } = this.clusterOptions.system;
@@ -353,6 +356,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     for (const judged of this.exits.judge(event)) this.publish(judged);
   }
 
+  /** Passes an event that has been judged to the node's watch and to the listeners. */
   protected publish(event: ClusterEvent): void {
     if ("node" in event && this.stage !== "torn-down") this.#watches.get(event.node)?.see(event);
     for (const listener of this.#listeners) listener(event);

@@ -103,7 +103,8 @@ export class RealVersions implements Versions {
 
   /**
    * Completes the current step, if all nodes have reported its version. Returns false only if the system has not agreed
-   * yet, so that the caller should ask again.
+   * yet, so that the caller should ask again. If some node still runs another version, there is nothing to wait for, so
+   * this returns true without completing the step.
    */
   async complete(): Promise<boolean> {
     const { nodes } = this.cluster;

@@ -64,6 +64,7 @@ export async function sampleStatus(options: StatusSamplerOptions): Promise<void>
  * costs more than a request.
  */
 function createRoundTimer({ everyMs, signal }: StatusSamplerOptions): () => Promise<void> {
+  // `next` resolves when the next round begins, and is null while nobody waits for it. `beginRound` resolves it.
   let next: Promise<void> | null = null;
   let beginRound = (): void => undefined;
   let beganMs = performance.now();
@@ -97,7 +98,8 @@ async function sampleNode(
     const { observed, ...measured } = await takeSample(node, options);
     if (signal.aborted) break;
 
-    // The answer is known to come from this process only if the previous sample has seen the same process.
+    // `observed` names the process that ran just after the answer, and the node may have restarted in between. So the
+    // answer is known to come from that process only if the previous sample has seen the same one.
     const sample: StatusSample = { ...measured, process: previousIncarnation === observed ? observed : null };
     previousIncarnation = observed;
 
@@ -128,7 +130,8 @@ async function takeSample(
     (error: unknown) => ({ status: null, error: masked(messageOf(error)) }),
   );
 
-  // Take the time before observing the process, which may be slow. A later time would make the replica seem to lag.
+  // Take the time before observing the process, which may be slow. With a later time, the status would seem newer than
+  // it is, and the replica would seem to lag.
   const answeredNs = nowNs();
 
   // On some backends, such as Docker, observing a process is costly. There it is done only for a leader whose status

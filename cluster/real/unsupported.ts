@@ -1,5 +1,5 @@
-// Says which abilities a cluster of real nodes lacks, and why, so that a run can refuse a fault before it starts. That
-// depends on the machine, and on what the system declares. Each backend adds reasons of its own.
+// Says which capabilities (../capabilities.ts) a cluster of real nodes lacks, and why, so that a run can refuse a fault
+// before it starts. That depends on the machine, and on what the system declares. Each backend adds further reasons.
 import { capabilityNames, needsLinks, type UnsupportedReasons } from "../capabilities.js";
 import { ClusterError, type ClusterOptions } from "../cluster.js";
 import { unsupportedByInterceptors } from "./interceptor/program.js";
@@ -11,7 +11,7 @@ export const kernelCountsOnly =
   "the kernel's counters of Toxiproxy's sockets do not distinguish lost bytes from late ones";
 
 /**
- * For each ability: why real nodes of this system lack it, or null if they have it. `isBuiltin` says whether Minos'
+ * For each capability: why real nodes of this system lack it, or null if they have it. `isBuiltin` says whether Minos'
  * built-in proxy carries the traffic between the nodes, and not a real Toxiproxy.
  */
 export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin: boolean): UnsupportedReasons {
@@ -23,7 +23,7 @@ export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin
   );
 
   return {
-    ...Object.fromEntries(capabilityNames.filter(needsLinks).map((ability) => [ability, whyNoLinkFaults])),
+    ...Object.fromEntries(capabilityNames.filter(needsLinks).map((capability) => [capability, whyNoLinkFaults])),
     "wipe-disk": reasonUnless(
       system.wipedNodeMayRejoin || system.rejectsWipedNodes,
       `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,

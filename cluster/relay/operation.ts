@@ -16,7 +16,10 @@ export type Breakage =
   | "closed-while-idle"
   /** The relay closes the connection towards the client, and keeps the request, to deliver it late. */
   | "request-held"
-  /** The connections go silent: from this request on, nothing passes until an operation fails or the fault ends. */
+  /**
+   * The connections go silent: they stay open, but from this request on, nothing passes until an operation fails or the
+   * fault ends.
+   */
   | "request-withheld"
   /** The server gets the request, and the connections go silent from its answer on. */
   | "answer-withheld";
@@ -35,7 +38,8 @@ export interface HeldRequest {
 }
 
 /**
- * The run creates one of these for each operation during a fault of connections, and the client's relay fills it in.
+ * During a fault that breaks connections, the run creates one of these for each operation, and the client's relay fills
+ * it in.
  */
 export class RelayedOperation {
   /** The first bytes of each request. */

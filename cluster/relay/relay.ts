@@ -1,4 +1,4 @@
-// A TCP relay between a single client and its servers. It is the one mechanism of all faults of a client's connections.
+// A TCP relay between a single client and its servers. All faults that break a client's connections work through it.
 //
 // The run tells the relay which operation is under way, and where to break it (operation.ts). For example, to lose an
 // answer, the relay forwards the request, discards the server's answer, and closes the connection. The operation has
@@ -27,7 +27,10 @@ interface Connection {
   readonly server: Socket;
   /** The request that waits for its answer, as its operation and its number in that operation. */
   pending: { readonly operation: RelayedOperation; readonly request: number } | null;
-  /** Null until the connection is broken. From then on nothing passes, and this gathers what the client still sends. */
+  /**
+   * Null until the connection is broken. From then on nothing passes, and this gathers what the client still sends, in
+   * case those bytes are the rest of a request that is to be delivered late.
+   */
   kept: Buffer[] | null;
   /** Whether a request is held, so that the socket to the server must outlive that of the client. */
   isHeld: boolean;
@@ -211,7 +214,8 @@ const breakerOf =
 
 /**
  * Runs `action` when a "rival", another client, has written the operation's key, or at the latest after `rivalMs`.
- * The relay waits for that, because a repeated write or a lost lock shows only if another write comes in between.
+ * The relay waits for a rival because some bugs are invisible without one. For example, a write that is retried and
+ * applied twice leaves the same value as a single write, unless another write comes in between.
  */
 function afterRival(operation: RelayedOperation, action: () => void): void {
   const proceed = (): void => {

@@ -28,7 +28,9 @@ import type { Trace } from "./trace.js";
 interface Connection {
   readonly id: number;
   readonly client: SimulatedClient;
-  /** The start of the node that accepted the connection. A later start gets none of its requests. */
+  /**
+   * The number of the node's start that accepted the connection. After a restart, the node gets none of its requests.
+   */
   readonly incarnation: number;
   /** When the latest request arrives at the node. No later request may arrive before that. */
   lastToNodeNs: number;

@@ -1,6 +1,6 @@
-// The `Cluster` interface on top of a simulated world (`world.ts`), so that the nemesis can kill, pause and partition
-// simulated nodes with the same calls as real ones. A fault takes effect at once, without any virtual time passing, and
-// an observation reads the world's actual state.
+// The `Cluster` interface on top of a *world*, the simulated nodes, disks and network (`world.ts`), so that the nemesis
+// can kill, pause and partition simulated nodes with the same calls as real ones. A fault takes effect at once, without
+// any virtual time passing, and an observation reads the world's actual state.
 import {
   ClusterError,
   assertCapable,
@@ -92,8 +92,8 @@ export class SimulatedCluster implements Cluster {
       if (world.queue.nowNs - beganNs > bootLimitNs)
         throw new SystemFailed(`${firstUnready()} was not ready after ${bootLimitNs / 1e9} simulated seconds`);
 
-      // Run the events of the next millisecond, and then one more. Time advances only to an event, so without that one
-      // the loop would never get past an empty millisecond.
+      // Run the events of the next millisecond, and then one more event. Time advances only by running an event, so
+      // without that extra one the loop would never get past a millisecond in which nothing happens.
       world.runUntil(world.queue.nowNs + 1e6);
       if (!world.queue.step()) throw new SystemFailed("the nodes wait for nothing and are not ready");
     }
@@ -156,8 +156,8 @@ export class SimulatedCluster implements Cluster {
     heal: async (links) => {
       for (const link of links) this.world.heal(link);
     },
-    // A probe of whether a link takes a new connection. Only a cut in the mode "reset" refuses one.
     observe: async () => this.world.observeLinks(),
+    // A probe of whether a link takes a new connection. Only a cut in the mode "reset" refuses one.
     attempt: async (link) => (this.world.link(link).cut === "reset" ? "refused" : "accepted"),
   };
 

@@ -1,14 +1,14 @@
-// The disk of a simulated node. A node writes one *batch* of changes at a time, which is *pending* until its fsync
-// returns, and durable afterwards. A crash keeps all, some or none of the pending batch, and the system's own recovery
-// code must deal with that.
+// The disk of a simulated node. A node writes one *batch* at a time: a set of changes that must become durable
+// together. A batch is *pending* until its fsync returns, and durable afterwards. A crash keeps all, some or none of
+// the pending batch, and the system's own recovery code must deal with that.
 //
-// The disk works in one of two modes, which the world's setting `usesFiles` chooses:
+// The disk works in one of two modes, which the simulation's setting `usesFiles` chooses (`settings.ts`):
 //
 // - Without files, the disk is only an *image*: a value that the system defines, and to which it applies each batch
 //   once that is durable. This is fast.
 // - With files, the system's real storage code takes each batch, and writes it to simulated files (`files.ts`). The
-//   image is kept as well, as an oracle: at each start, the storage code must recover exactly what it had called
-//   durable, or that and the batch that was pending at the crash.
+//   image is kept as well, to check that code: at each start, it must recover exactly the batches that it had reported
+//   as durable, with or without the batch that was pending at the crash.
 import type { DamagedFile, DeterministicSystem, DiskFault, DiskFile, NodeOutput } from "../index.js";
 import { messageOf, type Random } from "../../common/index.js";
 import { SimulatedFiles } from "./files.js";
@@ -32,8 +32,8 @@ export class DiskRefused extends Error {
 }
 
 /**
- * A torn write that keeps the first unsynced sectors keeps up to this many, which is about the size of a small
- * snapshot. An unsynced change of a file's name counts like a sector.
+ * A torn write usually keeps the first few of the unsynced sectors. This is the limit of that number, about the size
+ * of a small snapshot. An unsynced change of a file's name counts like a sector.
  */
 const maxSectorsInTear = 24;
 /** The chance that a torn write keeps scattered sectors, and not the first ones. */
@@ -103,8 +103,8 @@ export class SimulatedDisk {
   get hasFailedUnderNode(): boolean {
     return this.#storage !== null && this.#errorCount > 0;
   }
-  /** Whether a batch is pending. */
 
+  /** Whether a batch is pending. */
   get busy(): boolean {
     return this.#pending !== null;
   }

@@ -8,7 +8,8 @@
 // - A *claim* is what a message asserts about its sender: that it has *promised* a ballot (it will refuse lower ones),
 //   or that it has *accepted* the first `length` commands of the log under a ballot.
 // - An *epoch* is the time between two changes of a group's members. An *incarnation* is one start of a node.
-// - A *turn* is one call of a node's code with the inputs that have arrived. It may write one *batch* to the disk.
+// - A *turn* is one call of a node's code with the inputs that have arrived. It may write one *batch*, a set of changes
+//   that must become durable together, to the disk.
 //
 // The invariants hold under any number of crashes, pauses, cuts and resets. A batch may be lost or torn before its
 // fsync returns, but never afterwards.
@@ -122,7 +123,7 @@ function isReportedByPromise(promisedLog: NodeRecord["sentLog"], { ballot, lengt
 export class Invariants {
   readonly #nodes: NodeRecord[];
   readonly #groups = new Map<number, GroupRecord>();
-  /** The first leader of each ballot, as a text that names the node and its start. The key is "group/ballot". */
+  /** The first leader of each ballot, as a text that names the node and its incarnation. The key is "group/ballot". */
   readonly #leaders = new Map<string, string>();
   readonly violations: InvariantViolation[] = [];
   /** How often each invariant was checked. An invariant that was never checked proves nothing. */
@@ -178,8 +179,8 @@ export class Invariants {
 
   /** Checks a node after a turn that writes to the disk. The state is not inspected after other turns. */
   wrote(node: WatchedNode): void {
-    // A node's first turn runs inside its start, before the world calls `started`. If that turn writes, call `started`
-    // here, so that the new process is not compared with the state of the previous one.
+    // A node's first turn runs inside its start, before the simulation calls `started`. If that turn writes, call
+    // `started` here, so that the new process is not compared with the state of the previous one.
     if (this.#nodeRecord(node).incarnation !== node.incarnation) this.started(node);
     const state = node.node?.inspect() ?? null;
     if (state !== null) this.saw(node, state);
@@ -265,9 +266,10 @@ export class Invariants {
     this.#check(node, "promises are kept", keepsPromise, describeBrokenPromise);
     record.sentAccepted = claim;
 
-    // An acceptance of a greater ballot on the disk has superseded this one, so the length no longer tells anything.
-    const order = compareNumbers(disk.accepted, ballot);
-    const isDurable = order > 0 || (order === 0 && disk.length >= length);
+    // The acceptance is durable if the disk has that many commands under the same ballot. It also counts as durable if
+    // the disk has a greater ballot, because the log may then have been replaced, and its length proves nothing.
+    const diskVersusClaim = compareNumbers(disk.accepted, ballot);
+    const isDurable = diskVersusClaim > 0 || (diskVersusClaim === 0 && disk.length >= length);
     const describeEarlyAcceptance = () =>
       `${node.name} said that ${length} commands were accepted under ${ballot.join(".")} before that was durable ` +
       `(on disk: ${disk.length} under ${disk.accepted.join(".")})`;

@@ -21,7 +21,7 @@ export interface Frame {
 }
 
 export interface Connection {
-  /** The start of the sender that opened the connection. */
+  /** Which start of the sender has opened the connection, counted from 1. */
   readonly senderIncarnation: number;
   /** The identity of the sender's disk. A wiped disk has a new one. */
   readonly senderIdentity: string;
@@ -29,7 +29,7 @@ export interface Connection {
   readonly number: number;
   /** The true order of the link's connections, from 1, which only the simulator knows. */
   readonly ordinal: number;
-  /** The start of the receiver that accepted the connection. A later start gets none of its frames. */
+  /** Which start of the receiver has accepted the connection. After a restart, it gets none of the frames. */
   readonly receiverIncarnation: number;
   /** When the latest frame arrives. No later frame may arrive before that. */
   lastArrivalNs: number;
@@ -94,8 +94,8 @@ export class Link {
 
 /**
  * The rules of connections for a system that defines none. The sender numbers its connections 1, 2, 3, … in each of its
- * starts. The receiver's *gate* admits a connection only if its pair (start, number) is the greatest so far, and takes
- * messages only from the connection that it admitted last.
+ * starts. The receiver's *gate* admits a connection only if the pair (number of the sender's start, number of the
+ * connection) is the greatest so far, and takes messages only from the connection that it admitted last.
  */
 export const defaultRules: DeterministicLinks = {
   numbering: () => {

@@ -6,7 +6,7 @@ import type { ClockReading, ClockTrouble } from "../index.js";
 import type { Random } from "../../common/index.js";
 import type { EventQueue } from "./queue.js";
 
-/** The true time of day at which each world begins: 2020-01-01. */
+/** The true time of day at which each simulation begins: 2020-01-01. */
 const beginningMs = 1_577_836_800_000;
 
 /** The machine whose code is running, or null outside of `Machine.run`. */
@@ -42,7 +42,7 @@ export class Machine {
     readonly random: Random,
   ) {}
 
-  /** The virtual time since the world began. No clock fault changes it. */
+  /** The virtual time since the simulation began. No clock fault changes it. */
   get monotonicMs(): number {
     return this.queue.nowNs / 1e6;
   }
@@ -69,18 +69,18 @@ export class Machine {
 
   /** Runs the system's code with this machine's clocks and random numbers in place of the real ones. */
   run<T>(code: () => T): T {
-    const { Date: date, performance: timer } = globalThis;
+    const { Date: outerDate, performance: performanceObject } = globalThis;
     const { hrtime } = process;
     const outerMachine = currentMachine;
     // oxlint-disable-next-line typescript/unbound-method -- the real functions are only put back, and never called
-    const now = timer.now;
-    const bigint = hrtime.bigint;
-    const random = Math.random;
+    const outerNow = performanceObject.now;
+    const outerBigint = hrtime.bigint;
+    const outerRandom = Math.random;
 
     // oxlint-disable-next-line typescript/no-this-alias -- the virtual globals are shared, and find their machine here
     currentMachine = this;
     globalThis.Date = virtualGlobals.Date;
-    timer.now = virtualGlobals.now;
+    performanceObject.now = virtualGlobals.now;
     hrtime.bigint = virtualGlobals.bigint;
     Math.random = virtualGlobals.random;
 
@@ -88,10 +88,10 @@ export class Machine {
       return code();
     } finally {
       currentMachine = outerMachine;
-      globalThis.Date = date;
-      timer.now = now;
-      hrtime.bigint = bigint;
-      Math.random = random;
+      globalThis.Date = outerDate;
+      performanceObject.now = outerNow;
+      hrtime.bigint = outerBigint;
+      Math.random = outerRandom;
     }
   }
 

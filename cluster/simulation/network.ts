@@ -1,7 +1,8 @@
 // The network between simulated nodes. It behaves like the TCP connections through proxies that a real run uses.
 //
-// Each node dials each peer, and sends only on the connection that it dialled. The first frame is a Hello. If the
-// receiver admits the connection, it answers with a Welcome, and both nodes are told that the link is up:
+// Each node dials each peer, and sends only on the connection that it dialled. A *frame* is what a node sends at once.
+// The first frame of a connection is a Hello. If the receiver admits the connection, it answers with a Welcome, and
+// both nodes are told that the link is up:
 //
 //   sender     dial ── Hello ──▶              ┌──▶ link "out" is up
 //   receiver                   link "in" is up ── Welcome
@@ -9,7 +10,8 @@
 // A connection keeps its frames in order, but when it ends, an unknown suffix of them is lost. A partition cuts a link
 // in one of three modes: "reset" ends the connection and refuses new ones, "drop" discards frames silently, and
 // "stall" holds them back until the link is healed. So a new connection can overtake the frames of an old one. The
-// system's own rules (`DeterministicLinks`) must prevent that from reordering messages, and an invariant checks it.
+// system's own rules (`DeterministicLinks`) must prevent that from reordering messages, and an invariant checks it. The
+// part of those rules that decides from which connection a receiver takes messages is called its *gate*.
 //
 // Nothing is encoded, so each frame and each message counts as a fixed number of bytes.
 import type { CutMode, DeterministicLinks, LinkShape } from "../index.js";
@@ -228,7 +230,7 @@ export class SimulatedNetwork {
     this.hosts.deliver(link.to, link.from, messages, isOvertaken);
   }
 
-  /** Draws a one-way latency: the world's usual one, now and then a much longer one, and what a fault adds. */
+  /** Draws a one-way latency: mostly the usual one of this simulation, now and then a longer one, plus a fault's. */
   #drawDelayNs(shape: LinkShape | null): number {
     const { latencyNs, tailChance, tailFactor } = this.settings;
     const random = this.random;

@@ -1,9 +1,9 @@
 // One simulated node: a process that runs the system's `DeterministicNode`, with its disk and its clock.
 //
 // The process works in *turns*, like an event loop. A turn hands the node all inputs that have arrived (messages,
-// requests, timer ticks, finished fsyncs), and gets back messages to send, answers, and at most one batch to write.
-// After a turn the process is busy for a short virtual time. Inputs that arrive meanwhile wait for the next turn, so
-// they are batched under load, as they are in a real process.
+// requests, timer ticks, finished fsyncs), and gets back messages to send, answers, and at most one *batch* of changes
+// to write to the disk. After a turn the process is busy for a short virtual time. Inputs that arrive meanwhile wait
+// for the next turn, so under load a turn handles many at once, as in a real process.
 import type { DeterministicNode, DeterministicSystem, NodeInput, NodeName, NodeOutput } from "../index.js";
 import type { Random } from "../../common/index.js";
 import { SimulatedDisk, type CrashOutcome } from "./disk.js";
@@ -11,7 +11,7 @@ import { Machine } from "./machine.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 
-/** How a node acts on the world around it. */
+/** How a node acts on the rest of the simulation. */
 export interface NodeHooks {
   /** Sends messages to a peer. Both nodes are given by their index, from 0. */
   send(from: number, to: number, messages: readonly unknown[]): void;

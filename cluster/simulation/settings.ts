@@ -24,7 +24,7 @@ export interface WorldSettings {
   readonly slowFsyncChance: number;
   readonly slowFsyncNs: number;
   /**
-   * The chance that a crash keeps a whole batch. A batch is the changes that a node has written, and whose fsync has not
+   * The chance that a crash keeps the whole pending batch: the changes that a node has written, and whose fsync has not
    * returned yet (see `disk.ts`).
    */
   readonly keptAtCrashChance: number;

@@ -1,5 +1,5 @@
 // Builds a `System` for a protocol that has no real processes, and exists only as deterministic nodes. The user gives
-// what a simulation needs, and this file fills in the rest of the description.
+// what a simulation needs, and this file fills in the other fields that a `System` must have.
 import { completeSystem, type DeterministicSystem, type System } from "../index.js";
 import type { JsonValue } from "../../history/index.js";
 
@@ -51,7 +51,7 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     initialValue,
     functions,
     peerAddressing: "per-observer",
-    // A description needs ports and a time limit for booting. Nothing listens on these ports.
+    // These ports only fill a field that every `System` has. Nothing listens on them.
     ports: { client: 7000, peer: 7001, admin: 7002 },
     timing: { electionTimeoutMs, bootTimeoutMs: 15_000, loadAfterReturnMs },
     refuses: refuses ?? requireWholeGroups,

@@ -1,6 +1,6 @@
-// Records what happens inside a simulated world: every message, write, client request, change of state and fault. The
-// report shows this *trace* to explain a violation, and `cluster/trace.ts` defines its events. Only the latest events
-// are kept. A world without a trace calls nothing in this file, and so pays nothing for it.
+// Records what happens inside a simulation: every message, write, client request, change of state and fault. The report
+// shows this *trace* to explain a violation, and `cluster/trace.ts` defines its events. Only the latest events are
+// kept. A simulation without a trace calls nothing in this file, and so pays nothing for it.
 import type {
   DeterministicSystem,
   NodeOutput,
@@ -87,7 +87,7 @@ export class Trace {
 
   /**
    * Called after each *turn*, in which a node handles its inputs (`node.ts`). Records the node's state if it has
-   * changed, and the batch that the turn writes to the disk.
+   * changed, and the batch of changes that the turn writes to the disk.
    */
   turned(timeNs: number, { name, node }: SimulatedNode, { write }: NodeOutput): void {
     const state = node?.traceState?.() ?? null;

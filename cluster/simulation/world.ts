@@ -356,8 +356,9 @@ export class World {
   /**
    * Runs events until the promise settles, and returns its result. Throws if the time passes `limitNs` before that.
    *
-   * Events run synchronously, in slices. Promises continue between two slices, while virtual time stands still. A slice
-   * ends after a fixed number of events or when a `delay` ends, so the result does not depend on the machine's speed.
+   * Events run synchronously, many in a row, and such a series is called a slice. Between two slices, waiting promises
+   * continue while virtual time stands still. A slice ends after a fixed number of events or when a `delay` ends, and
+   * never after some real time, so the result does not depend on the machine's speed.
    */
   async drive<T>(promise: Promise<T>, limitNs = Number.POSITIVE_INFINITY): Promise<T> {
     let settled = false;

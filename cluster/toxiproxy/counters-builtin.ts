@@ -61,7 +61,8 @@ function countersOf<Node extends string>(
     lostBytes: bytes("lostBytes"),
     openConnections,
     acceptedConnections: total(forward, (counters) => counters.acceptedConnections),
-    // The server counts a connection as open until both of its sockets are closed, so the two numbers are the same.
+    // `heldConnections` also counts connections that are closed on one side only. The server counts those as open
+    // anyway, so the two numbers are the same.
     heldConnections: openConnections,
     refusedConnections: null,
     certainty: "exact",

@@ -16,8 +16,9 @@ export interface SsReading {
 /**
  * Returns a source that counts bytes by sampling sockets. `runSs` runs `ss -4tineHO` in Toxiproxy's network namespace.
  *
- * What a socket carries between its last sample and its close is never counted, so samples must be frequent. Only links
- * may lead to a node's peer port, because the bytes of clients on the same port could not be told apart.
+ * What a socket carries between its last sample and its close is never counted, so samples must be frequent. Only the
+ * proxies of links may dial a node's peer port. If a client's proxy dialled it too, its socket would look like theirs,
+ * and its bytes would be counted for a link.
  */
 export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 400): CounterSource {
   const tracker = new TrafficTracker();

@@ -43,7 +43,7 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
   const { latencyMs = 0, jitterMs = 0, bandwidthKbPerS, slicing, limitBytes, resetAfterMs, closeAfterMs } = shape;
   if (latencyMs > 0 || jitterMs > 0)
     add("latency", "latency", { latency: toWholeNumber(latencyMs), jitter: toWholeNumber(jitterMs) });
-  // The rate is at least 1, because 0 would stall the link, which is a kind of cut.
+  // The rate is at least 1, because a rate of 0 would hold all bytes back, and so cut the link instead of slowing it.
   if (bandwidthKbPerS !== undefined)
     add("bandwidth", "bandwidth", { rate: Math.max(1, toWholeNumber(bandwidthKbPerS)) });
   // The size is at least 1, because 0 would crash Toxiproxy. The delay is in microseconds.
@@ -60,8 +60,9 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
 
 function cutToxics(cut: CutMode | null, stream: Stream): readonly DesiredToxic[] {
   if (cut === "stall") return [{ name: `stall-${stream}`, type: "bandwidth", stream, attributes: { rate: 0 } }];
-  // The toxic `timeout` with the value 0 discards all bytes. A reset of a>b needs it too: disabling the proxy that a
-  // dials stops only a's own connections, but a's answers on the connections that b has opened must stop as well.
+  // The toxic `timeout` with the value 0 discards all bytes. A cut of a>b in the mode `reset` needs it too. That mode
+  // disables the proxy that a dials, which stops only a's own connections. But a's answers on the connections that b
+  // has opened must stop as well.
   if (cut === "drop" || (cut === "reset" && stream === "downstream"))
     return [{ name: `drop-${stream}`, type: "timeout", stream, attributes: { timeout: 0 } }];
   return [];

@@ -42,7 +42,10 @@ interface ManagedProxy<Node extends string> {
   readonly remote: RemoteProxy;
 }
 
-/** The limit of concurrent API calls. It lets one of five nodes be isolated at once. More could cause time-outs. */
+/**
+ * The most API calls that run at once. Isolating one of five nodes takes up to this many, which should all take effect
+ * together. A higher limit could overload the server and cause time-outs.
+ */
 const maxConcurrentCalls = 16;
 const attemptTimeoutMs = 2000;
 
@@ -270,7 +273,7 @@ export class LinkMesh<Node extends string = string> {
     const { role } = this.proxyNamed(proxyName).proxy;
     if (role.kind !== "link") return true;
 
-    // A reset of the link disables this proxy, which stops both of its streams.
+    // A cut in the mode `reset` disables this proxy, which stops both of its streams.
     if (this.stateOf(role).cut === "reset") return false;
 
     const carriedLink = stream === "upstream" ? role : { from: role.to, to: role.from };

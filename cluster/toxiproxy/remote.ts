@@ -1,6 +1,6 @@
 // Controls the proxies on a server through the package toxiproxy-node-client. That client has no time-outs, does not
-// encode names, loses the texts of errors and does not track a proxy's "toxics", Toxiproxy's word for its faults. This
-// file makes up for all four. A request cannot be aborted, so after a time-out its answer is ignored.
+// escape names in URLs, loses the texts of errors and does not track a proxy's "toxics", Toxiproxy's word for its
+// faults. This file makes up for all four. A request cannot be aborted, so after a time-out its answer is ignored.
 import { Proxy, Toxic, Toxiproxy } from "toxiproxy-node-client";
 import { within } from "../../common/index.js";
 import { messageOf } from "./message-of.js";
@@ -45,9 +45,15 @@ export interface ServerProxy {
   readonly toxics: readonly (Pick<DesiredToxic, "name" | "attributes"> & { readonly type: string })[];
 }
 
-/** The limit of a call is short, because a proxy whose change hangs is recreated, and the fault waits for that. */
+/**
+ * The time limit of an API call. It is short, because a proxy whose change hangs is recreated only after this time, and
+ * the fault that wanted the change is delayed until then.
+ */
 const callTimeoutMs = 3000;
-/** The limit at the boot is long, because a missing proxy then ends the run, and a busy machine may only be slow. */
+/**
+ * The time limit for creating a proxy at the boot. It is long, because a failure then ends the run, and a busy machine
+ * may only be slow.
+ */
 const bootTimeoutMs = 20_000;
 
 export class RemoteServer {

@@ -28,7 +28,10 @@ export interface LinkCounters<Node extends string = string> extends Omit<LinkObs
   readonly link: Link<Node>;
   /** The connections for which the proxy still has a socket, including those that are closing. */
   readonly heldConnections: number;
-  /** Always null, because the kernel refuses connections to a disabled proxy unseen. `LinkMesh.attempt` tests that. */
+  /**
+   * Always null. A disabled proxy does not listen, so the kernel refuses its connections, and nobody counts them.
+   * `LinkMesh.attempt` tests whether a link refuses connections.
+   */
   readonly refusedConnections: null;
   readonly certainty: Certainty;
 }

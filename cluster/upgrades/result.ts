@@ -8,7 +8,7 @@ interface Progress {
   readonly steps: readonly UpgradeStep[];
   /** How many steps the system has completed. */
   readonly completed: number;
-  /** The last step in which each node was started. */
+  /** For each node that was upgraded, the step whose version it was last told to run. */
   readonly given: ReadonlyMap<NodeName, UpgradeStep>;
   /** The versions that each node has reported, in order. */
   readonly seen: ReadonlyMap<NodeName, readonly string[]>;

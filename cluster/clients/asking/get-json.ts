@@ -30,6 +30,7 @@ export async function getText(address: Address, path: string, signal: AbortSigna
 }
 
 async function openConnection(address: Address, signal: AbortSignal): Promise<PooledConnection<string, Response>> {
+  // `waiting` settles the promise of the request under way. It is null between requests.
   let waiting: { resolve(response: Response): void; reject(error: Error): void } | null = null;
   let reader = new ResponseReader();
   const socket = await openSocket(address, signal, {
@@ -79,7 +80,7 @@ class ResponseReader {
       const endInPiece = bytes.indexOf(endOfHead);
       this.#head += bytes.toString("latin1", 0, endInPiece < 0 ? bytes.length : endInPiece + endOfHead.length);
 
-      // The empty line may span two pieces, so the search is repeated in all that has arrived.
+      // The empty line may begin in one piece and end in the next, so it is searched again in the whole head so far.
       const end = this.#head.indexOf(endOfHead);
       if (end < 0 && this.#head.length > maxHeadBytes) throw new Error("the server's answer is not HTTP");
       if (end < 0) return null;
@@ -92,7 +93,7 @@ class ResponseReader {
     return this.#bodyBytesRead < this.#body.length ? null : { status: this.#status, body: this.#body.toString() };
   }
 
-  /** Returns the length of the body. */
+  /** Sets `#status` and `serverCloses` from the head, and returns the length of the body. */
   #parseHead(head: string): number {
     this.#status = Number(statusLine.exec(head)?.[1]);
     this.serverCloses = announcesClose.test(head);

@@ -23,7 +23,7 @@ export function openSocket(address: Address, signal: AbortSignal, events: Socket
       } catch (error) {
         socket.destroy(error as Error);
       }
-      // False would pause the socket.
+      // Node.js would pause the socket if this callback returned false.
       return true;
     };
     const socket = connect({ host: address.host, port: address.port, noDelay: true, onread: { buffer, callback } });

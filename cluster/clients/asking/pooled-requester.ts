@@ -1,5 +1,5 @@
 // A small connection pool for the requests that are not part of the history, such as those for a node's status.
-// Minos sends them several times a second, and opening a connection costs more than ten requests.
+// Minos sends them several times a second, and opening a connection costs as much time as more than ten requests.
 import type { Socket } from "node:net";
 import { unlessAborted } from "../../../common/index.js";
 import type { Address } from "../../names.js";
@@ -31,7 +31,7 @@ export function pooledRequester<Request, Response>(
     if (idle?.delete(connection) === true && idle.size === 0) idleByAddress.delete(key);
   }
 
-  /** Sends the request, and then returns the connection to the pool if there is room. */
+  /** Sends the request, and then returns the connection to the pool if there is room. `key` is its `host:port`. */
   async function send(key: string, connection: Connection, request: Request, signal: AbortSignal) {
     connection.socket.ref();
     const response = await unlessAborted(signal, connection.query(request));

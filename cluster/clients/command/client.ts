@@ -1,4 +1,5 @@
 // A `Client` that sends each operation to a process of the user's client command, and turns the reply into an outcome.
+// A client command is a client in any language, which Minos runs as a program and talks to in JSON lines (protocol.ts).
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientRequest } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { stepsOf, type Outputs, type Step } from "./outputs.js";
@@ -12,10 +13,13 @@ import type { Lease } from "./pool.js";
 const slackMs = 200;
 
 export class CommandClient implements Client {
+  /** Whether an operation is under way. */
   #isInvoked = false;
 
   constructor(
+    /** The client's hold on one process from the pool that all clients share (pool.ts). */
     private readonly lease: Lease,
+    /** Checks that the answers of the process have the right form. */
     private readonly outputs: Outputs,
     /** Goes before each key that is sent to the process. The history has the keys without the prefix. */
     private readonly prefix: string,
@@ -74,7 +78,7 @@ export function withPrefixedKeys(request: ClientRequest, prefix: string): Client
 
 /**
  * Returns the output as the history records it. The steps of a transaction get their keys back without the prefix.
- * The output must have passed its check, so that it has as many steps as the request.
+ * The output must have passed the check of `Outputs.expect`, which ensures that it has as many steps as the request.
  */
 export function outputForHistory(request: ClientRequest, output: JsonValue): JsonValue {
   // Languages such as Go write null for a field that was not set. The checker would read `observed: null` as "the cas

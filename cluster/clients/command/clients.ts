@@ -1,6 +1,7 @@
-// All clients of one cluster that run as a client command. This class joins the other files of the folder: it owns the
-// pool of processes (pool.ts), waits until the system serves (set-up.ts), asks for statuses (status.ts), writes the
-// processes' standard error to one log, and tells the user when a process misbehaves.
+// All clients of one cluster that run as a client command: a program in any language, which Minos talks to in JSON
+// lines (protocol.ts). This class joins the other files of the folder: it owns the pool of processes (pool.ts), waits
+// until the system serves (set-up.ts), asks for statuses (status.ts), writes the processes' standard error to one log,
+// and tells the user when a process misbehaves.
 import { mkdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
@@ -51,6 +52,7 @@ export class CommandClients implements Clients {
   #registry: Promise<RunProcesses> | null = null;
   /** How many threads of the run will need a process. */
   #threads = 1;
+  /** How many processes have been started. The log marks each line with the number of its process. */
   #processCount = 0;
   /** The first violation of the protocol by any process. */
   #mistake: string | null = null;
@@ -76,6 +78,7 @@ export class CommandClients implements Clients {
     this.#timeoutMs = plan?.operation_timeout_ms ?? defaultTimeoutMs;
     this.#overdueMs = Math.max(minOverdueMs, 3 * this.#timeoutMs);
 
+    // The time limit of the request `open`. During the boot, it is at least as long as a node may take to start.
     const openMs = (): number => Math.max(2 * this.#overdueMs, this.#isSetUp ? 0 : system.timing.bootTimeoutMs);
     const recoveryMs = plan?.recovery_bound_ms ?? defaultRecoveryMs;
     const destinationCount = described.routes ? 1 : this.#servers().length;
@@ -105,12 +108,13 @@ export class CommandClients implements Clients {
 
   warmUp(threads: number): void {
     const { described, site } = this;
-    // Beside the workload's threads, a run has one thread for each server that reads in the background. It has none if
-    // the system wraps its driver.
+    // If the client can `get`, a run has one more thread for each server, which reads in the background. A run has no
+    // such threads if the system has `wrapDriver`, because it then uses only the threads of the workload.
     const hasReaders = site.plan !== undefined && site.system.wrapDriver === undefined;
     this.#threads = threads + (hasReaders && described.functions.includes("get") ? this.#servers().length : 0);
     if (described.note !== undefined) site.emit({ type: "output", line: described.note });
 
+    // Asking for statuses takes one process for each node.
     const forStatus = this.options.givesStatus && described.hasStatus ? site.nodes.length : 0;
     // A fault that breaks connections needs a further process for each thread, behind a TCP relay. These are started
     // now, because their start would otherwise use up the first seconds of the fault.
@@ -140,6 +144,7 @@ export class CommandClients implements Clients {
     });
   }
 
+  /** Creates a client for a node. With `isRelayed`, its connections pass a TCP relay that a fault can break. */
   async connect(node: NodeName, isRelayed = false): Promise<Client> {
     const lease = new Lease(this.#pool, this.described.routes ? null : node, isRelayed);
     return new CommandClient(lease, this.#outputs, this.site.prefix ?? "");
@@ -181,7 +186,10 @@ export class CommandClients implements Clients {
     return servingOf(this.site.system, this.site.nodes).servers;
   }
 
-  /** The server of each thread, by the thread's number. Each server appears at least once. */
+  /**
+   * The server of each thread, by the thread's number. Each server appears at least once. All entries are null if the
+   * client chooses its nodes by itself (`routes`).
+   */
   #destinations(): readonly Destination[] {
     const servers = this.described.routes ? [null] : this.#servers();
     const length = Math.max(this.#threads, servers.length);

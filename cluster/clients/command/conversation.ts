@@ -1,4 +1,5 @@
-// The exchange of JSON lines with one process of a client command: one request at a time, each with one reply.
+// The exchange of JSON lines with one process of a client command, the user's client in any language. The process gets
+// one request at a time, and must write one reply to each.
 //
 // Every request gets a reply, whatever the process does. If it writes a wrong line, exits, or stays silent, the reply
 // is a `Trouble` (protocol.ts). Silence has two stages:
@@ -17,7 +18,7 @@ export interface ConversationOptions {
   readonly overdueMs: number;
   /** Gets each line of standard error. */
   readonly log?: (line: string) => void;
-  /** Gets the reason if Minos gives the process up: a mistake, an exit, or lasting silence. */
+  /** Gets the reason if Minos gives the process up: it has broken the protocol, exited, or stayed silent too long. */
   readonly onLost?: (trouble: Trouble) => void;
 }
 
@@ -50,6 +51,7 @@ export class Conversation {
   readonly ended: ClientProcess["ended"];
   /** The last lines of the process's standard error. */
   readonly errors: string[] = [];
+  /** Resolves with the process once it has started, or with null if it could not be started. */
   readonly #started: Promise<ClientProcess | null>;
   #process: ClientProcess | null = null;
   #pending: PendingRequest | null = null;

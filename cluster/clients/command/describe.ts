@@ -1,6 +1,6 @@
-// Starts a client command once and sends it the request `describe`, to learn which functions and features it has.
-// The plan depends on the answer, so this happens before any node runs. A client that does not know `describe` is
-// taken to support only `get` and `put`.
+// Starts a client command (the user's client in any language, see docs/clients.md) once, and sends it the request
+// `describe` to learn which functions and features it has. The run's plan depends on the answer, so this happens before
+// any node runs. A client that does not know `describe` is taken to support only `get` and `put`.
 import * as v from "valibot";
 import { UsageError, within } from "../../../common/index.js";
 import { type AdminAction, type StartClient } from "../../index.js";
@@ -50,6 +50,7 @@ export interface DescribedClient {
   readonly note?: string | undefined;
 }
 
+// The schemas of the answer to `describe`. `on` says whether only the leader can perform an admin action, or any node.
 const name = v.pipe(v.string(), v.regex(/^[\w-]{1,64}$/, "expected a name of letters, digits, - and _"));
 const on = v.optional(v.picklist(["leader", "any"], 'expected "leader" or "any"'), "any");
 const adminAction = v.strictObject({ on, nodes: v.optional(v.array(v.string())) }, "expected some of on and nodes");
@@ -152,7 +153,10 @@ export const problemOfOpen = (output: JsonValue): string | null =>
     ? 'but Minos needs this before open. Give it as the answer to {"id":1,"f":"describe"}, and answer open with "ok":null'
     : null;
 
-/** Sends `describe`, and tells a client that is slow to start from one that does not flush its output. */
+/**
+ * Sends `describe`, and returns the reply. If none comes promptly, this finds out whether the client is only slow to
+ * start, or does not flush its output.
+ */
 async function firstReply(startProcess: () => Conversation): Promise<Reply> {
   const first = startProcess();
   const reply = first.ask({ f: "describe" }, firstStartMs, problemOfDescription);

@@ -24,7 +24,10 @@ const quoted = (value: JsonValue | undefined): string => printable(JSON.stringif
 export const stepsOf = ({ function: name, input }: ClientRequest): readonly Step[] | null =>
   name === transactionFunction && isList(input) && input.every(isList) ? input : null;
 
-/** A string that begins with a quote is JSON, or Python's `b'…'`, that the client has not decoded. */
+/**
+ * A string that begins with a quote is probably JSON text, or Python's `b'…'` form of bytes, that the client has
+ * forgotten to decode.
+ */
 const undecodedString = /^b?["']/;
 
 /** The form of a value is its JSON type, except that undecoded strings have a form of their own. */
@@ -37,14 +40,17 @@ function formOf(value: JsonValue): string {
 export class Outputs {
   /** For each key, one written value of each form. */
   readonly #examplesByKey = new Map<string, Map<string, JsonValue>>();
-  /** The keys to which a transaction has appended. */
+  /** The keys to which a transaction has appended, and whose reads must therefore answer lists. */
   readonly #listKeys = new Set<string>();
   /**
    * The values written to any key. A read of one of these is never blamed on the client, because a system that mixes up
    * keys would return such a value.
    */
   readonly #allWrittenValues: Set<string>;
-  /** How many more writes are recorded. At 0 or below, the record is incomplete, and values are no longer checked. */
+  /**
+   * How many more writes are recorded. At 0 or below, some written values are unknown. A correct read of such a value
+   * could look like a mistake, so values are no longer checked.
+   */
   #writesLeft = maxWrites;
 
   constructor(
@@ -131,6 +137,7 @@ export class Outputs {
     this.#allWrittenValues.add(canonical(value));
   }
 
+  /** Says what is wrong if no value of this form was written to the key, and the value itself to no key. Else null. */
   #problemOfValue(key: JsonValue, value: JsonValue): string | null {
     const forms = value === null || this.#writesLeft <= 0 ? undefined : this.#examplesByKey.get(canonical(key));
     if (forms === undefined || forms.has(formOf(value)) || this.#allWrittenValues.has(canonical(value))) return null;

@@ -1,5 +1,6 @@
-// The pool of processes behind the clients of one cluster. After each `info`, Minos replaces a client, but to start a
-// process may take seconds. So processes outlive clients: a client holds a `Lease` on one, and returns it when it ends.
+// The pool of processes behind the clients of one cluster, if these are programs in any language (docs/clients.md).
+// After each `info`, Minos replaces a client, but to start a process may take seconds. So processes outlive clients: a
+// client holds a `Lease` on one, and returns it when it ends.
 //
 // A process goes through these states:
 //
@@ -37,7 +38,10 @@ export interface PoolOptions {
   readonly openRequestFor: (destination: Destination, relay?: Relay) => Promise<Request>;
   /** The limit for `open`, which includes the start of a new process. */
   readonly openMs: () => number;
-  /** A destination gets no new process while this many of its free processes still owe an answer. */
+  /**
+   * A process whose request has timed out returns to the pool, but is busy until it answers. A destination gets no new
+   * process while it has this many such processes.
+   */
   readonly maxOverdue: number;
   /** How many processes of one destination may open at once. Many starts at once would starve the nodes and Minos. */
   readonly maxOpening: () => number;
@@ -66,6 +70,7 @@ const afterFailedOpenMs = 200;
 
 export class Pool {
   readonly #processes = new Set<PooledProcess>();
+  /** For each destination whose last `open` has failed, that failure. */
   readonly #failedOpens = new Map<Destination, FailedOpen>();
   #isClosed = false;
   /** Why the last process that was opened behind a relay could not use that relay. Null if it could. */
@@ -79,7 +84,10 @@ export class Pool {
     for (let missing = count - waiting; missing > 0 && !this.#isClosed; missing--) this.#start();
   }
 
-  /** Reserves a process for the destination, which may still be opening. Returns the reason if there is none. */
+  /**
+   * Reserves a process for the destination, which may still be opening. Returns the reason if there is none.
+   * `isRelayed` asks for a process behind a TCP relay (cluster/relay/).
+   */
   take(destination: Destination, isRelayed: boolean): PooledProcess | string {
     if (this.#isClosed) return "the clients were closed";
     const candidates = this.#unleased().filter(
@@ -141,8 +149,8 @@ export class Pool {
       (pooled) => pooled.destination === destination && pooled.opening !== null,
     );
     if (opening.length >= this.options.maxOpening()) {
-      // If the last process answered that it could not connect, those that are opening probably wait for the system
-      // too. That error then explains the failure better than a lack of processes does.
+      // If the last process answered that it could not connect, the processes that are opening now are probably slow
+      // because they cannot connect either. Its error then explains the failure better than a lack of processes does.
       return failed?.isAnswer === true ? failed.error : `${noProcess}: others are starting`;
     }
 
@@ -183,7 +191,10 @@ export class Pool {
   }
 }
 
-/** One client's hold on a process of the pool. The client keeps the same process while it can, and so its session. */
+/**
+ * One client's hold on a process of the pool. The client keeps the same process for as long as it can, so that it also
+ * keeps the session which that process has with the system.
+ */
 export class Lease {
   #process: PooledProcess | null = null;
   #isAsking = false;
@@ -196,8 +207,8 @@ export class Lease {
   ) {}
 
   /**
-   * Tells the relay of the process how to treat the connections of this operation. If the lease has no process, it
-   * records in the operation what was wrong with the last relay.
+   * Tells the relay of the process how to treat the connections of this operation. If the lease has no process that is
+   * ready, this records in the operation what was wrong with the last relay, because that may be the cause.
    */
   carry(operation: RelayedOperation): void {
     if (this.isReady) this.#process?.relay?.carry(operation);

@@ -13,7 +13,8 @@ export function withKeyPrefix(system: System): System {
   const clientsAt = system.clientsAt?.bind(system);
   if (clientsAt) return { ...system, clientsAt: (site) => clientsAt({ ...site, prefix: prefixOf(site.runId) }) };
 
-  // A system without `clientsAt` creates its clients in `connect`, which is not told the run's id. A random id is used.
+  // A system without `clientsAt` creates its clients in `connect`, which is not told the run's id. So the prefix is
+  // made from a random id instead.
   const prefix = prefixOf(randomUUID());
   const withPrefix = (client: Client): Client => ({
     close: () => client.close(),

@@ -61,7 +61,7 @@ const exampleAnswer = (id: number): string => `a line such as {"id":${id},"ok":�
 /** The trouble for a request that got no answer in time. */
 export function silence({ id, line }: Asked, withinMs: number): Trouble {
   // Silence at the first request usually means that the client does not flush its output. A process that has answered
-  // before does flush, so its library probably waits without a time-out.
+  // before does flush. If such a process is silent, it is probably stuck in a call to the system that has no time-out.
   const advice = id === 1 ? "Flush after each line" : "Give each call of the library the timeout_ms of open";
   const expected = `expected ${exampleAnswer(id)}. ${advice}`;
   return {
@@ -111,7 +111,10 @@ export function replyIn(line: string, asked: Asked | null): Reply {
   return { kind, error: printable(value, maxReasonLength) };
 }
 
-/** Parses a line as an object. If it is none, returns "JSON" or "a JSON object", to complete "which is not …". */
+/**
+ * Parses a line as a JSON object. If that fails, returns the text "JSON" or "a JSON object", with which the caller
+ * completes its message "which is not …".
+ */
 function objectIn(line: string): Readonly<Record<string, JsonValue>> | string {
   try {
     const value: unknown = JSON.parse(line);

@@ -26,6 +26,7 @@ const whyNoFaults = "Minos did not start this system, and injects faults into no
  * ```
  */
 export function runningSystem(client: DescribedClient): { readonly system: System; readonly on: Backend } {
+  // Minos knows no nodes here, so the client must choose one by itself (`routes`), and is not asked for their status.
   const described = { ...client, routes: true, hasStatus: false };
   const base = systemOfClient(runningName, described);
   const system: System = {

@@ -1,7 +1,7 @@
-// Waits until a system that has just started serves a client command. A node may be up long before that, for example
-// while the cluster elects its first leader. So Minos sends the client's `setup` request, and then reads a key that
-// nobody has written, and it repeats both until they succeed. The answer to that read also shows whether the client
-// reports an absent key as the protocol says.
+// Waits until a system that has just started serves a client command, the user's client in any language. A node may be
+// up long before that, for example while the cluster elects its first leader. So Minos sends the client's `setup`
+// request, and then reads a key that nobody has written, and it repeats both until they succeed. The answer to that
+// read also shows whether the client reports an absent key as the protocol says.
 import { statSync } from "node:fs";
 import { unlessAborted, withLimit } from "../../../common/index.js";
 import { servingOf, SystemFailed } from "../../index.js";
@@ -44,8 +44,8 @@ export class SetUp {
 
   /**
    * Opens a process for each thread, sends `setup`, and reads until the system serves. Rejects with SystemFailed if it
-   * does not serve within the boot time-out. After a third of that time, it rejects at once if nodes of another service
-   * (`System.services`) serve the client although the chosen servers do not.
+   * does not serve within the boot time-out. It gives up after a third of that time already if the clients seem to have
+   * been sent to the wrong nodes (see `#tryOtherServices`).
    */
   async perform(signal: AbortSignal): Promise<void> {
     const { site, pool, destinations } = this.options;
@@ -81,8 +81,10 @@ export class SetUp {
   }
 
   /**
-   * Tries a read at the nodes of other services than those that fail. If one serves it, Minos has probably chosen the
-   * wrong service for the clients. Waiting is then useless, so this aborts `earlyFailure` with an error that says so.
+   * The nodes of a system may run different services (`System.services`), of which only one is meant for clients. This
+   * tries a read at the nodes whose service differs from that of the failing servers. If such a node serves it, Minos
+   * has probably chosen the wrong service. Waiting is then useless, so this aborts `earlyFailure` with an error that
+   * says so.
    */
   async #tryOtherServices(earlyFailure: AbortController): Promise<void> {
     const { system, nodes } = this.options.site;
@@ -183,8 +185,8 @@ export class SetUp {
   #probe(): { readonly request: Request; readonly check: OutputCheck } | null {
     const { described, site, prefix } = this.options;
     const reads: readonly ClientRequest[] = [
-      // A client that has `get` without `put` is written for a workload of the user. Minos does not know what keys that
-      // `get` accepts, so it does not call it.
+      // A client that has `get` without `put` must belong to a workload that the user has written. Minos does not know
+      // which keys such a `get` accepts, so it does not call it.
       ...(described.functions.includes("put") ? [{ function: "get", key: probeKey, input: null }] : []),
       { function: transactionFunction, key: null, input: [["r", probeKey, null]] },
     ];

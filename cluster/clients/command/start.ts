@@ -1,4 +1,4 @@
-// Starts a client's command on this machine.
+// Starts a process of a client command, the user's client in any language (docs/clients.md), on this machine.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { UsageError } from "../../../common/index.js";

@@ -1,4 +1,5 @@
-// Gets the status of nodes from a client command, whose answer to `status` names only the leader.
+// Gets the status of nodes from a client command, the user's client in any language (docs/clients.md). The answer of
+// such a client to `status` names only the leader, so this file fills in the rest of a `NodeStatus`.
 import { unlessAborted } from "../../../common/index.js";
 import { type Address, type ClientSite, type NodeName, type NodeStatus } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
@@ -60,9 +61,9 @@ export class Statuses {
   /**
    * Records the leader that a node has named, and returns the leader to put into its status.
    *
-   * The nodes of one service are called a tier here, and they elect a leader among themselves. A node of another tier,
-   * such as a proxy, need not know that leader. If it names none, it gets the one that a majority of the leader's own
-   * tier has named.
+   * The nodes that run the same service (`System.services`) are called a tier here, and a tier may elect a leader among
+   * its nodes. A node of another tier, such as a proxy, need not know that leader. If such a node names no leader, its
+   * status gets the leader that a majority of the leader's own tier has named.
    */
   #leaderFor(node: NodeName, named: NodeName | null): NodeName | null {
     const { nodes, system } = this.site;
@@ -78,6 +79,7 @@ export class Statuses {
   }
 }
 
+/** Says what is wrong with the form of an answer to `status`, or returns null if nothing is. */
 function problemOf(output: JsonValue): string | null {
   const leader = output === null ? null : fieldOf(output, "leader");
   return leader === null || typeof leader === "string"

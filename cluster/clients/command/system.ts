@@ -1,5 +1,6 @@
-// Builds a `System` around a client command: either a described system with its client replaced, or a system of which
-// Minos knows nothing but the client, such as one that a compose file starts.
+// Builds a `System` around a client command, the user's client in any language (docs/clients.md). `withClient` takes an
+// existing system and replaces its client. `systemOfClient` is for a system of which Minos knows nothing but the
+// client, such as one that a compose file starts.
 import {
   ClusterError,
   completeSystem,
@@ -21,8 +22,8 @@ function defaultsOf(described: DescribedClient, fallbackWorkload?: string): Plan
 }
 
 /**
- * Returns an object to spread into a system. If the client offers admin actions, it has the field `adminActions` with
- * those and the `existing` ones. An action of the client replaces an existing one of the same name.
+ * Returns an object to spread into a system. If the client offers admin actions, the object has the field
+ * `adminActions`, with the client's actions and the `existing` ones. Of two with the same name, the client's wins.
  */
 function adminActionsOf({ admin_actions: offered }: DescribedClient, existing: System["adminActions"] = {}) {
   const actions = Object.entries(offered ?? {}).map(([name, action]): [string, AdminAction] => [
@@ -46,8 +47,8 @@ function adminActionsOf({ admin_actions: offered }: DescribedClient, existing: S
 export function withClient(description: SystemDescription, described: DescribedClient): System {
   const system = completeSystem(description);
   const { functions, routes } = described;
-  // A system without `defaults` runs in groups of three nodes. The result always has `defaults`, which would change
-  // that to a single group, so the replication is spelt out.
+  // A system without `defaults` runs in groups of three nodes, and one with `defaults` but no `replication` in a single
+  // group. The result always has `defaults`, so the three is written out to keep the size of the groups.
   const { workload, ...defaults }: PlanDefaults = system.defaults ?? { replication: 3 };
   const hasAllFunctions = system.functions.every((name) => functions.includes(name));
   const lackingFunction = system.membership?.functions?.find((name) => !functions.includes(name));
@@ -70,6 +71,7 @@ export function withClient(description: SystemDescription, described: DescribedC
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false }),
   };
 
+  // A program cannot run inside the simulation, so the system loses its simulated form.
   delete result.deterministic;
   return result;
 }

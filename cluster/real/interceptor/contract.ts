@@ -5,7 +5,7 @@
 // process that sees these system calls before they take effect. A fault uses it like this:
 //
 //   1. `listen` shows which points the nodes pass (`seen`).
-//   2. `arm` gives one node an order: hold the next call at this point.
+//   2. `arm` gives one node's interceptor an "order", the instruction to hold the next call at a given point.
 //   3. The event `reached` says that the node now waits in that call.
 //   4. The fault kills the node, makes the call return an error (`fail`), or lets it go on (`release`).
 import type { NodeName } from "../../names.js";
@@ -24,8 +24,8 @@ export const pointCalls = [
 ] as const;
 
 /**
- * A call, a space, and a path below the data directory or the first words of a log line, such as
- * `write member/wal/#-#.wal`. `#` stands for a number or a random name, so a point keeps its name
+ * The name of a crash point: a call, a space, and a path below the data directory or the first words of a log line, as
+ * in `write member/wal/#-#.wal`. `#` stands for a number or a random name, so a point keeps its name
  * on all nodes and in all runs.
  */
 export type Point = string;

@@ -1,4 +1,5 @@
-// Tracks a side effect of the interceptor, so that a node is not blamed for it.
+// Tracks a side effect of the interceptor, so that a node is not blamed for it. The interceptor is a helper process
+// that sees the file calls of a node before they take effect (contract.ts).
 //
 // An intercepted file call waits until the interceptor receives it, and a signal can interrupt that wait. If the
 // signal's handler was installed without SA_RESTART, the call then fails with EINTR, which never happens on a local
@@ -45,8 +46,8 @@ export class Interruptions {
 
   /**
    * Call this with the node's processes, just before they are resumed. A pause interrupts calls in any busy program.
-   * The kernel restarts these calls, unless a signal handler runs when the process resumes. So this checks for
-   * handlers.
+   * The kernel restarts these calls, unless a signal handler runs when the process resumes. So the pause counts as
+   * harmless if none of the processes will run a handler.
    */
   beforeResume(pids: readonly number[]): void {
     this.#wasPauseHarmless = pids.length > 0 && !pids.some(mayRunHandler);

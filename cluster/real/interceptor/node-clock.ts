@@ -1,9 +1,10 @@
 // Controls the clock of one node, for faults of clocks.
 //
-// The node's interceptor changes what the node's programs read from the clocks (program/clock/clock.h). It knows two
-// settings: an offset of the time of day, and a rate of the monotonic clock. This file builds the faults from them; a
-// drift, for example, is an offset that grows in small steps. An interceptor ends with its node, so this file also
-// keeps the settings and hands them to the next one. Otherwise a restart would set the monotonic clock back.
+// Each node runs under an interceptor, a helper process of Minos (contract.ts), which changes what the node's programs
+// read from the clocks (program/clock/clock.h). It knows two settings: an offset of the time of day, and a rate of the
+// monotonic clock. This file builds the faults from them; a drift, for example, is an offset that grows in small steps.
+// An interceptor ends with its node, so this file also keeps the settings and hands them to the next one. Otherwise a
+// restart would set the monotonic clock back.
 import { ClusterError } from "../../cluster.js";
 import type { ClockReading, ClockTrouble } from "../../parts.js";
 
@@ -15,7 +16,11 @@ const driftStepMs = 50;
 
 /** The advice for an obstacle that the user cannot remove. */
 const leaveOut = "leave the faults of clocks out";
-/** The explanation of each obstacle that the interceptor can report. In `why`, `%` stands for the program's name. */
+/**
+ * An obstacle is a reason why the interceptor cannot give a node a clock of its own. This table explains each one that
+ * it can report. In `why`, `%` stands for the program's name. To "translate" a timed wait is to convert its time-out
+ * from the node's clock to the machine's.
+ */
 const obstacles: Readonly<Record<string, ClockObstacle>> = {
   hidden: {
     why: "Linux hides the memory of %, so its timed waits cannot be translated",
@@ -57,6 +62,7 @@ export function obstacleOf(node: string, report: string): ClockObstacle {
 const machineNowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 
 export class NodeClock {
+  /** Changes the offset again and again during a drift or a strobe. */
   #timer: NodeJS.Timeout | undefined;
   #offsetMs = 0;
   #rate = 1;

@@ -1,5 +1,5 @@
-// Talks to the interceptor of one node. contract.ts says what an interceptor is for, and program/interceptor.c lists
-// the requests and answers.
+// Talks to the interceptor of one node: a parent process that can hold the node's system calls and change its clocks.
+// contract.ts says what faults use it for, and program/interceptor.c lists the requests and answers.
 //
 // Each start of the node (an incarnation) runs under a new interceptor process, which connects to a Unix socket in a
 // folder that this class owns. Such a connection is a session. The class outlives the sessions, and gives each new one
@@ -81,7 +81,10 @@ export class NodeInterceptor {
    * that capability from the node's process.
    */
   isPtraceLent = false;
-  /** Set when the whole cluster has booted. An obstacle to the clock refuses the run before that, and ends it after. */
+  /**
+   * Set when the whole cluster has booted. If the node's clock turns out not to work before that, Minos refuses to
+   * start the run. If that shows only afterwards, the run ends with an error.
+   */
   hasBooted = false;
   readonly #clock: NodeClock | undefined;
   /** The first reason that was reported why the node's clock cannot work. */
@@ -93,12 +96,14 @@ export class NodeInterceptor {
   readonly #refusedIoUring = { atBoot: new Set<string>(), later: new Set<string>() };
   /** The bytes of the interceptor's executable, to notice if the copy in `folder` is removed or changed. */
   readonly #program = readFileSync(interceptorProgram());
+  /** An open descriptor of `folder`, which gives the sockets in it a short path (see `#listen`). */
   readonly #folderDescriptor: number;
   readonly #servers: Server[] = [];
   #session: Session | null = null;
   /**
-   * A socket that is never read. The interceptor sends a copy of its seccomp listener into it, which keeps the listener
-   * open if the interceptor dies. Otherwise all file calls of the node would then fail with ENOSYS.
+   * A socket that is never read. The interceptor receives the node's calls through a descriptor, its seccomp listener,
+   * and sends a copy of that descriptor into this socket. The copy keeps the listener open if the interceptor dies.
+   * Otherwise all file calls of the node would then fail with ENOSYS.
    */
   #listenerKeeper: Socket | null = null;
   #orderForNextStart: InterceptorOrder | null = null;
@@ -129,7 +134,7 @@ export class NodeInterceptor {
 
   /**
    * Listens on the two sockets to which each interceptor connects: `orders` for requests and answers, and `safe` for
-   * the copy of its listener. Call this before the node starts.
+   * the copy of its seccomp listener (see `#listenerKeeper`). Call this before the node starts.
    */
   async open(): Promise<void> {
     await this.#listen("orders", (socket) => this.#beginSession(socket));
@@ -283,8 +288,8 @@ export class NodeInterceptor {
     const [refusal] = this.#refusedIoUring.later;
     if (refusal !== undefined) return this.#recordObstacle(refusal);
 
-    // The node is started through the copy of the interceptor. If that copy is gone or changed, the exit may be due to
-    // it.
+    // The node is started through the copy of the interceptor's executable in `folder`. If that copy is gone or
+    // changed, the node may have exited because it could not be started at all.
     const path = join(this.folder, "minos-interceptor");
     if (isExit && !orElse(false, () => readFileSync(path).equals(this.#program)))
       this.#reportFailure(`has lost its program: ${path} was removed or changed`);
@@ -363,6 +368,7 @@ export class NodeInterceptor {
         session.order.reached = text;
         report({ type: "reached", node, point: text });
         break;
+      // The number says whether the node has a signal handler that makes an interrupted call fail (interruptions.ts).
       case "handlers":
         this.#interruptions.canFail = number > 0;
         break;
@@ -435,8 +441,9 @@ export class NodeInterceptor {
   }
 
   /**
-   * Waits for an answer, which is false if the interceptor has ended. For a paused interceptor it returns "" at once.
-   * Such an interceptor will read its requests before it lets another call pass, so the node cannot act before them.
+   * Waits for an answer, which is false if the interceptor has ended. A paused interceptor cannot answer, so this
+   * returns "" for it at once. That is safe: when it resumes, it reads the waiting requests before it lets another call
+   * of the node pass.
    */
   async #awaitAnswer({ isPaused }: Session, pendingAnswer: Promise<string | false>): Promise<string | false> {
     const answer = isPaused ? "" : await within(answerWithinMs, pendingAnswer);

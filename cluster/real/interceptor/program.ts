@@ -1,5 +1,6 @@
-// The executable of the interceptor (see contract.ts): where it is, which machines can run it, and how to tell its
-// failure from a failure of the node. The package contains it, built for each architecture from the C in program/.
+// The executable of the interceptor, the helper process that holds a node's system calls and changes its clocks (see
+// contract.ts). This file says where the executable is, which machines can run it, and how to tell its failure from a
+// failure of the node. The package contains it, built for each architecture from the C in program/.
 import { chmodSync, copyFileSync, rmSync, symlinkSync } from "node:fs";
 import { release } from "node:os";
 import { join } from "node:path";
@@ -48,7 +49,7 @@ export const whyNoClocks = (platform = process.platform, architecture = process.
     ? whyNoInterceptors(platform, architecture, kernel)
     : `a node gets its own clock only on Linux on x86-64, and not on ${platform} ${architecture}; use --on simulation`;
 
-/** For each ability that needs an interceptor: why this machine lacks it, or null if it has it. */
+/** For each capability that needs an interceptor: why this machine lacks it, or null if it has it. */
 export const unsupportedByInterceptors = () =>
   ({ "crash-points": whyNoInterceptors(), clock: whyNoClocks(), "clock-rate": whyNoClocks() }) as const;
 

@@ -1,5 +1,6 @@
-// The interceptors of all nodes of a real cluster. contract.ts says what an interceptor is for. This class passes each
-// request on to the `NodeInterceptor` of its node, and passes their events on to the listeners.
+// The interceptors of all nodes of a real cluster. An interceptor is a helper process that can hold a node at a crash
+// point, just before it changes a file or logs a line (contract.ts), and can change its clocks. This class passes each
+// request on to the `NodeInterceptor` of its node, and passes the events of all interceptors on to the listeners.
 import { join } from "node:path";
 import { allOrFirstError, UsageError } from "../../../common/index.js";
 import type { CapabilityName } from "../../capabilities.js";
@@ -57,8 +58,11 @@ export class RealInterceptors implements Interceptors {
     return requireBooted(this.of(node)?.clock, "clocks that can be changed");
   }
 
-  /** Gives each node an interceptor, if the run needs one. `prepared` lists the abilities that its faults will use. */
+  /**
+   * Gives each node an interceptor, if the run needs one. `prepared` lists the capabilities that its faults will use.
+   */
   async open(nodes: readonly NodeName[], directoryOf: (node: NodeName) => string, prepared: readonly CapabilityName[]) {
+    // The keys of this object are the capabilities that need an interceptor, whether this machine supports them or not.
     const abilities = prepared.filter((name) => name in unsupportedByInterceptors());
     if (abilities.length === 0) return;
 

@@ -53,7 +53,7 @@ export interface OperatingSystem {
    * A table that has at least the given processes, if they exist. Without `pids`, it has all processes of all users.
    */
   processes(pids?: readonly number[]): Promise<ProcessTable>;
-  /** Like `processes`, but blocks. Never call it while clients run. */
+  /** Like `processes`, but blocks the event loop. Never call it while clients run, because it would delay them. */
   processesSync(pids?: readonly number[]): ProcessTable;
   /** The sockets that listen at these TCP ports, on loopback or on all addresses. */
   listeners(ports: readonly number[]): Promise<readonly OpenSocket[]>;

@@ -11,8 +11,8 @@ import { batched } from "./turns.js";
 const env = { TZ: "UTC", LC_CTYPE: process.platform === "linux" ? "C.UTF-8" : "UTF-8" };
 const runOptions = { encoding: "utf8", env, maxBuffer: 64 << 20 } as const;
 /**
- * A failed tool is run up to this many times. Ctrl-C in a terminal kills a running ps too, and Minos still needs the
- * answer to stop its nodes.
+ * A tool that fails is tried up to this many times in all. One cause is Ctrl-C in a terminal: it also kills a running
+ * ps, and Minos then still needs the answer to stop its nodes.
  */
 const maxTries = 4;
 const retryPauseMs = 100;
@@ -198,8 +198,8 @@ export const portableSystem: OperatingSystem = {
   withoutTracers: (pids) => pids,
   // Covers the defaults of macOS (from 49,152) and Linux.
   ephemeralPorts: () => ({ from: 32_768, to: 65_535 }),
-  // kern.boottime would not do, because it changes when the clock is set. ../ownership.ts would then take all living
-  // runs for those of an earlier boot, and so for dead.
+  // The time of the boot (kern.boottime) cannot serve as its id, because it changes when the clock is set.
+  // ../ownership.ts would then believe that all living runs belong to an earlier boot, and so are dead.
   bootId: () =>
     runSync("sysctl", ["-n", process.platform === "linux" ? "kernel.random.boot_id" : "kern.bootsessionuuid"]).trim(),
 };

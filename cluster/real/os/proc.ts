@@ -106,7 +106,7 @@ export function listPids(): readonly number[] {
 
 /**
  * A process's hard limit of resident memory, or null. Linux does not enforce this limit, and children inherit it. So
- * cluster/local/marks.ts uses its value to recognize the processes of a node.
+ * cluster/local/marks.ts can set it to a special value that labels all processes of a node.
  */
 function residentLimitOf(pid: number): bigint | null {
   const limit = /^Max resident set +\S+ +(\d+) /m.exec(readText(`/proc/${pid}/limits`) ?? "")?.[1];
@@ -146,8 +146,8 @@ export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket
 
 /** The listening TCP sockets in the network namespace of a process. Default: of this one. */
 export function listeningSockets(pid: number | "self" = "self"): readonly TcpSocket[] {
-  // The fast way below relies on the order in which Linux lists sockets. An emulation such as gVisor may use another
-  // order. Only real Linux (since 6.1) has this file, so without it the whole table is read.
+  // `readListeners` is fast, but relies on the order in which Linux lists sockets. An emulation such as gVisor may use
+  // another order. The file tested here exists only on real Linux (since 6.1), so without it the whole table is read.
   if (!existsSync("/proc/sys/net/ipv4/tcp_ehash_entries"))
     return allTcpSockets(pid).filter(({ state }) => state === "listening");
 
@@ -224,8 +224,9 @@ function socketsByInode(): (inode: string) => OpenSocket {
 }
 
 /**
- * The idle worker thread that searches the tables of sockets. A table of 4,600 sockets takes 16 ms to read, which would
- * delay the clients on the main thread. `fs.promises` is no help: it needs a turn of the event loop for each 4 KB.
+ * The worker thread that searches the tables of sockets. Null before the first search, and while it is busy. A table of
+ * 4,600 sockets takes 16 ms to read, which would delay the clients on the main thread. `fs.promises` is no help: it
+ * needs a turn of the event loop for each 4 KB.
  */
 let finderThread: Worker | null = null;
 const inTurn = oneAtATime();

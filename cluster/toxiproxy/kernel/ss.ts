@@ -29,7 +29,8 @@ export interface TcpSocket {
 const finReceived: ReadonlySet<string> = new Set(["CLOSE-WAIT", "LAST-ACK", "CLOSING"]);
 
 /**
- * The fields are found by patterns, because splitting a line into its forty fields would cost more than `ss` itself.
+ * One pattern for each field that Minos needs from a line. Splitting every line into its forty fields instead would
+ * take more time than running `ss` does.
  */
 const fieldPatterns = {
   sk: /\ssk:(\S*)/,

@@ -1,8 +1,9 @@
 // Derives the byte counts of each link from successive samples of a real Toxiproxy's sockets.
 //
-// Each connection has two sockets in Toxiproxy (see ss.ts). The accepted one shows which proxy it belongs to. The
-// dialled one shows only its target, because the proxies of all links to a node dial the same address. To know what a
-// link has delivered, the tracker must find each accepted socket's "mate" among the dialled ones. It uses three rules:
+// Each connection has two sockets in Toxiproxy: the one that it has accepted from the calling node, and the one that it
+// has dialled to the target node (see ss.ts). The accepted one shows which proxy it belongs to. The dialled one shows
+// only its target, because the proxies of all links to a node dial the same address. To know what a link has delivered,
+// the tracker must find each accepted socket's "mate" among the dialled ones. It uses three rules:
 //
 // 1. Conservation. A proxy delivers only what it was offered. Samples are not atomic, so the bytes delivered by the
 //    previous sample are compared with the bytes offered by this one. A pair that fails is ruled out for good.
@@ -11,7 +12,7 @@
 // 3. Birth. If exactly one socket of each kind is new, and there are equally many unpaired sockets of both kinds
 //    before and after, the two are a pair.
 //
-// A pair lasts until it breaks rule 1, or stays unequal for many samples with traffic. The counts of a connection
+// A pair lasts until it breaks rule 1, or its counts differ for many samples with traffic. The counts of a connection
 // without a mate are estimates, marked `conservation-bound`. They come from the sums over all unpaired sockets of the
 // target, on the assumption that streams without a fault deliver everything.
 //
@@ -109,7 +110,7 @@ function mergeSample<T extends AcceptedSide | DialledSide, S extends ObservedSid
       known !== undefined &&
       (side.upstreamBytes < known.now.upstreamBytes || side.downstreamBytes < known.now.downstreamBytes);
     // The count of a closing socket may fall, because it discards unacknowledged bytes. But if the count of an open
-    // socket falls, a new socket has got the id of a closed one, which is then kept under another key.
+    // socket falls, a new socket has got the id of a closed one. The closed one is then kept under another key.
     if (known !== undefined && hasFallen && side.open) {
       sides.delete(side.id);
       reusedIdCount += 1;
@@ -359,6 +360,7 @@ export class TrafficTracker {
 
   /** Returns the counts of all directed links. */
   counters<Node extends string>(view: MeshView<Node>): readonly LinkCounters<Node>[] {
+    // All three are by the name of a directed link. `live` has the totals of the connections that are still tracked.
     const live = new Map<string, Totals>();
     const waitingBytes = new Map<string, number>();
     const uncertain = new Set<string>();
@@ -413,7 +415,8 @@ export class TrafficTracker {
 
 /**
  * Returns the bytes that wait in the proxy on one stream of a connection, and can still arrive. With a mate, this is
- * the difference of the two sockets' counts. The totals are used only without a mate, because they may be too high.
+ * the difference of the two sockets' counts. The connection's totals may include an earlier estimate that was too high,
+ * so they are used only if there is no mate.
  */
 function waitingIn(view: MeshView, connection: Connection, stream: Stream): number {
   const { present, now, mate, proxy } = connection;

@@ -1,5 +1,6 @@
-// A plain TCP forwarder that injects no faults, and whose target may differ for each connection. The two halves of the
-// local cluster's router use it (router.ts here, and cluster/local/router.ts).
+// A plain TCP forwarder that injects no faults, and whose target may differ for each connection. The local cluster's
+// router uses it, which sends each connection between nodes to the proxy of its link (router.ts here, and
+// cluster/local/router.ts).
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Address } from "../types.js";

@@ -45,8 +45,8 @@ export class Pipe implements StageHost {
   private ended = false;
 
   /**
-   * `closeDestination` is called once, when the end of the stream leaves the last stage.
-   * Like Toxiproxy, this server does not support half-close.
+   * `closeDestination` is called once, when the end of the stream leaves the last stage. It closes both directions of
+   * the socket, because this server, like Toxiproxy, does not keep a connection half open.
    */
   constructor(
     private readonly from: Wire,
@@ -127,7 +127,10 @@ export class Pipe implements StageHost {
     if (bytes < 0) this.maybeResume();
   }
 
-  /** Uses its own limit, and not the socket's high-water mark of 16 KiB, because a single chunk may exceed that. */
+  /**
+   * Whether so many bytes wait for the destination that the source must pause. The socket's own high-water mark of
+   * 16 KiB is too low for this, because a single chunk may exceed it.
+   */
   private destinationIsFull(): boolean {
     return this.destination.writableLength >= maxDestinationBytes;
   }

@@ -34,8 +34,9 @@ export class Stage implements Sink {
   /** Whether this stage has ended the stream for its successor. */
   protected finished = false;
   /**
-   * Whether the previous stage, or the source, has ended the stream. This stage then ignores all further chunks, which
-   * could come if the stage that ended the stream were removed.
+   * Whether the previous stage, or the source, has ended the stream. This stage then ignores all further chunks. Such
+   * chunks can come if an earlier stage has ended the stream and its toxic is then removed, while the source still
+   * sends.
    */
   private hasInputEnded = false;
   private timer: NodeJS.Timeout | null = null;
@@ -109,8 +110,8 @@ export class Stage implements Sink {
 const timerMaxMs = 2 ** 31 - 1;
 
 /**
- * A piece that is due within this time leaves at once. Timers have a resolution of 1 ms, so waiting for one would make
- * the piece later than it now is early.
+ * A piece that is due within this time leaves at once, a little early. Timers have a resolution of 1 ms, so with a
+ * timer the piece would be late by more than that.
  */
 const earlyToleranceMs = 0.5;
 

@@ -32,7 +32,7 @@ class LatencyStage extends DelayingStage {
  * A rate of 0 holds everything.
  */
 class BandwidthStage extends DelayingStage {
-  /** The time at which the previous piece was due, from which the next one counts. */
+  /** The time at which the previous piece was due. The time that the next piece takes begins no earlier than this. */
   private freeAtMs = 0;
   /** The time at which the head, the piece that leaves next, is due. Null until that has been computed. */
   private headDueAtMs: number | null = null;
@@ -94,8 +94,9 @@ class SlicerStage extends DelayingStage {
   }
 
   protected leaving(head: Chunk): Chunk {
-    // Timers have a resolution of 1 ms, so a piece often leaves a little late. To keep the average rate with short
-    // delays, the next delay then counts from when this piece was due. After a longer gap, it counts from now.
+    // Timers have a resolution of 1 ms, so a piece often leaves a little late. If it is less than 2 ms late, the next
+    // delay counts from when this piece was due, so that short delays keep their average rate. Otherwise the stream has
+    // been idle, and the delay counts from now.
     const now = performance.now();
     this.freeAtMs = (now - this.freeAtMs < 2 ? this.freeAtMs : now) + this.attribute("delay") / 1000;
     return head;

@@ -28,7 +28,8 @@ export class Wire {
     if (!(source instanceof Socket)) this.socket = connect({ ...source, ...options });
     else if (handle === null) this.socket = source.on("data", (bytes: Buffer) => this.onBytes(bytes)).pause();
     else {
-      // A server cannot give its sockets a read buffer, so the handle moves to a new socket that has one.
+      // Node.js has no option that gives an accepted socket a read buffer (`onread`). So the operating system's handle
+      // is moved to a new `Socket`, which is created with that option.
       (source as WithHandle)._handle = null;
       source.destroy();
       this.socket = new Socket({ ...options, handle, pauseOnCreate: true } as SocketConstructorOpts);
