@@ -19,10 +19,10 @@ export interface ArchiveEntry {
   readonly gid?: number;
 }
 
-// The files of a program and of a node's disk are read into memory whole, so their size is limited.
+// `readTree` reads all files of a program into memory, so their total size and their number are limited.
 const maxProgramBytes = 512 * 1024 * 1024;
 const maxProgramFiles = 20_000;
-/** The limit for the content of one archive that comes from a container. */
+/** The limit for the content of one archive that comes from a container, which may also be read into memory whole. */
 const maxCollectedBytes = 1024 * 1024 * 1024;
 
 /** Packs entries with time 0, so that equal entries give equal archives. */
@@ -84,7 +84,7 @@ export async function readTree(directory: string, prefix: string): Promise<reado
   return entries;
 }
 
-/** Returns a mode with which every user may read a file, and may run it if anybody may. */
+/** Returns a mode with which every user may read a file. If `mode` lets any user run the file, then every user may. */
 export const publicMode = (mode: number): number => ((mode & 0o111) === 0 ? 0o644 : 0o755);
 
 /** Returns a hash of the paths, modes and contents of the entries. `salt` is any further text that must affect it. */

@@ -1,5 +1,5 @@
 // Reads the state of a container's processes from this machine's kernel, through their control groups. That takes
-// microseconds, so it is done synchronously. Minos uses it to confirm what the Docker engine claims. The functions
+// microseconds, so it is done synchronously. Minos uses it to confirm what the Docker engine claims. Most functions
 // return null if this machine cannot see the processes, as with an engine in a virtual machine.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -76,6 +76,7 @@ export const cpuTimeMsOf = (cgroups: Cgroups): number | null =>
 
 /** The processes of a control group and its subgroups; null if none are visible. */
 export function processesOf(cgroups: Cgroups): readonly number[] | null {
+  // Any controller lists the same processes. The freezer is used, because the engine needs it to pause a container.
   for (const root of foldersOf(cgroups, "freezer")) {
     const processes = listProcesses(root);
     // The kernel lists a process of another pid namespace as 0, and a signal to 0 would hit Minos' own process group.

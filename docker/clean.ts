@@ -78,6 +78,7 @@ async function findClusters(docker: Docker): Promise<readonly FoundCluster[]> {
       cluster,
       run: runOf(objectLabels),
       foreign: isForeign(objectLabels),
+      // Null if this object or an earlier one names no owner.
       owner: earlier === undefined ? owner : earlier.owner && owner,
     });
   }
@@ -109,6 +110,7 @@ async function removeImages(docker: Docker, removed: string[], failed: string[])
         );
         removed.push(`image ${name}`);
       } catch (error) {
+        // The engine answers 409 if a container uses the image, and 404 if the image is gone.
         const isInUseOrGone = error instanceof EngineError && (error.status === 409 || error.status === 404);
         if (!isInUseOrGone) failed.push(`image ${name}: ${messageOf(error)}`);
       }

@@ -63,7 +63,10 @@ const helperNames: ReadonlyMap<string | null, string> = new Map([
 export const createDockerCluster = (options: DockerClusterOptions): Cluster => new DockerCluster(options);
 
 class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
-  /** The first connections to a starting container may hang, so a question about readiness is given up early. */
+  /**
+   * How long the boot waits for a node to say whether it is ready. The first connections to a starting container may
+   * hang, so the time is short, and the boot soon asks again.
+   */
   protected override readonly readyAnswerMs = 1_000;
   readonly #identity: RunIdentity;
   readonly #limits: ContainerLimits;
@@ -73,8 +76,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   #disks: LimitedDisks | null = null;
   #packets: PacketRules | null = null;
   /**
-   * Minos confirms a cut by trying a connection over the link, which takes Node.js. If a node's image may lack Node.js,
-   * this is true, and such connections start in Toxiproxy's network namespace instead of inside the node.
+   * Minos confirms that a link is cut by trying a connection over it, with a script that needs Node.js. This flag is
+   * true if a node's image may lack Node.js. The script then runs in Toxiproxy's network namespace, not in the node.
    */
   #dialsFromProxy = false;
   /** Minos signals Toxiproxy only at the teardown, so an earlier signal means that the engine is shutting down. */
@@ -161,6 +164,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   /** Creates special disks for the nodes, if the run's faults need them. */
   async #createDisks(run: RunInEngine, images: Images): Promise<void> {
     const { prepare = [] } = this.options;
+    // `prepare` lists the kinds of faults that the run will inject.
     if (prepare.includes("disk-full")) {
       this.#disks = await createLimitedDisks(run, this.nodes, images);
     } else if (prepare.includes("power-cut")) {
@@ -185,6 +189,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     };
 
     const addresses = addressesOf(layout, this.options.system);
+    /** The program, arguments and files with which a node starts. With `step`, they are those of that upgrade. */
     const launchOf = (node: NodeName, step?: UpgradeStep) =>
       withFilesOfCompanions(this.launchOf(node, addresses, dataDirectory, step));
     return allOrFirstError(
@@ -200,10 +205,12 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         const loopDisk = this.loopDisks.get(node) ?? null;
         const volume = this.#disks === null ? loopDisk : "limited";
         const disk = volume === null ? null : volumeOf(run.identity, node);
+        // `follower` watches the node's log for crashes. The node reports its own assertions in the file `assertions`.
         const { log: follower, assertions } = this.watchOf(node);
         const plan = { ...run, node, stopSignal, layout, limits, disk, assertionsFile: assertions.path };
         const container = new NodeContainer({
           ...plan,
+          // Describes the container that the node needs for its next start.
           async blueprint(isRetry) {
             const described = launchOf(node);
             const { reference, program } = await imageOf(described, isRetry);
@@ -306,6 +313,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     probeWrites: async (node, bytes) =>
       probeWrites(this.member(node).options.docker, this.member(node).container(), bytes),
     fillDisk: async (node, full) => {
+      // `damaged` has the nodes whose disks a fault has harmed, each with the kind of harm.
       // A node may exit on a full disk, because it must not acknowledge what it cannot store. Marking the node as
       // damaged keeps such an exit from counting as a crash.
       if (!this.damaged.has(node)) this.markDamaged(node, "full");

@@ -39,7 +39,7 @@ export function withFilesOfCompanions(launch: Launch): Launch {
 
 /**
  * Returns the command that starts all programs of a node. `launch.program` must be the program that `chooseImage`
- * (node-image.ts) has returned, which may be the fallback of an image.
+ * (node-image.ts) has returned. If a named image could not be used, that is its fallback from this machine.
  */
 export function containerCommand(launch: Launch): readonly string[] {
   const argsOf = ({ program, args }: ProgramWithArgs): readonly string[] => [...commandOf(program), ...args];

@@ -46,8 +46,8 @@ class Incarnation {
   /** Whether the engine has reported that the kernel killed a process for lack of memory. */
   outOfMemory = false;
   /** Whether the engine has sent a signal that ends the container, for Minos or for anybody else. */
-  /** Resolves `reported`. */
   signalled = false;
+  /** Resolves the promise `reported`. */
   markReported = (): void => undefined;
   /** Resolves when the exit event has been emitted. */
   readonly reported = new Promise<void>((resolve) => {
@@ -75,6 +75,7 @@ class Incarnation {
 /** How long a start waits for the event of the previous exit. That takes about 50 ms, unless the stream is lost. */
 const reportWithinMs = 2_000;
 
+/** How often the engine is asked to pause a container if it cannot freeze it, and the time between the attempts. */
 const pauseAttempts = 5;
 const pauseRetryMs = 100;
 
@@ -83,7 +84,9 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   readonly log: ContainerLog;
   readonly limits: NodeLimits;
   #container: Docker.Container | null = null;
+  /** The state since the container's latest start. Null if Minos has not started or adopted the container yet. */
   #incarnation: Incarnation | null = null;
+  /** Set by the teardown, whose kill of the container must not be reported as a crash. */
   #ignoresEvents = false;
   /** The control groups since the last start; null if the host cannot see them. */
   #cgroups: Cgroups | null = null;
@@ -123,6 +126,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (this.#incarnation !== null) await Promise.race([this.#incarnation.reported, elapse(reportWithinMs)]);
     await this.beforeStart();
     const container = this.container();
+    // The follower of the log calls the time from one start to the next exit a life.
     await this.options.follower.beginLife();
     this.options.interceptor?.beforeStart();
 
@@ -165,6 +169,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (cgroups === null) return false;
     this.#isSuspended = true;
     const stop = () => stopProcesses(cgroups);
+    // An interceptor may be holding a thread in a system call, and such a thread could not be stopped. So the
+    // interceptor first releases those threads, and then calls `stop`.
     return this.options.interceptor?.pausing(stop) ?? stop();
   }
 
@@ -172,7 +178,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     try {
       await this.#pauseWithRetries();
     } finally {
-      // The engine has frozen the processes by now. Undoing SIGSTOP makes the engine's `unpause` enough to resume them.
+      // If `suspendNow` has stopped the processes, the engine's `unpause` alone would not resume them. So undo the
+      // SIGSTOP now. The processes do not run yet, because the engine has frozen them.
       if (this.#isSuspended && this.#cgroups !== null) continueProcesses(this.#cgroups);
       this.#isSuspended = false;
     }
@@ -296,6 +303,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
       this.log.note(`minos: the kernel ended a process of ${node}: out of memory (limit ${limits.memoryMb} MB)`);
 
     const signal = code === null ? null : signalOfExitCode(code);
+    // An exit is expected if Minos has asked for it, or if the engine has ended the container as it shuts down.
     const isRequested = incarnation.isRequestedExit(signal, outOfMemory);
     const hadRequest = incarnation.endRequest !== null;
     const expected = isRequested || (incarnation.signalled && (await this.options.isEngineStopping()));
@@ -310,7 +318,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
   /**
    * Returns a shell command with which the user can run `program` in the container's namespaces. The command starts a
-   * second container, because `docker exec` fails while the node is paused. `dataPath` is shown as a hint.
+   * second container, because `docker exec` fails while the node is paused. A note after the command tells the user
+   * where to find the node's files, which are at `dataPath` in its container.
    */
   protected async attachLineFor(program: string, dataPath: string): Promise<string> {
     const { Name, Config } = await this.inspect();

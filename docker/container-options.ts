@@ -17,7 +17,7 @@ export interface NodePlan {
   readonly layout: ClusterLayout;
   readonly limits: ContainerLimits;
   readonly engine: EngineInfo;
-  /** The name of the volume that is the data directory, or null if that is a folder of the container. */
+  /** The name of the volume that is mounted as the data directory, or null if the directory is a plain folder. */
   readonly disk: string | null;
   /** The file on this machine to which the node writes the results of its own assertions. */
   readonly assertionsFile: string;
@@ -40,6 +40,7 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
     // A program with a command skips the image's entry point. Entry points often change file owners or switch users,
     // which would fail, because the container has no capabilities.
     ...(command.length === 0 ? {} : { Entrypoint: [] }),
+    // An image that Minos has built runs as Minos' user, in the data directory. A named image keeps its own defaults.
     ...(program.kind === "image" ? {} : { User: `${containerUser}:${containerUser}`, WorkingDir: dataDirectory }),
     Cmd: [...containerCommand(launch)],
     Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
@@ -50,8 +51,8 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
       NetworkMode: network,
       Binds: [`${assertionsFile}:${assertionsInside}`],
       ...(disk === null ? {} : { Mounts: [{ Type: "volume" as const, Source: disk, Target: dataDirectory }] }),
-      // Each peer's name must lead to Toxiproxy. The engine's DNS would say so too, but it blocks for seconds if
-      // Toxiproxy is gone, so the names are written into /etc/hosts.
+      // Each peer's name must lead to Toxiproxy. The engine's DNS server resolves the names in that way too, but a
+      // lookup blocks for seconds if Toxiproxy is gone. So the names are also written into /etc/hosts.
       ExtraHosts: names.filter((other) => other !== node).map((other) => `${other}:${proxyAddress}`),
     },
     NetworkingConfig: { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: nodeAddress } } } },

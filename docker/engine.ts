@@ -6,7 +6,10 @@ import { ClusterError } from "../cluster/index.js";
 
 /** The default time limit of a call. */
 export const engineTimeoutMs = 10_000;
-/** The time limit for starting a container. All nodes start at once, and the engine sets them up one by one. */
+/**
+ * The time limit for starting a container. It is long, because Minos starts all nodes at once, the engine sets them up
+ * one by one, and so the last must wait for all others.
+ */
 export const startTimeout = { timeoutMs: 60_000 };
 
 /** Describes the engine's address for a message. The Docker client reads DOCKER_HOST, and ignores Docker contexts. */
@@ -20,7 +23,8 @@ export function connectEngine(): Docker {
   if (host !== null)
     throw new ClusterError(
       `the Docker engine at ${host} is on another machine`,
-      // A second reason: Minos could not check whether the processes that created containers there are still alive.
+      // The hint gives one reason. Another is that `minos clean` could not tell whether the Minos processes that have
+      // created containers in a remote engine are still alive.
       "Minos reaches its containers by ports on 127.0.0.1, so it needs an engine on this machine: unset DOCKER_HOST, or run Minos there",
     );
 
@@ -90,6 +94,7 @@ export async function callEngine<T>(
     signal = neverAborted,
   }: { readonly timeoutMs?: number; readonly signal?: AbortSignal } = {},
 ): Promise<T> {
+  // The signal that `call` got. The `catch` below tells by it whether the time limit has passed.
   let limitedSignal = neverAborted;
   try {
     return await withLimit(signal, timeoutMs, async (limited) => {

@@ -45,6 +45,7 @@ export class EngineEvents {
   #stream: Readable | null = null;
   #closed = false;
   #reopens = 0;
+  /** The end of the latest chunk, which is not yet a whole line. */
   #partialLine = "";
   /** Where to resume a lost stream, in Unix seconds. */
   #since: string | null = null;
@@ -97,8 +98,8 @@ export class EngineEvents {
 
   #dispatch(event: RawEvent): void {
     const attributes = event.Actor?.Attributes ?? {};
-    // A reopened stream must begin after this event. A JSON number loses the last digits of the nanoseconds, so a
-    // whole microsecond is added.
+    // A reopened stream must begin after this event, or the event would come twice. `timeNano` is too large for a
+    // JavaScript number and has lost its last digits, so adding one nanosecond would not do. A microsecond is added.
     if (event.timeNano !== undefined) this.#since = ((event.timeNano + 1_000) / 1e9).toFixed(6);
 
     const { exitCode: code, signal } = attributes;

@@ -27,7 +27,10 @@ export interface HelperOptions {
   readonly mounts?: Docker.MountConfig;
 }
 
-/** The rights to mount loop devices. `--privileged` would fail on an engine that itself lacks any capability. */
+/**
+ * The rights to mount loop devices. They are listed one by one, because `--privileged` asks for all capabilities, and
+ * so fails on an engine that lacks even one of them.
+ */
 const diskRights: Docker.HostConfig = {
   CapAdd: ["SYS_ADMIN", "MKNOD", "DAC_OVERRIDE", "FOWNER", "CHOWN"],
   Devices: [{ PathOnHost: "/dev/loop-control", PathInContainer: "/dev/loop-control", CgroupPermissions: "rw" }],

@@ -1,8 +1,8 @@
 // Builds the root file system of an image from this machine's files, so that Minos needs no registry.
 //
 // Given some programs, it adds all that they need: the interpreters of scripts, the libraries that `ldd` lists, and the
-// class paths of jars. Files and links keep their paths, because programs find their parts by them, and some behave
-// according to the name by which they are called.
+// class paths of jars. Files and links keep their paths in the image, because programs find their other files by these
+// paths, and because some programs behave according to the name by which they are called.
 import { createHash } from "node:crypto";
 import { accessSync, constants, createReadStream, lstatSync, readFileSync, readlinkSync, type Stats } from "node:fs";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
@@ -65,7 +65,10 @@ export class HostFiles {
     return [...new Set([...this.#programFolders, dirname(process.execPath), ...systemFolders])].join(":");
   }
 
-  /** Returns a hash that changes when a file does. The content is not read, because a JVM has hundreds of megabytes. */
+  /**
+   * Returns a hash that changes when a file does. It is computed from each file's inode, size and time of change.
+   * Reading the contents would be slow, because a JVM has hundreds of megabytes.
+   */
   hash(): string {
     const hash = createHash("sha256").update(hashEntries(skeleton, this.searchPath));
     for (const [path, stats] of this.#found) hash.update(`\0${path}\0${versionOf(stats)}`);
@@ -85,7 +88,7 @@ export class HostFiles {
   async #write(archive: Pack): Promise<void> {
     addEntries(archive, skeleton);
     for (const [path, stats] of this.#found) {
-      // The engine refuses an archive that has a path twice, so what `skeleton` has written is skipped.
+      // The engine refuses an archive that has a path twice, so the paths of `skeleton`, written above, are skipped.
       if (skeleton.some((entry) => `/${entry.path}` === path)) continue;
       const header = { name: path.slice(1), mode: publicMode(stats.mode), mtime: stats.mtime };
       if (stats.isSymbolicLink()) archive.entry({ ...header, type: "symlink", linkname: targetOf(path, stats) });
@@ -111,6 +114,10 @@ export class HostFiles {
     return true;
   }
 
+  /**
+   * Returns the entries of a folder, the class path of a jar, or the interpreter of a script. A binary is only added
+   * to `#binaries`, because one call of `ldd` later lists the libraries of all binaries.
+   */
   #dependenciesOf(path: string): readonly string[] {
     const stats = this.#found.get(path);
     if (stats?.isDirectory() === true) return namesIn(path).map((name) => join(path, name));

@@ -17,11 +17,17 @@ import { FileChanged, HostFiles } from "./host-files.js";
 
 /** The prefix of the images that Minos builds. No such registry exists, so the engine finds them only locally. */
 export const repository = "minos.local";
-/** The wait for a registry is short, because one behind a firewall may never answer, and every boot would wait. */
+/**
+ * How long a registry may take to answer. The time is short, because a registry behind a firewall may never answer,
+ * and each boot of a cluster would then wait this long.
+ */
 const registryAnswerMs = 2_500;
-/** An import may take long, because the engine answers only when it has read and unpacked all files. */
+/** The time limit of an import. It is long, because the engine answers only when it has unpacked all files. */
 const importTimeoutMs = 300_000;
-/** An import is tried this often, because a build or an update of a package may replace files while it runs. */
+/**
+ * An import fails if one of its files changes meanwhile, as a build or an update of a package may do. So it is tried up
+ * to this many times.
+ */
 const importAttempts = 3;
 export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.12.0";
 
@@ -192,7 +198,7 @@ export class Images {
     }
   }
 
-  /** Pulls a missing image. Asks the registry first, because a pull is slow to fail. */
+  /** Pulls a missing image. It first asks the registry whether the image exists, because a pull is slow to fail. */
   async pull(reference: string): Promise<void> {
     if ((await this.#find(reference)) !== null) return;
     try {
@@ -216,8 +222,8 @@ export class Images {
   async #build(name: string, files: readonly ArchiveEntry[], copyInstruction: string): Promise<string> {
     for (let attempt = 1; ; attempt++) {
       const base = await this.#nodeBase();
-      // The hash must change with the base. Minos' own base is named after its content, so its name will do. The user's
-      // tag may move to another image, so there the id of the image is hashed.
+      // The hash must change with the base image. Minos' own base is named after its content, so its name will do. The
+      // name of a user's base image may later be given to another image, so its id is hashed instead.
       const salt = (base === this.userBaseImage ? await this.#find(base) : null) ?? base;
       const tag = hashEntries(files, salt).slice(0, 16);
       const reference = `${repository}/${name}:${tag}`;

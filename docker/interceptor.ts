@@ -6,6 +6,7 @@ import { interceptorInside, type NodeInterceptor } from "../cluster/index.js";
 import { callEngine } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
 
+/** An entry point or a command, in any of the forms that the engine and Compose use. */
 type Args = string | readonly string[] | null | undefined;
 
 const listOf = (args: Args): readonly string[] => [args ?? []].flat();

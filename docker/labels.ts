@@ -73,8 +73,8 @@ export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role, nod
 
 /**
  * The labels of an image, which name its owner but no cluster.
- * Containers inherit the labels of their image, and a container that a user creates must not look like one of a
- * cluster.
+ * Containers inherit the labels of their image. If the image named a cluster, a container that the user creates from it
+ * would look like a part of that cluster, and Minos would remove it.
  */
 export function imageLabelsOf(identity: RunIdentity): Record<string, string> {
   const { [label.cluster]: _cluster, ...rest } = labelsOf(identity, "image");

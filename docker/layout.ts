@@ -1,9 +1,10 @@
 // Computes all addresses and ports of a Docker cluster. README.md has a picture.
 //
 // A run has a block of IP addresses (subnets.ts), which is split into small networks:
-// - The front network joins this machine (first address) and Toxiproxy (second), for its API and the clients.
-// - Each node's network has the gateway (first address), Toxiproxy (second) and the node (third). There, Toxiproxy
-//   listens for the connections that this node opens to its peers, and the port says which peer is meant.
+// - In the front network, this machine has the first address, and Toxiproxy the second. Minos reaches Toxiproxy's API
+//   over it, and the clients reach the nodes.
+// - In each node's network, the gateway has the first address, Toxiproxy the second, and the node the third. There,
+//   Toxiproxy listens for the connections that this node opens to its peers, and the port says which peer is meant.
 import {
   ClusterError,
   peerPortsOf,
@@ -20,7 +21,7 @@ export const apiPort = 8474;
 const firstLinkPort = 21_001;
 const firstClientPort = 22_001;
 const firstAdminPort = 23_001;
-/** A node may have this many ports for its peers. So many consecutive link ports are set aside for each node. */
+/** The most ports on which a node may listen for its peers. Toxiproxy sets this many ports aside for each node. */
 export const maxPeerPorts = 10;
 
 /** Each node takes one subnet of the block, and the front network takes one more. */
@@ -85,7 +86,8 @@ export function nodeLayout(layout: ClusterLayout, name: NodeName): NodeLayout {
 }
 
 /**
- * Returns what a peer dials to reach `to`. In the peer's own network, that name resolves to Toxiproxy.
+ * Returns the address that a peer dials to reach the node `to`. Its host is the name of that node, which resolves to
+ * Toxiproxy in the peer's own network.
  * `portIndex` chooses among the node's ports for peers.
  */
 export function linkTarget(layout: ClusterLayout, to: NodeName, portIndex = 0): Address {
@@ -101,8 +103,9 @@ export function linkListen(layout: ClusterLayout, from: NodeName, to: NodeName, 
  * Returns the addresses at which nodes listen, and which they dial.
  *
  * Some systems (`sharesAddresses`) need one address for each node that all nodes dial, including the node itself. For
- * its peers, a node's name resolves to Toxiproxy, but for the node itself, it resolves to its own container. So that
- * the same name and port work there too, such a node listens on the port number that its peers dial at Toxiproxy.
+ * its peers, a node's name resolves to Toxiproxy, but for the node itself, it resolves to its own container. The same
+ * name and port must work in both cases. So such a node listens on the very port number that its peers dial at
+ * Toxiproxy.
  */
 export function addressesOf(layout: ClusterLayout, system: System): Addresses {
   const peerPorts = peerPortsOf(system.ports);

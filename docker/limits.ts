@@ -13,16 +13,19 @@ export interface ContainerLimits {
   readonly cpuWeight?: number;
 }
 
-/** The limit of threads is high, because a JVM and Erlang start several for each core of the machine. */
+/** The limits of a node. `pids` is high, because a JVM and Erlang start several threads per core of the machine. */
 export const defaultNodeLimits: ContainerLimits = { memoryMb: 1024, pids: 2048, cpus: 2 };
 /**
- * Toxiproxy needs memory for a stack per connection, and for the bytes of stalled links. Its CPU weight is far above
- * the nodes', because Minos confirms a delay by reading Toxiproxy's byte counts, and a slow reading would blur the
- * time.
+ * The limits of Toxiproxy. It needs memory for a stack per connection, and for the bytes that wait on stalled links.
+ * Its CPU weight is far above the nodes', so that it answers quickly on a busy machine. Minos confirms a delay by when
+ * Toxiproxy's byte counts grow, and if reading them took long, that moment could not be told exactly.
  */
 export const proxyLimits: ContainerLimits = { memoryMb: 1024, pids: 512, cpus: 2, cpuWeight: 32 };
 
-/** The limit of open files. Some engines allow a billion, and Erlang then reserves gigabytes for a table of them. */
+/**
+ * The limit of open files. It must be set, because the default of some engines is a billion, and Erlang then reserves
+ * gigabytes for a table of them.
+ */
 const openFiles = 16_384;
 
 /** Keeps the engine's own copy of a container's output small. Minos writes the output to the run's folder itself. */
@@ -41,6 +44,7 @@ export function hostConfig(limits: ContainerLimits, engine: EngineInfo): Docker.
     // The engine may refuse a limit that it cannot enforce, so such a limit is left out. `describeLimits` says which.
     ...(engine.memoryLimit ? { Memory: memory, MemorySwap: memory } : {}),
     ...(engine.pidsLimit ? { PidsLimit: limits.pids } : {}),
+    // A plain container has 1024 shares.
     ...(engine.cpuLimit && limits.cpuWeight !== undefined ? { CpuShares: 1024 * limits.cpuWeight } : {}),
     // The engine refuses more cores than it has.
     ...(engine.cpuLimit ? { NanoCpus: Math.round(Math.min(limits.cpus, engine.cpus) * 1e9) } : {}),

@@ -1,7 +1,7 @@
-// Gives the nodes disks that can lose power. Each is an ext4 file system on a loop device, which a "disk holder"
-// (cluster/scripts/disk-holder.pl) creates, and whose power it cuts. A helper container with the right to mount runs
-// the holders, so the user needs only access to the engine. Each node gets its device as a volume, and stays
-// unprivileged.
+// Gives the nodes disks that can lose power. Each is an ext4 file system on a loop device. A process called the "disk
+// holder" (cluster/scripts/disk-holder.pl) creates that device, and cuts its power on request. The holders run in a
+// helper container that has the right to mount, so the user needs only access to the Docker engine, and need not be
+// root. Each node gets its device as a volume, and stays unprivileged.
 import { allOrFirstError } from "../common/index.js";
 import {
   diskHolderCommand,
@@ -41,8 +41,8 @@ export async function createLoopDisks(
   const disks = nodes.map(async (node) => {
     const holders = disksOf(node).map(async (diskName) => {
       const name = volumeOf(identity, diskName);
-      // The volume names its device by a path inside the helper container, which disappears with that container.
-      // A name such as /dev/loop3 could later lead to another disk.
+      // The volume names its device by a path inside the helper container, and that path disappears with the container.
+      // A name such as /dev/loop3 would outlast the run, and could then lead to another disk.
       await createVolume(run, diskName, { type: "ext4", device: `/proc/${State.Pid}/root/dev/${name}` });
       const command = diskHolderCommand(`/${name}`, `/dev/${name}`);
       return startInteractive(docker, helper, { command, action: "start a disk holder", withErrors: true });

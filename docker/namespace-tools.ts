@@ -1,6 +1,6 @@
 // Reads socket counters and tries connections inside a container's network namespace. The program that does so
-// (scripts/socket-tools.cjs) keeps running and answers JSON lines, because each `docker exec` costs 0.1 s, or seconds
-// on a busy machine.
+// (scripts/socket-tools.cjs) keeps running and answers JSON lines. Starting it anew for each request would be too slow,
+// because each `docker exec` costs 0.1 s, or seconds on a busy machine.
 import type { Readable, Writable } from "node:stream";
 import { createInterface } from "node:readline";
 import type Docker from "dockerode";
@@ -63,8 +63,8 @@ export class NamespaceTools {
     clearTimeout(this.#idleTimer);
     this.#idleTimer = setTimeout(() => this.close(), this.idleMs).unref();
 
-    // The program may have ended with a restart of its container, or its start may have failed. Then it is started
-    // again, unless a concurrent call has done so during the wait.
+    // The program may have ended with a restart of its container, or its start may have failed. In both cases it is
+    // started again, unless a concurrent call has already started it while this one awaited `previous`.
     const previous = this.#session;
     const isUsable = (await previous?.catch(() => null))?.ended === false;
     if (!isUsable && this.#session === previous) this.#session = null;
@@ -102,6 +102,7 @@ class Session {
     const timer = setTimeout(() => this.close(`no answer within ${callTimeoutMs} ms`), callTimeoutMs);
     const answered = new Promise<Answer>((resolve, reject) => this.#waiting.set(id, { resolve, reject }));
 
+    // If the program has ended, `close` rejects all waiting requests, and so this one too.
     if (this.ended) this.close("it ended");
     else this.stream.write(`${JSON.stringify({ id, ...request })}\n`);
     return answered.finally(() => {

@@ -34,6 +34,7 @@ export async function createNetworks(
   };
 
   const blocks = freeBlocks(addressPool, await takenSubnets(docker), randomInt(2 ** 24), maxTries);
+  // Why the latest block could not be used, for the error at the end.
   let refusal = "all are taken";
   for (const block of blocks) {
     const layout = layOut(block, nodes);
@@ -42,8 +43,8 @@ export async function createNetworks(
       return layout;
     } catch (error) {
       await removeCluster(docker, identity.cluster);
-      // Another run, or a route that Minos cannot see, may have taken the block. Only the text of the error shows
-      // that. In that case the next block is tried.
+      // Another run, or a route that Minos cannot see, may have taken the block. The engine has no error code for this,
+      // so its message is matched. If the block is taken, the next one is tried.
       if (!(error instanceof EngineError) || !/overlap|Pool/i.test(error.reason)) throw error;
       refusal = error.reason;
     }

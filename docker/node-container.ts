@@ -15,7 +15,7 @@ import { retryIfImageGone } from "./images.js";
 import { NodeDisk } from "./node-disk.js";
 import { NamespaceTools } from "./namespace-tools.js";
 
-/** What a node's container is made from. */
+/** What a node's container is made from: the node's program and files, and the engine's options for the container. */
 export interface Blueprint {
   readonly launch: Launch;
   readonly container: Docker.ContainerCreateOptions;
@@ -36,7 +36,7 @@ const toolsIdleMs = 20_000;
 
 export class NodeContainer extends ContainerNode<NodeContainerOptions> implements RealNode {
   #tools: NamespaceTools | null = null;
-  /** Set while a new container lacks the data of the old one. Starting it would wipe the node unintentionally. */
+  /** Set while a new container still lacks the data of the old one. A start would then act as a wipe of the disk. */
   #isDiskMissing = false;
   /** Set while the data directory holds only the configuration files, because the node has not run on it. */
   #isBlank = true;
@@ -85,6 +85,7 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
       if (!isDeepStrictEqual(next, this.#blueprint)) await this.create();
     } else {
       if (!isDeepStrictEqual(next.container, this.#blueprint?.container)) await this.#moveToNewContainer();
+      // Write the configuration files again, because they may have changed since the last start.
       await this.#disk().renew(next.launch);
     }
 

@@ -18,8 +18,8 @@ export class NodeDisk {
   ) {}
 
   /**
-   * Creates the data directory with the configuration files. Set `isWorldWritable` for a node that runs in a foreign
-   * image, because Minos does not know the user as which it runs.
+   * Creates the data directory with the configuration files. Set `isWorldWritable` for a node whose image Minos has not
+   * built, because Minos does not know as which user such a node runs.
    */
   async create(files: Launch["files"], isWorldWritable: boolean): Promise<void> {
     await this.#put(`write the files of ${this.node}`, await packArchive(dataEntries(files, isWorldWritable)), "/");

@@ -9,7 +9,7 @@ import { limitWrites } from "./slow-disk.js";
 
 /** The lowest limit that the engine accepts. */
 const minMemoryBytes = 6 * 1024 * 1024;
-/** The limits to try, as shares of the memory in use. The kernel may refuse the lower ones. */
+/** The memory limits to try in turn, as shares of the memory in use. The kernel may refuse the lower ones. */
 const memoryShares = [0.7, 0.85, 1] as const;
 /** How long `exhaustMemory` tries to get the node killed, and how often it lowers the limit meanwhile. */
 const exhaustWithinMs = 8_000;

@@ -31,7 +31,10 @@ export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: Doc
   return builtinProxy ?? (toxiproxy === null && isNeeded);
 }
 
-/** Maps capabilities to the reason why this cluster lacks them. Null means that a capability is supported. */
+/**
+ * Maps each capability, such as a kind of fault, to the reason why this cluster lacks it. Null means that the
+ * capability is supported.
+ */
 export function unsupportedReasonsOf(options: DockerClusterOptions): UnsupportedReasons {
   const { noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoDiskHolder() } = options;
   const { isRoot = process.getuid?.() === 0 } = options;

@@ -14,7 +14,7 @@ import type { Finding } from "./probe.js";
 import { removeCluster } from "./remove.js";
 import { runInside } from "./run-inside.js";
 
-/** With this many datagrams, a rule that drops half of them practically never drops none or all. */
+/** How many datagrams the probe sends. With so many, a rule that drops half practically never drops none or all. */
 const datagrams = 200;
 const imageTimeoutMs = 15_000;
 const maxQuotedCharacters = 200;

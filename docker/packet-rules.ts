@@ -4,7 +4,8 @@
 //
 // Each link gets a chain that counts its packets and drops some at random. Two rules lead the packets of the link a>b
 // into that chain. One matches the packets that a sends on connections that a has opened to b. The other matches the
-// packets that Toxiproxy sends to b on connections that b has opened to a. Both also match acknowledgements.
+// packets that Toxiproxy sends to b on connections that b has opened to a, which carry the answers of a. Both rules
+// also match packets that only acknowledge.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
@@ -125,7 +126,10 @@ export class PacketRules {
     ];
   }
 
-  /** The commands are optional, because an earlier failure may have left only some of the link's rules in place. */
+  /**
+   * Returns the commands that delete (`-D`) the rules that lead to a link's chain, and then flush (`-F`) and delete
+   * (`-X`) the chain. Each may fail, because an earlier failure may have left only some of the rules in place.
+   */
   #commandsToRemove(link: DirectedLink): readonly Command[] {
     const chain = chainOf(link);
     return [
@@ -135,7 +139,10 @@ export class PacketRules {
     ];
   }
 
-  /** Returns the two rules that match a link's packets, each beginning with the built-in chain that gets it. */
+  /**
+   * Returns the two rules that match a link's packets. The first word of each is the built-in chain of iptables into
+   * which the rule is inserted, and the rest are its conditions.
+   */
   #jumpRules({ from, to }: DirectedLink): readonly (readonly [where: "INPUT" | "OUTPUT", ...string[]])[] {
     const { layout } = this.options;
     const sender = nodeLayout(layout, from);
@@ -167,8 +174,9 @@ const chainOf = ({ from, to }: DirectedLink): string => `minos-${from}-${to}`;
 /** Returns the arguments that append a rule to the chain, which drops this percentage of its packets at random. */
 const dropRule = (chain: string, percent: number): readonly string[] => {
   const share = (percent / 100).toFixed(6);
-  // At 100 %, DROP is used, which tells the sender. After a silent loss of all packets, TCP would back off for about as
-  // long as the loss has lasted, and the healed link would still look cut.
+  // At 100 %, the target DROP is used, with which the sender of an outgoing packet gets an error. After a silent loss
+  // of all packets, TCP would back off for about as long as the loss has lasted, and the healed link would still look
+  // cut.
   const target = percent >= 100 ? ["DROP"] : silentDropTarget;
   return ["-A", chain, "-m", "statistic", "--mode", "random", "--probability", share, "-j", ...target];
 };

@@ -1,5 +1,6 @@
-// The container of Toxiproxy. It publishes its API and the clients' ports on 127.0.0.1 through the front network, and
-// joins each node's network under the names of all other nodes.
+// The container of Toxiproxy. It publishes its API and the clients' ports on 127.0.0.1, through the front network,
+// which is the only one that this machine can reach (layout.ts). It also joins each node's network, under the names of
+// all other nodes.
 //
 // Counting bytes and trying connections need Node.js and `ss` in Toxiproxy's network namespace (namespace-tools.ts).
 // The official image has neither, so it gets a sidecar container that shares the namespace.
@@ -20,7 +21,10 @@ import { NamespaceTools } from "./namespace-tools.js";
 const apiPollMs = 20;
 /** How long Toxiproxy's API may take to answer after the start. */
 const apiReadyMs = 10_000;
-/** The idle time after which `NamespaceTools` ends its program. It is long, so that the program lives with the run. */
+/**
+ * The idle time after which `NamespaceTools` ends its program. The time is so long that the program normally keeps
+ * running for the whole run.
+ */
 const toolsIdleMs = 600_000;
 const loopback = "127.0.0.1";
 

@@ -4,11 +4,12 @@ import type Docker from "dockerode";
 import { callEngine, EngineError, messageOf } from "./engine.js";
 import { label } from "./labels.js";
 
-/** A removal may fail because another object still uses its target, so it is tried in several rounds. */
+/** The most rounds of removals. One may not be enough, because an object cannot go while another still uses it. */
 const maxRounds = 3;
 
 /**
- * Kills the containers, calls `whenStopped`, and removes everything. Returns a line for each leftover and each error.
+ * Kills the containers, calls `whenStopped`, and removes everything. If anything is left in the end, returns a line for
+ * each leftover and each error. Otherwise returns an empty list.
  */
 export async function removeCluster(
   docker: Docker,

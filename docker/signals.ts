@@ -17,6 +17,7 @@ export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
   for (let isFirst = true; performance.now() < giveUpMs; isFirst = false) {
     // The first round signals all processes without looking at their state. A repeated SIGSTOP is harmless.
     const processes = processesOf(cgroups)?.filter((pid) => isFirst || !isStopped(pid));
+    // A process that traces another gets no signal, because a traced process can stop only with its tracer's help.
     if (processes === undefined || !signal(operatingSystem.withoutTracers(processes), "SIGSTOP")) return false;
     await new Promise((resolve) => setTimeout(resolve, pollEveryMs));
 
@@ -53,7 +54,10 @@ function signal(processes: readonly number[], name: "SIGSTOP" | "SIGCONT"): bool
 /** The letters in /proc/PID/stat for a thread that is stopped, stopped by a tracer, a zombie, or dead. */
 const stoppedStates = "TtZX";
 
-/** Whether every thread is stopped or has ended. False if one ends during the check, so that the next check decides. */
+/**
+ * Whether every thread of a process is stopped or dead. If a thread vanishes during the check, the answer is false, and
+ * the caller checks again.
+ */
 const isStopped = (pid: number): boolean =>
   orElse(false, () =>
     readdirSync(`/proc/${pid}/task`).every((thread) => {

@@ -27,12 +27,12 @@ export function whyNoSlowDisks(): string | null {
 /** Limits the rate of a container's writes. Null removes the limit. */
 export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: number | null): Promise<void> {
   const device = await deviceOf(docker);
+  // The first file belongs to control groups of version 1, and the second to version 2.
   const limitsByFile = [
     { file: "blkio.throttle.write_bps_device", limit: String(bytesPerS ?? 0) },
     { file: "io.max", limit: `wbps=${bytesPerS ?? "max"}` },
   ];
 
-  // The first file belongs to control groups of version 1, and the second to version 2.
   for (const folder of foldersOf(cgroups, "blkio")) {
     for (const { file, limit } of limitsByFile) {
       if (existsSync(`${folder}/${file}`)) return writeFileSync(`${folder}/${file}`, `${device} ${limit}`);

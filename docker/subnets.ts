@@ -14,7 +14,10 @@ export interface Subnet {
 export const addressPool: Subnet = { base: (10 * 256 + 208) * 256 * 256, prefix: 12 };
 const blockPrefix = 24;
 const subnetPrefix = 29;
-/** The number of subnets in a block. Each node takes one, and so does the front network. */
+/**
+ * The number of subnets in a block. Each node takes one, and so does the front network, over which this machine reaches
+ * Toxiproxy (layout.ts).
+ */
 export const subnetsPerBlock = 2 ** (subnetPrefix - blockPrefix);
 
 /** Parses CIDR notation such as `10.0.0.0/8`, or returns null. */

@@ -29,6 +29,7 @@ import type { ThreadRequest, ToThread } from "./threads.js";
 
 const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
+/** Aborted by the message "stop". A run on a real cluster then stops its nodes, and ends. */
 const stop = new AbortController();
 /** Returns, and then forgets, an error that a user's module has thrown outside of any call, such as in a timer. */
 const takeModuleError = keepModuleErrors();
@@ -37,6 +38,7 @@ type PlanRunner = (request: ThreadRequest) => Promise<RunResult>;
 /** The runner for each pair of build and backend. Runners are cached, because loading may mean compiling the system. */
 const runners = new Map<string, Promise<PlanRunner>>();
 
+/** The verdict of a run, and the figures about it that go into its summary. */
 type RunResult = { readonly verdict: Verdict } & Pick<
   RunSummary,
   "sizes" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
@@ -47,6 +49,7 @@ async function runnerOf({ build, plan: { on } }: ThreadRequest): Promise<PlanRun
   const system = await loadBuild(build, on);
   if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadRequest) => runOnRealCluster(plan, system);
 
+  // The system's nodes in the form that the simulator can run.
   const deterministic = await system.deterministic?.();
   return async ({ plan, isHashed = false, knownBugs }: ThreadRequest): Promise<RunResult> => {
     const judged = await simulateAndJudge(plan, system, deterministic);
@@ -68,6 +71,7 @@ function detailsOf({ run: { events } }: JudgedSimulation): Partial<RunResult> {
   return { history_sha256: historyHash(events), ...(first?.type === "ok" ? { first_ok_ms: first.time / 1e6 } : {}) };
 }
 
+/** The verdict of a simulated run, its size, the states that it reached, and the invariants that it broke. */
 function figuresOf({ plan, run: simulated, verdict }: JudgedSimulation): RunResult {
   return {
     verdict,
@@ -113,6 +117,7 @@ async function runOnRealCluster(plan: Plan, system: System): Promise<RunResult> 
   }
 }
 
+/** Makes the run of a request. Never rejects: an error is reported in the summary. */
 async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
   const { plan, build } = request;
   const startedMs = performance.now();

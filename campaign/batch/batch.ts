@@ -29,7 +29,10 @@ export interface BatchOptions<O> {
   readonly executable?: ProcessOptions["executable"];
   /** Called when a run starts. `pid` is that of the run's process, or null if it runs in a thread. */
   onStart?(request: O, pid: number | null): void;
-  /** With `--on-violation freeze`, a run pauses its nodes for inspection. This gets its lines about that at once. */
+  /**
+   * With `--on-violation freeze`, a run pauses its nodes at a violation, and prints lines that tell the user how to
+   * inspect them. This is called with each such line, while the run is still under way.
+   */
   onFrozen?(request: O, line: string): void;
 }
 
@@ -75,6 +78,7 @@ export async function* batch<O extends RunRequest>(
   // Ends the wait of the loop below.
   let wake = (): void => undefined;
   const timer = setInterval(() => wake(), pollEveryMs);
+  // False once no further run will start: the requests have ended, the time is up, or the signal has aborted.
   let hasMore = true;
 
   try {

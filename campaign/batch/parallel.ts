@@ -72,7 +72,7 @@ const strainedShare = 0.5;
 const lowLagShare = 0.25;
 /** The limit rises by one after `lowLagRuns * limit` runs in a row had little lag. */
 const lowLagRuns = 3;
-/** While fewer cores than this are idle, no further run starts. */
+/** While fewer cores than this are idle, no run starts beside those that are under way. */
 const minIdleCores = 0.6;
 
 /** The limit that follows the lag of the runs, as the head of this file describes. */
@@ -98,7 +98,7 @@ export class AdaptiveParallel implements Parallel {
   }
 
   ended(run: Partial<RunSummary>): void {
-    // The runner's lag as a share of the allowed lag. Above 1, the run was starved.
+    // The runner's lag as a share of the allowed lag. A starved run counts as the worst case.
     const lagShare = isStarved(run) ? Infinity : runnerStrain(strengthOf(run));
     if (lagShare > strainedShare) {
       this.limit = Math.max(1, this.limit - 1);

@@ -24,6 +24,7 @@ export interface ProcessOptions {
   onFrozen?(line: string): void;
 }
 
+/** How the process of a `minos` command has ended, and what it has printed. */
 interface CommandResult {
   /** The exit code, or null if the process did not start or a signal ended it. */
   readonly code: number | null;
@@ -126,7 +127,9 @@ export function summaryOfAnswer({ code, signal, document, stderrTail }: CommandR
   const error = rest.error ?? {
     message: `its process ended with ${code ?? signal ?? "a signal"} and no verdict: ${lastLine}`,
   };
+  // The process has refused its options if it printed an error as JSON, and ended with the code for wrong usage.
   const isRefused = document !== null && valid === undefined && code === exitCodes.usage;
+  // An interrupted run stays unknown. Any other end without a verdict counts as a crash.
   const failureCode = rest.error?.code === "interrupted" && code === exitCodes.unknown ? code : exitCodes.crash;
   return { ...summaryWith(isRefused ? exitCodes.usage : failureCode, error.message), error, stderr_tail: stderrTail };
 }

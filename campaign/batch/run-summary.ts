@@ -1,4 +1,4 @@
-// What a batch knows about one run that has ended. A run in a process and a run in a thread give the same summary, so
+// The summary of one run that has ended. A run in a process and a run in a thread give the same kind of summary, so
 // callers need not know which it was. The keys are those of `minos run --json`, and a campaign stores them as they are.
 import type { Cause, NotTested, UnknownReason, Validity, Violation } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
@@ -58,7 +58,7 @@ export interface RunSummary {
 /** An entry of the list of what a run has not tested, without its sentence. */
 export type Untested = Omit<NotTested, "message">;
 
-/** A violation without its proof, which can be large. */
+/** A violation without its proof, which is the list of operations and other evidence behind it, and can be large. */
 export type SeenViolation = Pick<
   Violation,
   "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine"

@@ -72,8 +72,8 @@ function summaryOfFailure(plan: Plan, error: Failure, tookMs: number): RunSummar
 
 /**
  * The idle threads for simulated Maelstrom programs, and the pools that use them. A hunt has one pool for its trial
- * runs, one for its search and one for shrinking, and a new thread needs seconds until the JIT has made it fast.
- * So all pools share these threads, which end when the last of those pools closes.
+ * runs, one for its search and one for shrinking, one after another. A new thread needs seconds until the JIT has made
+ * it fast, so the pools share their threads for such programs. The threads end when the last pool in `users` closes.
  */
 const programPool = { idle: [] as Thread[], users: new Set<Threads>() };
 
@@ -99,6 +99,7 @@ export class Threads {
     const startedMs = performance.now();
     /** Removes the timers and listeners of this run. */
     let release = (): void => undefined;
+    // Stays false unless the thread answers. A thread that has hung, crashed or been aborted is terminated below.
     let isReusable = false;
 
     this.#busy += 1;

@@ -19,7 +19,10 @@ const longestTurnMs = 3_000;
 const slowerByMs = 60_000;
 /** The most memory that the nodes of a program may hold together. */
 export const maxMemoryMb = 1_024;
-/** The most that memory may grow in one turn. V8 ends the whole process if an array outgrows about 900 MiB. */
+/**
+ * The most that memory may grow in one turn. The value is well below 900 MiB, because V8 ends the whole process, and
+ * not only the thread, if an array outgrows about that size.
+ */
 const growthInTurnMb = 384;
 /**
  * During a turn, the watchdog can see only the memory of the whole process, which includes the other threads.
@@ -51,7 +54,9 @@ export function watchProgram(
 ): () => void {
   // The turn of the last poll, with the memory and the busy time at which it was first seen.
   let turnStart: { readonly turn: number; readonly residentMb: number; readonly busyMs: number } | null = null;
+  // How long the program has computed since the watch began.
   let busyMs = 0;
+  // The processor time of this process at the previous poll.
   let cpu = process.cpuUsage();
 
   const poll = (): void => {

@@ -62,7 +62,8 @@ function progressOf(folder: BatchFolder, hasChanged: boolean): Progress {
   const { runs, not_run: notRun, damaged } = summary;
 
   // The progress is live if the stored summary does not show all that the records do. File times alone do not tell:
-  // in a copy of the results folder, an outdated summary can be the newest file. So the runs are compared too.
+  // in a copy of the results folder, an outdated summary can be the newest file. So the number of runs in the stored
+  // summary is compared with that in the records too.
   const storedSummarySchema = v.object({ runs: v.number() });
   const isLive =
     hasChanged ||

@@ -42,7 +42,7 @@ interface Cached {
 
 /**
  * How many levels of folders are searched. The deepest run is at `campaigns/NAME/TIME/run-0001/TIME`, five levels down.
- * The sixth lets the user serve a folder that contains several results folders.
+ * One more level lets the user serve a folder that contains several results folders.
  */
 const maxDepth = 6;
 /** The time limit for judging a history again. It is short, because the server answers nothing else meanwhile. */
@@ -55,6 +55,7 @@ const refreshAfterMs = 1_000;
 export class ResultsIndex {
   readonly #cache = new Map<string, Cached>();
   readonly #progress = new CampaignProgress();
+  /** The latest result of walking the results folder, which may still be under way. Null before the first request. */
   #listing: Promise<Listing> | null = null;
   /** When `#listing` expires. Infinity while it is being made, so that all requests share it. */
   #freshUntilMs = 0;
@@ -150,7 +151,9 @@ export class ResultsIndex {
   }
 }
 
+/** What one walk of the results folder has found. */
 interface Listing {
+  /** The runs that triage (`triage.ts`) can group by their violations. */
   readonly triaged: readonly TriagedRun[];
   readonly runs: readonly ListedRun[];
   /** The ids of the campaigns and hunts. */
@@ -170,6 +173,7 @@ async function foldersBelow(root: string) {
     }
 
     const has = (...names: readonly string[]): boolean => entries.some(({ name }) => names.includes(name));
+    // Whether the folder is named by a timestamp, as the folder of a run is.
     const isStamped = timeOfStamp(basename(id)) !== null;
     if (has("batch.json")) found.campaigns.push(id);
     else if (has("plan.json") || (isStamped && has("verdict.json", "history.jsonl"))) {

@@ -35,7 +35,7 @@ import { asTyped, DamagedFile } from "../../run/index.js";
 
 export interface ResultsServerOptions {
   readonly resultsFolder: string;
-  /** With 0, the system chooses a free port. */
+  /** With 0, the operating system chooses a free port. */
   readonly port: number;
   /** Receives errors from handling requests. */
   readonly onError: (error: unknown) => void;
@@ -67,7 +67,10 @@ const isDisconnect = (error: unknown): boolean =>
 const html = "text/html; charset=utf-8";
 /** The content type by a file's extension. All other files are served as plain text. */
 const contentTypes: Readonly<Record<string, string>> = { ".html": html, ".json": "application/json; charset=utf-8" };
-/** The content security policies. The server's pages need styles and forms. A report needs scripts, but no network. */
+/**
+ * The content security policies, for the server's own pages and for stored files. A page needs styles and forms.
+ * A stored file may be a report, which needs scripts, but no network.
+ */
 const policies = {
   page: "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   file: "sandbox allow-scripts allow-downloads allow-popups; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; font-src data:; base-uri 'none'",
@@ -139,6 +142,7 @@ async function sendRun(response: ServerResponse, id: string, { resultsFolder, in
   const details = await index.judgedRun(id.replace(/\/$/, ""));
   if (details === null) return notFound(response);
   const { violations = [], unknown = [], warnings = [] } = details.verdict ?? {};
+  // The command that makes this run again.
   const again = asTyped(rerunOfStored(join(resultsFolder, details.run.id)));
   send(response, 200, runPage({ ...details, again, violations, unknown, warnings }));
 }

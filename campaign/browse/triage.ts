@@ -48,16 +48,16 @@ export interface TriageGroup {
   /** The timestamps of the first and of the last such run. */
   readonly first: string;
   readonly last: string;
-  /** The runs of the current build. */
+  /** The runs of the current build that have the same subject and kind as a run with the violation. */
   readonly now: Count;
-  /** The runs of earlier builds. */
+  /** The same count for the runs of earlier builds. */
   readonly before: Count;
   /** The run with the fewest operations that shows the violation. */
   readonly cheapest: { readonly path: string; readonly operations: number; readonly message: string };
 }
 
 const stateOrder: readonly TriageState[] = ["new", "ongoing", "rare", "resolved"];
-/** A violation counts as resolved if the chance that all current runs have merely missed it is below this. */
+/** A violation counts as resolved if the chance that all current runs have merely missed it is below this value. */
 const significance = 0.05;
 
 /** Groups violations: new ones first, then the most frequent. */
@@ -110,6 +110,7 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonl
 
 function stateOf(now: Count, before: Count): TriageState {
   if (now.shown > 0) return before.shown > 0 ? "ongoing" : "new";
+  // The chance that all current runs miss the violation, if it still comes at the rate that it had in earlier builds.
   const chanceOfMiss = (1 - before.shown / before.runs) ** now.runs;
   return now.runs > 0 && chanceOfMiss < significance ? "resolved" : "rare";
 }

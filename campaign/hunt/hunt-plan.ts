@@ -40,19 +40,19 @@ export interface HuntBase extends HuntLoad {
 
 export const defaultLoad = { timeLimitMs: 10_000, ratePerS: 50 } as const;
 
-/** The system's settings, the size of the cluster, and how hard clients load it. */
+/** What a seed draws before its faults: the system's settings, the size of the cluster, and the load of the clients. */
 interface Shape extends Omit<HuntShape, "groups"> {
   readonly settings: Readonly<Record<string, string>>;
   /** The size of the cluster, without spare nodes. */
   readonly size: Size;
   /** The rate of operations is this multiple of the hunt's rate. */
   readonly loadFactor: number;
-  /** The number of keys that is drawn is multiplied by this. */
+  /** `huntPlan` draws a small number of keys, and multiplies it by this factor. */
   readonly keyFactor: number;
   readonly clientsPerNode: number;
 }
 
-/** Sizes that a hunt draws from: one group of three, one of five, two of three. */
+/** The sizes that a hunt draws from: one group of three nodes, one group of five, and two groups of three. */
 const sizes = [
   { nodes: 3, replication: 3 },
   { nodes: 5, replication: 5 },
@@ -70,6 +70,7 @@ const maxOperations = 50_000;
  * such runs are costly, so only about one seed in twenty gets a factor above 1.
  */
 function loadFactorOf(seed: number, { timeLimitMs, ratePerS }: HuntBase): number {
+  // Each pair is a factor and its chance in percent.
   const factor = createRandom(seed, "load").pickWeighted([
     [1, 94.5],
     [10, 2.8],
@@ -105,7 +106,8 @@ function drawShape(seed: number, random: Random, base: HuntBase): Shape {
   const boundMs = deterministic.leaseOf?.(pairsOf(settings).join(","))?.clockBoundMs ?? null;
   const fits = (size: Size): boolean => system.refuses(size.nodes + sparesOf(system), size.replication) === null;
   const fitting = sizes.filter(fits);
-  // Directed faults use the smallest size that the system accepts, because there an operation costs the least time.
+  // Most directed faults use the smallest size that the system accepts, because an operation is simulated fastest
+  // there. The list has at most one entry, so `pick` has no real choice.
   const smallest = (): Size => random.pick(fitting.slice(0, 1));
   const shape = { settings, boundMs, directed: null, loadFactor, keyFactor: 1, clientsPerNode: 2 };
 
@@ -116,17 +118,18 @@ function drawShape(seed: number, random: Random, base: HuntBase): Shape {
   }
 
   // Duels need leases. At a leader that is cut off, each write blocks its client. So each node gets more clients, and
-  // some are still free to send the reads that may turn out stale.
+  // some of them are still free to send the reads that may turn out stale.
   if (boundMs !== null && loadFactor === 1 && random.fork("duel").chance(0.35))
     return { ...shape, directed: "duels", size: smallest(), loadFactor: 2, clientsPerNode: 6 };
 
   const mayTargetLeaders = system.electsLeaders === true && loadFactor === 1;
-  // Late answers need even more clients: the old leader must still have a free one when the election is over.
+  // Late answers need even more clients: when the election is over, the old leader must still have a client that is
+  // not blocked in an earlier request.
   if (mayTargetLeaders && random.fork("answers").chance(0.08))
     return { ...shape, directed: "late-answers", size: smallest(), loadFactor: 2, clientsPerNode: 24 };
 
-  // Splits look for a quorum that is wrongly fixed at two or three nodes. Three are a true majority of five, so this
-  // needs a group of seven.
+  // Splits look for a system that wrongly takes a fixed number of nodes, two or three, for a quorum. In a group of
+  // five, three nodes really are a majority, so that bug would not show. It takes a group of seven.
   if (mayTargetLeaders && fits(groupOfSeven) && random.fork("halves").chance(0.07))
     return { ...shape, directed: "splits", size: groupOfSeven, clientsPerNode: 4 };
 
@@ -148,9 +151,9 @@ function workloadOf({ system, workload: name, consistency }: HuntBase): Workload
 }
 
 /**
- * Decides the number of spare nodes, which a change of membership can add to a group. The faults ask for `wanted` of
- * them, or null for none. The plan gets them only if the system has a setting for that number, and the user has not
- * pinned it. Returns the number, and all settings as `NAME=VALUE` in `pairs`.
+ * Decides the number of spare nodes, which a change of membership can add to a group. `wanted` is the number that the
+ * faults ask for, or null for none. The plan gets that number only if the system has a setting for it, and `settings`
+ * has no value for that setting yet. Returns the number in `spares`, and all settings as `NAME=VALUE` in `pairs`.
  */
 function withSpares(settings: Readonly<Record<string, string>>, wanted: number | null, base: HuntBase) {
   const { sparesSetting: name } = base.deterministic;

@@ -1,5 +1,9 @@
 // A simulated hunt looks for a bug by running one seed after another in virtual time. Each seed draws a whole plan
-// (`hunt-plan.ts`), which a worker thread simulates. A Maelstrom program brings its own way to draw plans.
+// (`hunt-plan.ts`), which a worker thread simulates. If the system is a user's program that speaks Maelstrom's
+// protocol, its plans are drawn by `system.parts.huntPlan` instead.
+//
+// In this file, the `load` of a hunt means the user's options that hold for all of its runs, such as the system, the
+// workload and the rate (`loadSchema` in `../record/header.ts`).
 import { SystemFailed, type System } from "../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
@@ -111,7 +115,7 @@ export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): reado
     nemesis,
     rate: load.ratePerS === defaults?.ratePerS ? null : load.ratePerS,
     "time-limit": timeLimitMs === undefined ? null : `${timeLimitMs}ms`,
-    // The user chose the length of the load, so give the search enough time for runs of that length.
+    // The user has chosen the length of the runs, so the default time for the whole hunt may be too short for them.
     "search-time": timeLimitMs === undefined || defaults === null ? null : "1h",
   };
   return Object.entries(options)

@@ -42,11 +42,15 @@ export interface JobRequest {
 }
 
 const hourMs = 3_600_000;
-/** A run may start just before the deadline. The job allows it the length of its load, and this for all the rest. */
+/**
+ * The time that a job allows its last run besides the run's load, for its boot, recovery and check. That run may start
+ * just before the deadline.
+ */
 const lastRunMs = 1_800_000;
 /**
  * The fewest seeds that a shard of a hunt should get. A thousand simulated seeds take about two minutes, which makes
- * the start of a container worthwhile. On real nodes a hunt draws each run by the earlier ones, and so needs a few.
+ * the start of a container worthwhile. On real nodes a hunt draws each run by the results of the earlier runs in its
+ * shard, so a shard needs enough seeds to learn from.
  */
 const seedsOfShard = ({ on }: OptionValues): number => (isVirtualBackend(on) ? 1000 : 20);
 
@@ -70,9 +74,9 @@ export function jobOf(request: JobRequest): Job {
 
   const { deadlineMs, endMs } = timesOf(request, kinds);
 
-  // A container may see all processors of its machine, and would start too many runs at a time. So it gets
-  // `--parallel`, unless the user has given that. A runner of GitHub has its machine to itself, and needs no such
-  // limit.
+  // A container may see all processors of its machine, although it may use only `cpus` of them, and would start too
+  // many runs at a time. So its worker gets `--parallel`, unless the user has given that option. A runner of GitHub has
+  // its machine to itself, and needs no such limit.
   const parallel = isSimulated ? Math.min(isHunt ? Infinity : 8, cpus) : 1;
   const setsParallel = engine !== "github" && !request.args.some((arg) => arg.split("=")[0] === "--parallel");
 
@@ -188,6 +192,7 @@ function shardsOf({ engine, work, flags, workers, shards }: JobRequest, runs: nu
     throw new UsageError(`--shards: a matrix of GitHub has at most ${githubLimits.shards} jobs`);
 
   const wanted = isGithub ? Math.min(githubLimits.shards, 3 * workers) : 10 * workers;
+  // The most shards that still give each enough runs. A hunt gets at least one shard for each worker.
   const worthwhile = "seeds" in work ? Math.max(workers, Math.floor(runs / seedsOfShard(flags))) : runs;
   return shards ?? Math.min(runs, wanted, worthwhile);
 }

@@ -6,7 +6,10 @@ import { mergeMs, mergeArgs, retries, titleOf, workerArgs, type Job } from "./jo
 /** GitHub's limits: the most entries of a matrix, and the longest time of a job on the runners that GitHub hosts. */
 export const githubLimits = { shards: 256, jobMs: 6 * 3_600_000 } as const;
 
-/** "Re-run failed jobs" keeps the id of the workflow's run, so the shards of both attempts count as one job. */
+/**
+ * The id of the job, and its results folder. The id is that of the workflow's run, which "Re-run failed jobs" keeps.
+ * So the shards of both attempts count as one job.
+ */
 const location = { id: "$GITHUB_RUN_ID", resultsFolder: "store" };
 
 const setUpSteps = `      - uses: actions/checkout@v4

@@ -1,7 +1,7 @@
 // A job is a campaign or a hunt that is spread over many machines. Its runs are divided into parts, called shards. An
 // engine (Kubernetes, Docker Swarm or GitHub Actions) starts one `minos` process, a worker, for each shard. A last
 // step, `minos merge`, joins their results into the verdict.
-// This file has the description of a job, and the pieces of shell text that all engines share.
+// This file has the type `Job`, and the pieces of shell text that all engines share.
 import { quotedForPosix } from "../../run/index.js";
 
 export interface Job {
@@ -35,11 +35,11 @@ export const defaultImage = "minos";
 /** The id of the user that docker/minos/Dockerfile runs as. */
 export const imageUser = 65_532;
 /**
- * How often the engine may restart a worker. If its runs keep failing, a worker closes its shard by itself in its third
- * attempt. The further restarts are for workers whose machines die.
+ * How often the engine may restart a worker. A worker whose runs keep failing needs only three attempts, because it
+ * then marks its shard as finished, and exits with code 0. The value is higher for the sake of machines that die.
  */
 export const retries = 6;
-/** The time for the merge, which also repeats the runs whose machines were too busy for a verdict. */
+/** The time that is allowed for the merge, which also repeats the runs whose machines were too busy for a verdict. */
 export const mergeMs = 1_800_000;
 /** Where a container finds the campaign's file. A file in JSON gets this name too, because JSON is valid YAML. */
 export const mounted = { folder: "/campaign", name: "campaign.yaml" } as const;
@@ -96,6 +96,6 @@ export function mergeArgs(job: Job, location: JobLocation, waits: boolean): stri
   return `merge "${folderAt(job, location)}" --keep-open${wait}${repeat}`;
 }
 
-/** The first line of each text. */
+/** The comment at the top of the manifest, script or workflow. */
 export const titleOf = ({ name, runs, shards, workers }: Job): string =>
   `${name}: ${runs} runs in ${shards} shards, ${workers} at a time. Made by \`minos jobs\`.`;

@@ -4,11 +4,14 @@ import { stringify } from "yaml";
 import { exitCodes } from "../../run/index.js";
 import { imageUser, mergeMs, mergeArgs, mounted, retries, titleOf, workerArgs, type Job } from "./job.js";
 
+/** The name of the PersistentVolumeClaim for the results folder, unless the user names another with `--volume`. */
 const defaultClaim = "minos-store";
+/** The id of the job and its results folder, as the shell in a pod sees them. */
 const location = { id: "$JOB_ID", resultsFolder: "/store" };
 /**
- * The exit code of a worker that should be started again (EX_TEMPFAIL). Workers and the merge share one failure policy,
- * which takes the exit code of a verdict as final. So the script turns a worker's failure into this code.
+ * The exit code with which a pod asks to be started again (EX_TEMPFAIL). Workers and the merge share one failure
+ * policy, under which the exit codes of Minos, such as that for a crash, end a pod for good. That is right for the
+ * merge, but a worker that has failed should resume. So the pod's script exits with this code in that case.
  */
 const tryAgain = 75;
 

@@ -9,7 +9,9 @@ import { exitCodes } from "../../run/index.js";
 import { refusalsName } from "../record/folder.js";
 import { folderAt, imageUser, mergeArgs, mounted, shellArg, titleOf, workerArgs, type Job } from "./job.js";
 
+/** The path of the shared results folder on each host, unless the user names another with `--volume`. */
 const defaultVolume = "/mnt/minos";
+/** The id of the job and its results folder, as the shell in a worker's container sees them. */
 const location = { id: "$JOB_ID", resultsFolder: "/store" };
 
 export function swarmScript(job: Job): string {
@@ -19,6 +21,7 @@ export function swarmScript(job: Job): string {
 
   // A campaign in YAML or JSON reaches the workers as a `docker config`. A module is in the image, and needs none.
   const path = job.file?.text == null ? null : job.file.path;
+  // The pieces of the script that create, mount and remove that config.
   const config =
     path === null
       ? { create: "", mount: "", remove: "" }

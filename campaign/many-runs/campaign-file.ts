@@ -28,6 +28,7 @@ const oneOrMore = <S extends v.GenericSchema>(item: S) =>
 const notList = <S extends v.GenericSchema>(schema: S) =>
   v.lazy((input) => (Array.isArray(input) ? v.never("expected fields, not a list") : schema));
 const object = <E extends v.ObjectEntries>(entries: E) => notList(fields.object(entries));
+/** An optional field with one string, or a list of strings. */
 const texts = v.optional(oneOrMore(v.string("expected a string")));
 const planFields = v.optional(notList(v.record(v.string(), v.unknown(), "expected fields of a plan")));
 
@@ -173,6 +174,7 @@ export function campaignOf(value: unknown, locate: Locate = () => "campaign"): C
   withLocation(locate, "plan", () => planFileOf(plan, "plan"));
 
   const plans: PlanFields[] = [];
+  // `entry` is the index of the matrix. Each cell stores it, in order to find its plan in `plans`.
   const cells = [matrices].flat().flatMap((matrix, entry): readonly Cell[] => {
     const path = Array.isArray(matrices) ? `matrix.${entry}` : "matrix";
     withLocation(locate, `${path}.plan`, () => planFileOf(matrix.plan ?? {}, `${path}.plan`));
@@ -195,6 +197,7 @@ function expandMatrix(matrix: Matrix, plan: PlanFields, path: string, locate: Lo
   const { options, faults } = planFileOf(plan, path);
   const { system = "store", on: backendOfPlan = "auto" } = options;
   const source = sourceOf(options);
+  // The options that choose the system. Which workloads, nemeses and settings exist depends on them.
   const systemOptions = { system, ...source.options };
   withLocation(locate, "plan", () => assertKnownNames({ ...systemOptions, on: backendOfPlan }, "plan: ", faults));
 
@@ -240,6 +243,7 @@ function withoutExcluded(
   const excludedCells = new Set<Cell>();
   for (const [index, entry] of exclude.entries()) {
     const { mutant, ...wanted } = entry;
+    // A cell has no field `mutant`. It has its mutant as a setting (see `expandMatrix`), so compare that setting.
     if (mutant !== undefined) wanted.settings = mutant === null ? null : settingOfMutant("store", String(mutant));
     const conditions = Object.entries(wanted);
     const matching = cells.filter((cell) => conditions.every(([field, value]) => cell[field as keyof Cell] === value));
@@ -300,7 +304,10 @@ export function cellOptions({ workload, nemesis, settings, on }: Cell, flags: Op
   return { ...flags, ...Object.fromEntries(varied) };
 }
 
-/** One request for each group of runs that differ only in their seeds, so that a caller can validate each just once. */
+/**
+ * The options and the plan for each group of runs that differ only in their seeds, so that a caller can validate each
+ * group just once. `flags` are the options of the command line.
+ */
 export function requestsOf({ plans, cells }: Pick<Campaign, "plans" | "cells">, flags: OptionValues): PlanRequest[] {
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   return [...kinds.values()].map(({ entry = 0, ...cell }) => ({

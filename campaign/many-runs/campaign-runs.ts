@@ -48,7 +48,8 @@ export function campaignRunner(
   plans.forEach((plan, entry) => writeJson(planFile(entry), plan));
 
   // The workers of a job (a campaign on many machines) may share their results folder over a network. The nodes' fsyncs
-  // and the history must not wait for that, so a run works in a local folder, and is moved when it has ended.
+  // and the writing of the history must not wait for that network. So a run of a job writes to a local folder, and its
+  // files are moved when it has ended.
   const resultsFolder = isJob(header) ? join(processFolder(), "runs") : folder.directory;
 
   return {
@@ -116,7 +117,10 @@ function isCopyable(path: string): boolean {
   return !status.isSocket() && !status.isFIFO();
 }
 
-/** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */
+/**
+ * Prepares a resume. It ends the orphaned runs, removes their leftover nodes with `minos clean`, and adds to the record
+ * the violations that are found only in the runs' folders.
+ */
 async function cleanUpKilledSession({ record, executable, note }: RunnerContext): Promise<void> {
   const { header, folder, tally } = record;
   // The runs of a hunt may be endless, so look only at those that it has drawn.
@@ -143,6 +147,7 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
     note(`run ${run + 1} ${fate}: ${consequence}`);
     if (violated === null) continue;
 
+    // A hunt groups the runs that ended in the same failure by the key `find`.
     const find = header.work.kind === "hunt" ? { find: failureKeyOf(violated) } : {};
     record.ended(run, { summary: "", ...violated, ...find, exit_code: exitCodes.violation, duration_ms: 0 }, true);
   }
@@ -161,6 +166,7 @@ function describeLostResult({ attempts, openPid, last }: Omit<RunState, "final">
 
 /** The violation of an orphaned run, from its verdict or its history; null if there is none. */
 async function violationLeftIn(folder: string, executable: string): Promise<Partial<RunSummary> | null> {
+  // Each attempt of the run has a subfolder that is named by its start time.
   const stamps = foldersIn(folder).filter((name) => timeOfStamp(name) !== null);
   const latest = stamps.toSorted().at(-1);
   if (latest === undefined) return null;

@@ -1,6 +1,6 @@
 // Adds the runs of the canaries to a campaign. A canary is a run in which Minos falsifies some answers, to show that
-// the checkers notice (see `run/canary/`). Each kind of canary gets one run. That is a copy of one of the campaign's
-// runs (a cell of its matrix) whose workload has the operations that the canary falsifies.
+// the checkers notice (see `run/canary/`). Each kind of canary gets one run. For that, Minos copies one of the
+// campaign's runs (a cell of its matrix) whose workload has the operations that the canary falsifies.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
 import { canaryNames, whyNotApplicable, type CanaryName } from "../../run/canary/index.js";
 import type { NotApplicable } from "../record/canary-summary.js";

@@ -1,6 +1,6 @@
 // Assigns a campaign's runs to its shards, the parts that different machines make. The runs are dealt out round-robin,
-// the slowest first. So the shards take about equally long, and none of them starts a slow run when all others are
-// done. Every machine computes the same assignment by itself.
+// the slowest first. So the shards take about equally long, and no shard starts a slow run when the other shards are
+// already done. Every machine computes the same assignment by itself.
 import { faults, presetNames } from "../../nemesis/index.js";
 import { parseDuration } from "../../common/index.js";
 import { shardAt, type Shard } from "../record/shards.js";

@@ -49,6 +49,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
 
   // Paced faults begin whenever the system serves again, and so fit any time limit. Faults at fixed times need the
   // limit for which they were scheduled, so the hunt must keep it.
+  // `fixedMs` is the length that every run must have, or null if the hunt may choose it.
   const fixedMs = options.time_limit_ms ?? (timingOf(plan.nemesis) === "paced" ? null : plan.time_limit_ms);
   const defaultMs =
     fixedMs ?? Math.min(maxTimeLimitMs, Math.max(minLoad.timeLimitMs, 12 * system.timing.electionTimeoutMs));
@@ -56,6 +57,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
   const timeLimits = { minMs, defaultMs, maxMs: fixedMs ?? maxTimeLimitMs };
 
   const workloads = options.workload === undefined ? workloadsFor(prepared, options) : [[test.workload, 1] as const];
+  // Prepare a test for each combination of a size and a workload. A promise rejects if the system refuses that test.
   const attempts = sizesFor(prepared, options).flatMap(([size, sizeWeight]) =>
     workloads.map(async ([workload, workloadWeight]) => {
       const { nodes = plan.nodes, replication = plan.replication, concurrency = plan.concurrency } = size;
@@ -82,7 +84,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
 
 /**
  * The workloads with their weights. The system's default workload gets 0.3. Similar workloads, which call the same
- * functions or read with `get`, share 0.15. All others share up to 0.55.
+ * functions as the default one or read with `get`, share 0.15. All others share up to 0.55.
  */
 function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, options: OptionValues) {
   const others = workloadsSupportedBy(system, defaultWorkload, options).filter(
@@ -115,10 +117,12 @@ export function workloadsSupportedBy(
   const all = workloadsOf(system);
   const builtIn = workloadsOf();
   // If a system brings its own default workload, its `get` or `put` may promise less than the built-in workloads
-  // require. These would report false violations, so only the system's own workloads are used then.
+  // require. The built-in workloads would report false violations, so only the system's own are used then.
   const candidates = builtIn.some(({ name }) => name === defaultWorkload.name)
     ? all
     : all.filter((workload) => !builtIn.includes(workload));
+  // Also left out are workloads that bring their own faults, and those that write the same few values again and again.
+  // Under many faults, a few indeterminate writes of such values could explain every read.
   return candidates
     .map((workload) => formOf(workload, system))
     .filter(
@@ -164,6 +168,7 @@ function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (read
     };
   };
 
+  // The weights by the number of nodes. The default size gets 0.35, on top of any weight that it has here.
   const weights: Record<number, number> = { 5: 0.4, 4: 0.15, 1: 0.1 };
   weights[plan.nodes] = 0.35 + (weights[plan.nodes] ?? 0);
   return Object.entries(weights).map(([nodes, weight]) => [sizeOf(Number(nodes)), weight]);

@@ -31,8 +31,9 @@ interface EarlierRun {
 const msPerNewPoint = 7_000;
 
 /**
- * The limit of a run's blame. All values of a failed run get the blame, also those that have nothing to do with the
- * bug. Without a limit, a frequent bug would keep these from ever being drawn again.
+ * The limit of a run's blame. All that was drawn for a failed run (its size, its workload and each family of faults)
+ * gets the blame, even if it has nothing to do with the bug. Without a limit, a frequent bug would keep such innocent
+ * values from ever being drawn again.
  */
 const maxBlame = 4;
 /**
@@ -44,8 +45,9 @@ const repeatRule = { chance: 0.15, afterRuns: 5 } as const;
 const familyCounts = [1, 2, 2, 3];
 
 /**
- * If the boot and the end of a run take longer than `fromMs`, nodes start slowly. A fault with a restart then costs as
- * much time as many others, so the weight of such families is multiplied by a factor that falls as low as `minShare`.
+ * If the boot and the end of a run together take longer than `fromMs`, nodes start slowly. A fault that restarts a node
+ * then takes as long as many faults that do not. So the weight of the families with restarts is multiplied by a factor
+ * that falls with the length of the boot, down to `minShare`.
  */
 const slowStart = { fromMs: 12_000, minShare: 0.15 } as const;
 
@@ -95,6 +97,7 @@ function earlierRunsOf(tally: Tally): EarlierRun[] {
     if (last === null) return { cell, gain, blame: null };
     if (last.exit_code === exitCodes.valid) return { cell, gain, blame: 0 };
 
+    // How many runs have ended in the same violation. An unknown verdict or an error counts as one.
     const times = last.valid === false ? (runsByFailure.get(last.find)?.length ?? 1) : 1;
     return { cell, gain, blame: Math.min(maxBlame, times) };
   });
@@ -124,6 +127,7 @@ function pickAdaptively<T>(
 ): T {
   const rated = [...weights].map(([value, weight]) => {
     const runs = earlier.filter(({ cell }) => valuesOf(cell).includes(value));
+    // Each valid run with this value adds to its credit. The weight is scaled by credit / (credit + blame).
     const credit = 1 + runs.filter(({ blame }) => blame === 0).length;
     const creditAndBlame = runs.reduce((sum, { blame }) => sum + (blame ?? 0), credit);
     return {
@@ -133,6 +137,7 @@ function pickAdaptively<T>(
     };
   });
 
+  // The number of all tries, including the one that is drawn now.
   const draws = rated.reduce((sum, { times }) => sum + times, 1);
   const total = rated.reduce((sum, { weight }) => sum + weight, 0);
   return random.pickWeighted(

@@ -17,13 +17,14 @@ import { drawRun } from "./draw.js";
 const maxRunsKeepingData = 2;
 /**
  * The length of the load for runs whose boot and end take `overheadMs`. The load is three times the overhead, so that
- * little time is wasted. But a hunt also needs many runs, so it exceeds a minute only to stay at 1.5 times the
- * overhead.
+ * little time is wasted. But a hunt also needs many runs, so the load is cut to a minute. It is never cut to less than
+ * 1.5 times the overhead.
  */
 const loadMsFor = (overheadMs: number): number => Math.max(1.5 * overheadMs, Math.min(60_000, 3 * overheadMs));
 /**
- * If the processors were busier than `saturated` during a run, faults and elections had to wait for them. Later runs
- * are then limited to that run's rate times `rateStep`. After a run below `relaxed`, the limit rises by one such step.
+ * Shares of the processors' time. If they were busier than `saturated` during a run, faults and elections had to wait
+ * for them. Later runs are then limited to that run's rate times `rateStep`. After a run in which they were less busy
+ * than `relaxed`, the limit is divided by `rateStep`, and so rises again.
  */
 const busyShares = { saturated: 0.93, relaxed: 0.75 } as const;
 const rateStep = 0.6;
@@ -33,6 +34,7 @@ const rateStep = 0.6;
  * or that the system's documentation allows, decides the key only if the run has no other.
  */
 export function failureKeyOf({ violations = [] }: Pick<RunSummary, "violations">): string {
+  // The worst violation that is neither a known bug nor allowed by the system's documentation.
   const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
   const documentedMessage = violations.find(({ known }) => known === undefined)?.documented?.message;
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
@@ -52,7 +54,9 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunn
   const rateOf = (cell: Cell): number => (hunt.rates === null ? 0 : (cell.rate_per_s ?? hunt.rates.defaultPerS));
   /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
   const overheadsMs = [10_000 + 2 * system.timing.electionTimeoutMs];
+  /** True until the first run of this process has been requested. */
   let isFirst = true;
+  /** The limit of the rate that this machine's load has called for (see `busyShares`). */
   let maxRatePerS = Infinity;
 
   return {
@@ -62,6 +66,7 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunn
       const tooSmall = tally.listed().filter((listed) => isOnlySmall(tally.state(listed).last ?? {})).length;
       // The more runs had too few operations or faults for a verdict, the longer the next one is: up to three times.
       const wantedMs = Math.max(defaultMs, loadMsFor(overheadMs)) * (1 + (2 * tooSmall) / Math.max(4, tally.runs));
+      // Shorten the load to whole seconds, to the time that the hunt has left, and to the longest allowed length.
       const fittedMs = Math.min(maxMs, Math.floor(Math.min(wantedMs, leftMs - overheadMs) / 1000) * 1000);
       // The first run is made even if the time is short, so that no hunt ends without one.
       if (leftMs - overheadMs < minMs && !isFirst) return null;

@@ -37,14 +37,15 @@ export interface CanarySummary {
   readonly not_finished: readonly CanaryName[];
   readonly not_applicable: readonly NotApplicable[];
   /**
-   * The checker finds at least 90 % of the reads whose value had been replaced at least this long before. Null if it
-   * reaches 90 % at no staleness, or if the canary `stale-read` has not measured that.
+   * How stale a read must be for the checker to find it reliably: it finds at least 90 % of the reads whose value had
+   * been overwritten at least this long before. Null if the checker stays below 90 % however stale the reads are, or if
+   * the canary `stale-read` has measured nothing.
    */
   readonly smallest_staleness_caught_ms: number | null;
   readonly canaries: readonly CanaryResult[];
 }
 
-/** Reasons for an unknown verdict that are unrelated to the canary. */
+/** The reasons for an unknown verdict that mean that something other than the canary has disturbed its run. */
 const unrelatedCodes: ReadonlySet<string> = new Set(["interrupted", "infrastructure", "starved"]);
 
 /** The result of one canary. `run` is null if its run never started. */
@@ -66,6 +67,7 @@ function whyBroken(run: RunSummary | null): string | null {
   return reason === undefined ? null : `its run was disturbed: ${reason.message}`;
 }
 
+/** What the canary `stale-read` has measured: how many reads of each staleness were caught. Null if it has not. */
 const stalenessIn = (results: readonly CanaryResult[]) =>
   results.find(({ canary }) => canary === "stale-read")?.outcome?.staleness ?? null;
 

@@ -20,8 +20,8 @@ export function sumCoverage(runs: readonly Coverage[]): CampaignCoverage {
 }
 
 /**
- * Intersects two lists of what is not tested: a campaign has tested whatever any of its runs has.
- * `soFar` is null before the first run.
+ * Intersects two lists of what is not tested, because a campaign has tested whatever any of its runs has.
+ * `ofRun` is the list of one run. `soFar` is the intersection for the earlier runs, or null before the first run.
  */
 export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonly Untested[]): readonly Untested[] {
   const inBoth: Untested[] = [];
@@ -29,7 +29,8 @@ export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonl
     const match = ofRun.find((entry) => entry.id === id);
     if (match === undefined) continue;
 
-    // An entry may name the `services` (kinds of nodes) for which it is untested. Without that list, it holds for all.
+    // An entry may name the `services` (kinds of nodes) for which it is untested. An entry without that list is
+    // untested for all services.
     const commonServices = services?.filter((service) => match.services?.includes(service) ?? true) ?? match.services;
     if (commonServices?.length === 0) continue;
     inBoth.push({ id, topic: topic ?? match.topic, isUnknown: isUnknown ?? match.isUnknown, services: commonServices });

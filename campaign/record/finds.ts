@@ -1,6 +1,6 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
-// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which are the
-// same.
+// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which failures
+// are the same, and each run stores that key in its field `find`.
 import { groupBy } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
@@ -36,9 +36,11 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
     const directory = typeof first["directory"] === "string" ? first["directory"] : undefined;
 
     const isShrinkable = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
+    // `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`.
     const planOptions = { ...options, settings: options["set"] };
     const shrink = isShrinkable ? allowingCode(`minos shrink ${quoted(directory)}`, planOptions) : undefined;
-    // If the system's documentation allows the violation, the key of the find is the message that says so.
+    // If the system's documentation allows the violation, the key of the find is the message that says so. Look up
+    // where the documentation says it.
     const source = violations.find(({ documented }) => documented?.message === find)?.documented?.source;
 
     finds.push({

@@ -84,7 +84,7 @@ export const headerFile = (directory: string): string => join(directory, "batch.
  * Leaves a note about a worker's UsageError, so that the merge of its job stops waiting. Returns the error to throw.
  *
  * The first argument has the worker's command-line options. `name` is the name of its campaign, or null if the worker
- * failed before it could read that. The note then goes to each campaign that has a job with this id.
+ * failed before it could read that name. In that case the note goes to each campaign that has a job with this id.
  */
 export function recordWorkerError(
   { results, job, shard = "" }: { readonly results: string; readonly job?: string; readonly shard?: string },
@@ -105,8 +105,9 @@ export function recordWorkerError(
 /** An open folder of a campaign or a hunt. `header` is the content of its `batch.json`. */
 export class BatchFolder {
   /**
-   * Identifies the work (see `hashOf`). It is part of each record's name: two workers with different work may both
-   * believe that they wrote `batch.json`, and a reader must be able to tell their records apart.
+   * Identifies the work, that is, the runs to make and their options (see `hashOf`). The hash is part of each record's
+   * file name: two workers with different work may both believe that they wrote `batch.json`, and a reader must be able
+   * to tell their records apart.
    */
   readonly hash: string;
 
@@ -163,8 +164,8 @@ export class BatchFolder {
       });
 
     if (shard !== null) forgetRefusal(directory, shard);
-    // Stored options have placeholders in place of secrets, and each machine draws its own. This worker must be able
-    // to resolve those of the worker that wrote the header.
+    // In stored options, each secret is replaced by a random placeholder, which differs from machine to machine. The
+    // stored header has the placeholders of the worker that wrote it. So map them to this worker's own secrets.
     adoptPlaceholders(existing.header.work, header.work);
     return existing;
   }

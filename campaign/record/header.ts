@@ -22,6 +22,7 @@ export const shardSchema = v.pipe(
   v.check(({ index, of }) => index <= of),
 );
 
+/** The options for the size of the cluster and for the load, which a hunt on real nodes may draw for each run. */
 const sizeOptions = ["nodes", "replication", "concurrency", "rate_per_s", "time_limit_ms"] as const;
 
 /** The stored form of a `Cell`. A field that is null or absent is taken from the plan. */
@@ -80,7 +81,7 @@ const campaignSchema = v.object({
   build: v.nullable(text),
 });
 
-/** The load of a hunt: the options that hold for all of its runs. */
+/** The user's options that hold for all runs of a hunt. The code calls them the hunt's `load`. */
 export const loadSchema = v.object({
   system: text,
   timeLimitMs: v.optional(number),
@@ -130,7 +131,7 @@ export const headerSchema = v.object({
   shard: v.nullable(shardSchema),
   /** All run numbers, in the order in which they are dealt round-robin to the shards. Null for ascending order. */
   deal: v.nullable(list(runNumber)),
-  /** The limit of the working time, or null for none. */
+  /** The limit of the time that is spent on making runs, or null for none. */
   time_ms: v.nullable(number),
   /** How many runs are made at a time, or null for as many as the machine has room for. */
   parallel: v.nullable(integerBetween(1, 2 ** 20)),

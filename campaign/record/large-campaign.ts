@@ -27,8 +27,9 @@ export function retainedResult(header: Header, run: number, result: RunSummary):
   return {
     ...(Object.fromEntries(Object.entries(result).filter(([name]) => briefFields.has(name))) as RunSummary),
     violations: (result.violations ?? []).map(withoutProof),
-    // Keep only the measures that show that the runner lagged beyond its limit. `isStarved` needs them to tell that
-    // the machine was overloaded.
+    // A run's measures of test strength include how far its runner, the process that drives clients and faults, fell
+    // behind schedule. Keep only such a measure that is over its limit, because `isStarved` tells by it that the
+    // machine was overloaded.
     strength: strengthOf(result).filter((measure) => runnerStrain([measure]) > 1),
   };
 }

@@ -29,6 +29,7 @@ import { resultWithoutDetails, Tally } from "./tally.js";
 
 const text = v.string();
 const number = v.number();
+/** A list of what was not tested, such as a kind of fault that never came. */
 const untested = v.optional(
   v.array(v.looseObject({ id: text, topic: v.optional(text), services: v.optional(v.array(text)) })),
 );
@@ -156,7 +157,10 @@ export function withPathsIn(campaignFolder: string, result: RunSummary): RunSumm
   return { ...result, ...localPaths };
 }
 
-/** The valid runs of a hunt are written at most this often. A kill loses the last few, and a resume repeats them. */
+/**
+ * The valid runs of a hunt are collected for up to this long before they are written. If the process is killed, the
+ * results that are not yet written are lost, and a resume repeats their runs.
+ */
 const writeEveryMs = 1_000;
 
 /** The record of the current session. Each event goes both into the file and into the tally. */
@@ -168,6 +172,7 @@ export class BatchRecord {
   #descriptor: number | null = null;
   /** The events that are not written yet. */
   #line = emptyLine();
+  /** The wall time and the processor time at the previous write. Each line stores the time that has passed since. */
   #lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
 
   /**
@@ -187,7 +192,7 @@ export class BatchRecord {
     return isJob(this.header) && this.shard !== null;
   }
 
-  /** Starts the clock of the working time. */
+  /** Starts to measure the time that this session spends on runs, and creates its record. */
   begin(): void {
     this.#lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.#write();
@@ -224,10 +229,11 @@ export class BatchRecord {
       }
     }
 
-    // A summary only needs to know whether no run, one run or several have reached a state. So a state that two runs
-    // had reached before is left out.
+    // A hunt counts the states that its runs reach (see `tally.ts`), but only needs to know whether no run, one run or
+    // several have reached a state. So a state that two runs had reached before this one is not written.
     const states = result.states?.filter((state) => this.tally.timesSeen(state) <= 2);
     const { sizes } = result;
+    // Whether the run is stored in the short form, in the line's field `valid`.
     const isBrief = this.header.work.kind === "hunt" && sizes !== undefined && result.exit_code === exitCodes.valid;
     if (isBrief) this.#line.valid.push([run, sizeNames.map((name) => sizes[name]), states ?? []]);
     else this.#line.ended.push({ run, final, result: states === undefined ? result : { ...result, states } });

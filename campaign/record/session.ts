@@ -106,12 +106,14 @@ export async function performRuns(
   const isHunt = record.header.work.kind === "hunt";
   const isSimulated = isSimulatedHunt(record.header);
   const leftMs = Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), longestTimerMs)));
+  // Why no further run starts, or null while runs may still start.
   let stopped: string | null = null;
   let failuresInARow = 0;
 
   /**
    * Runs that differ only in their seeds are of one kind. A kind maps to true once one of its runs has ended properly,
-   * and to false once it is given up, so that its other seeds are not tried.
+   * that is, without an error and not hopeless. It maps to false once it is given up, so that its other seeds are not
+   * tried.
    */
   const kindGivesVerdicts = new Map<string, boolean>();
   const kindOf = (run: number): string => JSON.stringify({ ...cellOf(record.header, run), seed: null });
@@ -124,15 +126,17 @@ export async function performRuns(
 
     const hasFailed = result.error !== undefined || result.exit_code >= exitCodes.usage;
     // Giving up a kind skips its other seeds.
-    // - A campaign does so at a hopeless run, unless a run of this kind has already ended properly.
-    // - A simulated hunt, whose runs are all of one kind, does so at any error. Thousands of seeds would repeat it.
-    // - A hunt on real nodes never does. A node may fail to boot just once, and each run draws other options anyway.
+    // - A campaign gives up at a hopeless run (`isHopeless`), unless a run of this kind has already ended properly.
+    // - A simulated hunt, whose runs are all of one kind, gives up at any error, because thousands of further seeds
+    //   would only repeat that error.
+    // - A hunt on real nodes never gives up a kind. A node may fail to boot just once, and each run draws other
+    //   options anyway.
     const givesUp = isHunt ? isSimulated && hasFailed : isHopeless(result) && !kindGivesVerdicts.has(kindOf(run));
     if (givesUp) kindGivesVerdicts.set(kindOf(run), false);
     else if (!hasFailed && !isHopeless(result)) kindGivesVerdicts.set(kindOf(run), true);
 
-    // A run was wasted if it failed and has to be repeated. A hunt on real nodes counts its final failures too. The
-    // failures of a kind that is given up do not count, because they cost no further time.
+    // A run was wasted if it failed and has to be repeated. In a hunt on real nodes, a failed run is wasted even if it
+    // is not repeated. The failures of a kind that is given up do not count, because that kind costs no further time.
     const isWasted = (!final || (isHunt && !isSimulated)) && (hasFailed || isHopeless(result));
     failuresInARow = isWasted && !isGivenUp(run) ? failuresInARow + 1 : 0;
     if (failuresInARow >= maxFailuresInARow) stopped ??= `${failuresInARow} runs in a row came to no verdict`;
@@ -194,7 +198,10 @@ export async function performRuns(
   return stopped ?? (hasGivenUp ? "a run came to no verdict, and other seeds may fail for the same cause" : null);
 }
 
-/** After this many sessions, a shard is closed even if its runs keep crashing, so that the merge need not wait. */
+/**
+ * After this many sessions, a shard is closed, that is, marked as needing no further worker, even if its runs keep
+ * crashing. The merge waits for all shards to be closed, and would otherwise wait in vain.
+ */
 const maxAttemptsOfShard = 3;
 
 /** Whether this worker's shard can be closed, because another start of the worker would make no further run. */
@@ -214,6 +221,7 @@ export function starvedRuns(record: BatchRecord, { skipRepeated = false } = {}):
   if (record.header.work.kind === "hunt") return [];
   return [...runsOf(record.header, record.shard)].filter((run) => {
     const { last, final, starvedBefore } = record.tally.state(run);
+    // `starvedBefore` is set if the run has been repeated. A repeat that is neither final nor starved was cut short.
     return skipRepeated && starvedBefore !== undefined ? !final && !isStarved(last) : isStarved(last);
   });
 }

@@ -8,7 +8,7 @@ export interface Shard {
   readonly of: number;
 }
 
-/** The number of shards is limited, because a summary looks at each of them. */
+/** The most shards of a job. There is a limit, because computing a summary loops over all shards. */
 export const maxShards = 100_000;
 
 /** The shard, counted from 1, that gets the run at this `position` of the round-robin, counted from 0. */

@@ -80,6 +80,7 @@ function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
     seed,
     settings,
     violations: row.violations ?? [],
+    // The share of the operations that did not succeed: those that failed, and those that are indeterminate.
     unknownShare: ok + fail + info === 0 ? null : (fail + info) / (ok + fail + info),
     attempts,
     answered: counts?.ok ?? null,

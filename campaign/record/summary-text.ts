@@ -43,6 +43,7 @@ const formatCount = (number: number): string => Math.round(number).toLocaleStrin
 export function figuresLine(figures: HuntFigures, isSimulated = true): string {
   const { simulated_ms: simulatedMs, elapsed_ms: elapsedMs, processor_ms: processorMs } = figures;
   const parts: string[] = [];
+  // `void` counts the valid runs that had too few operations or faults to show a bug.
   if (figures.void > 0) parts.push(`${figures.void} inconclusive`);
 
   if (isSimulated) {
@@ -54,7 +55,7 @@ export function figuresLine(figures: HuntFigures, isSimulated = true): string {
     parts.push(`${formatCount(figures.faults)} faults`);
   }
 
-  // A system whose nodes report no status never has a state. Leave out the count then, which would always be 0.
+  // A system whose nodes report no status never has a state. The count of states would always be 0, so it is left out.
   const lacksStates = figures.states === 0 && simulatedMs > 0;
   if (!lacksStates) {
     const percent = (figures.chance_of_news * 100).toFixed(figures.chance_of_news < 0.1 ? 1 : 0);

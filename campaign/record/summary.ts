@@ -90,11 +90,14 @@ export interface Summary {
   readonly pairs: CampaignCoverage;
   /** What none of the valid runs has tested. */
   readonly not_tested: readonly Untested[];
-  /** An upper bound, at 95 % confidence, of the share of such runs that have a violation. Null if there is none. */
+  /**
+   * An upper bound, at 95 % confidence, of the share of such runs that have a violation. Null if the runs give no such
+   * bound, as when one of them had a violation, or a record is damaged.
+   */
   readonly violation_rate_below: number | null;
   /** Null unless this summary covers the canaries of a campaign. */
   readonly canary: CanarySummary | null;
-  /** The working time of all sessions and workers together. */
+  /** The time that all processes together have spent on making runs. */
   readonly elapsed_ms: number;
   /** Only for a hunt on real nodes: its distinct failures. */
   readonly finds: readonly Find[] | null;
@@ -180,8 +183,8 @@ function isIncomplete(tally: Tally, stopped: string | null, notRun: number): boo
   // A campaign promises a verdict for each of its runs.
   if (tally.header.work.kind === "campaign") return notRun > 0 || tally.counts[exitCodes.unknown] > 0;
 
-  // A hunt may run out of time before it runs out of seeds, and its harsh faults leave some runs unknown. Neither
-  // counts against it. Errors do, and so does stopping because of them.
+  // A hunt may run out of time before it runs out of seeds, and its harsh faults leave some runs unknown. Neither makes
+  // it incomplete. It is incomplete only if a run ended with an error, or if it gave up because runs kept failing.
   const hasGivenUp = ![null, timeIsUp, "interrupted"].includes(stopped);
   return tally.runsWithErrors > 0 || hasGivenUp;
 }
@@ -202,8 +205,8 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
 
   const hasTooFewCleanRuns = clean <= 0 || isMostlyInconclusive(clean, runs);
   const provesTooLittle = isIncomplete(tally, stopped, notRun) || hasTooFewCleanRuns || missing.length > 0;
-  // The exit code of any single run carries over to the whole, with two exceptions. Unknown runs count only through
-  // `provesTooLittle`, and violations only if some are not accepted known bugs.
+  // The exit code of any single run carries over to the whole, with two exceptions. An unknown run matters only by its
+  // effect on `provesTooLittle`. Violations carry over only if some of them are not accepted known bugs.
   const carriesOver = (code: ExitCode): boolean =>
     code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted);
   const exitCode = combineExitCodes([

@@ -1,10 +1,14 @@
 // The tally of a campaign or a hunt: the latest result of each run, and the sums over all of them. It is filled from
 // the records on the disk (the logs of `record.ts`), and from the runs of the current process as they end.
 //
-// A hunt may have millions of runs. So it keeps only the sizes of a valid run, and the details of only some others.
+// A hunt may have millions of runs. So of a valid run it keeps only the sizes, such as the number of operations. Of the
+// runs that are not valid, it keeps the details of only the first ones.
 //
 // A hunt also counts the states that its runs reach, to tell when more runs would find nothing new. A state is a short
-// text: the roles and phases of a simulated group, or a crash point or a kind of log line of real nodes.
+// text: the roles and phases of a simulated group, or a crash point or a kind of log line of real nodes. (`RunState`
+// is something else: it says how far one run has come.)
+//
+// The working time is the wall time that all processes together have spent on making the runs.
 import { getOrCreate } from "../../checker/index.js";
 import { isFaultAtPoint } from "../../nemesis/index.js";
 import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
@@ -63,7 +67,7 @@ const stateWithoutDetails = (code: ExitCode): RunState => ({
   last: resultWithoutDetails(code),
   final: true,
 });
-/** All valid runs of a hunt share this state. */
+/** All valid runs of a hunt share this one object, which saves memory. */
 const validWithoutDetails = stateWithoutDetails(exitCodes.valid);
 
 export class Tally {
@@ -96,7 +100,7 @@ export class Tally {
   readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
   /** How many runs have reached each state. */
   readonly #timesSeen = new Map<string, number>();
-  /** For each state, the working time at which a run first reached it. */
+  /** For each state, in the order in which they were first reached: the working time at that moment. */
   readonly #firstSeenMs: number[] = [];
   /** The states that only one run has reached, each with that run. */
   readonly #runOfRareState = new Map<string, number>();
@@ -126,7 +130,7 @@ export class Tally {
     return Object.values(this.counts).reduce((sum, count) => sum + count, 0);
   }
 
-  /** How many runs have reached this protocol state. */
+  /** How many runs have reached this state of the system (see the head of this file). */
   timesSeen(state: string): number {
     return this.#timesSeen.get(state) ?? 0;
   }
@@ -156,6 +160,7 @@ export class Tally {
     const badnessOf = (summary: RunSummary) => ["known bug", "violation"].indexOf(labelOf(summary));
     const earlier = before.last ?? result;
     const keepsEarlier = before.final && badnessOf(earlier) >= badnessOf(result);
+    // Of the earlier and the new result, `last` is the one that counts from now on, and `discarded` is the other.
     const last = keepsEarlier ? earlier : result;
     const discarded = keepsEarlier ? result : before.last;
 
@@ -206,7 +211,10 @@ export class Tally {
     return Object.fromEntries(entries) as Record<keyof Sizes, Distribution>;
   }
 
-  /** Whether a run belongs to this tally's shard and is no canary. Counting any other run would hide a missing one. */
+  /**
+   * Whether a run belongs to this tally's shard and is no canary. The number of missing runs is the number of planned
+   * ones minus the count, so counting any other run would hide a missing one.
+   */
   #isCounted(run: number): boolean {
     const { header, shard } = this;
     if (run >= (header.work.runs ?? Infinity)) return false;
@@ -253,7 +261,7 @@ export class Tally {
 
   /**
    * Notes a hunt's run that is not valid, for `listed`. To bound the memory, a label with more than twice `maxListed`
-   * runs is cut back to its first `maxListed`. The other runs keep only their exit codes.
+   * runs is cut back to its first `maxListed`. The runs that are cut off keep only their exit codes.
    */
   #list(run: number, result: RunSummary): void {
     const code = result.exit_code;

@@ -26,8 +26,9 @@ export interface WaitOptions {
 export async function waitForJob(options: WaitOptions): Promise<string | null> {
   const { directory, limitMs, signal, pollEveryMs = 500 } = options;
   const beganMs = performance.now();
-  // When a shard was last seen to close or the records to grow, and their size in bytes. The time comes from this
-  // machine's clock, and not from the files, because the workers' clocks may differ.
+  // `atMs` is when a shard was last seen to close, or the records to grow. `bytes` is the size of the records when it
+  // was last read. The time comes from this machine's clock, and not from the files, because the workers' clocks may
+  // differ.
   let lastSignOfLife = { atMs: beganMs, bytes: 0 };
   // How many shards were open at the previous poll. Null until the folder has been seen.
   let openBefore: number | null = null;

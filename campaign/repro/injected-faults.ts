@@ -53,6 +53,7 @@ export function realPlan(
   { on, ratePerS }: { readonly on: string; readonly ratePerS: Plan["rate_per_s"] | null },
 ): Plan {
   const load = events.find((event) => event.type === "phase" && event.phase === "load");
+  // The times of a plan's faults count from the start of the load.
   const originNs = load !== undefined && "time" in load ? load.time : 0;
   const faults = injectedFaults(events, builtInKinds).map(({ fault, startNs }) => ({
     ...fault,

@@ -71,6 +71,7 @@ export function readReplayFile(path: string): ReplayFile {
   if (rest.patch !== undefined && patchFileOf(plan) === null)
     throw new UsageError(`${path} is damaged: it contains a patch that its plan does not name`);
 
+  // Only a Maelstrom program (`isEditedInPlace`) stores its hunt. `options` has the path of that program.
   const { isEditedInPlace, options } = sourceOf(plan);
   if (rest.hunt !== undefined && !(isEditedInPlace && isDeepStrictEqual(sourceOf(rest.hunt).options, options)))
     throw new UsageError(`${path} is damaged: its hunt and its plan must name the same program`);

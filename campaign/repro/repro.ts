@@ -62,7 +62,7 @@ function readReplay(path: string): StoredRepro {
   const replay = readReplayFile(path);
   const { plan, valid, summary, classes, fingerprints } = replay;
   // Normally a signature ignores violations that the system's documentation allows. A replay file does not say whether
-  // its own violation is such a one, so none is ignored.
+  // the documentation allows its own violation. If it does, that very violation would be ignored. So none is.
   const signature = { ...signatureOf(classes.map((name) => ({ class: name }))), excludesDocumented: false };
   return { path, plan, signature, valid, summary, classes, fingerprints, replay };
 }
@@ -91,6 +91,7 @@ export function assertBugOfBuild(repro: StoredRepro): void {
   const { path, plan } = repro;
   if (sourceOf(plan).isEditedInPlace) throw noBuildsToCompare(path);
   assertViolation(repro);
+  // In a canary run, Minos itself has falsified answers.
   if (plan.canary !== undefined) throw new UsageError(`${path} is a canary run, so the system is not to blame`);
 }
 

@@ -24,7 +24,7 @@ export interface Signature {
   readonly checker?: string;
 }
 
-/** The signature of a run without a violation. Under it, each violation is another failure. */
+/** The signature of a run without a violation. No violation matches it, so each counts as some other failure. */
 export const noFailure: Signature = { classes: [] };
 
 /**
@@ -61,7 +61,8 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   return {
     classes: askedClasses ?? seenClasses.filter((name) => isAsBad(name, worst.class)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
-    // Unless the failure itself is documented behaviour, shrinking must not turn it into such behaviour.
+    // The system's documentation may allow some violations. Shrinking must not turn a real bug into one of these, so
+    // they count only if the recorded violation is allowed too.
     excludesDocumented: worst.documented === undefined,
     // All failed assertions have the same class, but each is another bug. So only the same fingerprint counts.
     ...(worst.class === "assertion" && worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),

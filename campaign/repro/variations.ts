@@ -16,8 +16,9 @@ const seedStep = 104_729;
 export const variationSeeds = ({ seed }: Plan, count: number) => seedsFrom(seed, { count, step: seedStep });
 
 /**
- * Counts how many variations of a case show any violation. Its replay file stores the result, which later tells how
- * much clean variations prove. The count ends early at a run that ends with an error, or after `limitMs`.
+ * Counts how many variations of a case show any violation while the program still has the bug. The case's replay file
+ * stores that count. The more variations failed before a fix, the more it means if none fails after it. The count ends
+ * early at a run that ends with an error, or after `limitMs`.
  */
 export async function measureVariations(plan: Plan, tryRun: TryRun, limitMs: number) {
   const untilMs = performance.now() + limitMs;
@@ -49,7 +50,9 @@ export type Retried =
 
 /** Runs a case and its variations up to the first violation. Throws SystemFailed if a run has no verdict. */
 export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, tryRun: TryRun): Promise<Retried> {
+  // The plan of the latest run: the runner below updates its seed. After a violation, it is the plan that has failed.
   let plan = { ...file.plan, requirements: noRequirements };
+  // The first reason for an unknown verdict. A run that is unknown only because it is small does not count.
   let unknownReason = null as string | null;
   const runner = oneByOne(async (_, seed) => {
     plan = { ...plan, seed };

@@ -52,7 +52,7 @@ export function resultsOfRun(
   return { exitCode, lines, advice: adviceOf(exitCode), cases: [caseOf(name, sourceOf(plan).file ?? null, run)] };
 }
 
-/** How many runs the closing lines list. GitHub refuses a job summary of more than 1 MiB. */
+/** The most runs that `Results.lines` lists. There is a limit, because GitHub refuses a job summary above 1 MiB. */
 const maxLines = 50;
 
 /** The order of the cases by exit code. Null stands for a run that was not made. */
@@ -64,8 +64,8 @@ const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitC
  */
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
   const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
-  // The harsh faults of a hunt leave many runs unknown, and that does not count against it. So only its violations
-  // become cases, and its errors if the hunt is not valid.
+  // The harsh faults of a hunt leave many runs unknown, and these do not make the hunt unknown. So only the runs with a
+  // violation become cases, and also the runs with an error if the hunt as a whole is not valid.
   const mattersInHunt = (row: SummaryRow) =>
     row.valid === false || (row.error !== undefined && exitCode !== exitCodes.valid);
   const rows = summary.results.filter((row) => summary.hunt === null || mattersInHunt(row));

@@ -26,7 +26,7 @@ export interface Case {
 
 export interface Results {
   readonly exitCode: ExitCode;
-  /** The command's closing lines. */
+  /** The lines with which the command sums up its result for the user. */
   readonly lines: readonly string[];
   /** What to do next, in Markdown. It never contains text from the system under test, and so needs no escaping. */
   readonly advice: string | null;

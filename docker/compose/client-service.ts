@@ -1,5 +1,5 @@
 // Runs the user's client command inside a container, if `x-minos.client` names a service for it. The client then has
-// the libraries of that service's image, and reaches the servers by the project's networks.
+// the libraries of that service's image, and reaches the servers over the networks of the compose project.
 import { spawnSync } from "node:child_process";
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
@@ -16,7 +16,10 @@ const plainCommand = /^[\w./:@+-][\w./:@+,-]*(?: +[\w./:@+,=-]+)*$/;
 export const argsOf = (command: string): string[] =>
   plainCommand.test(command.trim()) ? command.trim().split(/ +/) : ["/bin/sh", "-c", command];
 
-/** Returns a function that starts client processes in a container. `running` resolves as soon as the container runs. */
+/**
+ * Returns a function that starts client processes in a container. `running` gives that container, and resolves as soon
+ * as it runs.
+ */
 export const startIn =
   (running: () => Promise<{ readonly docker: Docker; readonly container: Docker.Container }>): StartClient =>
   async (command, environment): Promise<ClientProcess> => {

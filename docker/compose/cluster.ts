@@ -1,8 +1,9 @@
 // The cluster that consists of the services of a compose file.
 //
-// The boot derives a private project from the user's (file/derive.ts), lets Compose start it (start.ts), and connects
-// to the packet filter of each node (links/). Once the system serves, Minos turns the nodes' restart policies off. From
-// then on, it injects faults through the Docker engine and the filters, and learns of exits from the engine's events.
+// A node is a service that gets faults. The boot makes a copy of the user's compose project with names that belong to
+// this run alone (file/derive.ts), lets Compose start it (start.ts), and connects to the packet filter of each node
+// (links/). Once the system serves, Minos turns the nodes' restart policies off. From then on, it injects faults
+// through the Docker engine and the filters, and learns of exits from the engine's events.
 import { mkdirSync } from "node:fs";
 import { totalmem } from "node:os";
 import { resolve } from "node:path";
@@ -49,7 +50,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #identity: RunIdentity;
   /** Resolves when the services run. Rejects if the teardown comes first. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
-  /** Resolves after the boot, with the function that puts a relay between a client and a service (relays.ts). */
+  /**
+   * Resolves after the boot, with the function that puts a relay between a client and a service. A relay forwards the
+   * client's connections, and can break them (relays.ts).
+   */
   readonly #relays: Deferred<RelayTo>;
   /** The IP address at which clients reach each service. The map is empty until all services are ready. */
   readonly #hosts = new Map<string, string>();
@@ -68,8 +72,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const { nodes, client } = options.project.roles;
     const { servers = [] } = options.system;
 
-    // The base class needs functions for the clients now, but these can work only after the boot. So they await
-    // promises.
+    // The base class needs functions that start clients and relays now, but these can work only after the boot. So they
+    // await the promises `running` and `relays`, which the boot resolves.
     const running = deferred<{ readonly docker: Docker; readonly started: StartedProject }>();
     const clientContainer = async () => {
       const { docker, started } = await running.promise;
@@ -149,7 +153,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const clientCommand = client === undefined ? null : argsOf(client);
     // The project is completed in three steps. `unfilled` has the run's names and the filters, but its volumes for
-    // private copies of the user's folders are still empty. `filled` has those copies, and `derived` the interceptors.
+    // private copies of the user's folders are still empty. `filled` has those copies. `derived` also has the
+    // interceptors, the programs that watch the system calls of nodes (interceptors.ts).
     const unfilled = deriveProject({
       project,
       identity,
@@ -204,6 +209,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
         const { Id, NetworkSettings } = requireBooted(filters.get(name), `a filter for ${name}`);
         const networks = Object.entries(NetworkSettings.Networks);
         const hasIpv6 = networks.some(([, { GlobalIPv6Address }]) => GlobalIPv6Address !== "");
+        // IPv6 packets would bypass a cut. That matters only if links can be cut at all in this project.
         if (hasIpv6 && this.whyUnsupported("cut-drop") === null)
           throw new ClusterError(
             `${name} has an IPv6 address, and the packet filters see only IPv4`,
@@ -229,7 +235,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const node = this.nodes.find((candidate) => candidate === name);
     if (node === undefined) return this.#followServiceLog(docker, name, inspection.Id);
 
-    // The engine cannot remove a limit. So after a fault, a service that had none gets the size of the machine.
+    // These are the limits that apply when no fault is active. The engine can change a limit, but not remove it. So for
+    // a service without limits, the memory and the cores of the whole machine are used.
     const { Memory: memoryBytes = 0, NanoCpus: nanoCpus = 0 } = inspection.HostConfig;
     const limits = {
       memoryMb: Math.floor((memoryBytes || totalmem()) / megabyte),
@@ -247,7 +254,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       interceptor: this.interceptors.of(node),
       follower: this.watchOf(node).log,
       emit: (event) => this.emit(event),
-      // A node may exit before any filter gets its signal from the engine, so a "no" must wait a moment.
+      // When the engine shuts down, a node may exit before any filter gets its signal. So if no filter has got one yet,
+      // wait a moment before answering.
       isEngineStopping: () => elapse(this.#isEngineStopping ? 0 : engineStopMs).then(() => this.#isEngineStopping),
     });
 
@@ -270,8 +278,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   }
 
   /**
-   * Handles the failed exit of a service that is not a node. If nothing restarts the service and the boot does not end
-   * soon, that exit is the likely cause, and the boot fails with the service's log.
+   * Handles the failed exit of a service that is not a node. If nothing restarts the service, and the boot has not
+   * ended after a third of its time limit, that exit is the likely cause. The boot then fails with the service's log.
    */
   async #failBootIfStuck(name: string, { containerId, exitCode }: ContainerEvent): Promise<void> {
     if (restartPolicyOf(this.options.project.model.services[name] ?? {}) !== undefined) return;
@@ -291,7 +299,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   /**
    * Turns the node's restart policy off. The node may turn out to be a job, a service that does one task and exits with
-   * code 0. If it has ended in that way, this reports the exit, with the evidence that the node never listened.
+   * code 0. If it has ended in that way, this reports the exit. It also notes that the node never listened on a port,
+   * which Minos takes into account when it decides whether the exit is a crash.
    */
   async #takeOver(member: ServiceNode): Promise<void> {
     if (await member.takeOver(this.#mayBeJob(member))) return;
@@ -317,10 +326,12 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   /** Publishes an event. After an unexpected exit of a node with a restart policy, also suggests `may_exit`. */
   protected override publish(event: ClusterEvent): void {
     super.publish(event);
+    // An exit with `unknown` says nothing about the system. An exit without a `code` came from a signal.
     if (event.type !== "exited" || event.expected || event.unknown !== undefined || event.code === null) return;
 
     const { restartPolicy, mayExit } = this.exitsByDesignOf(event.node);
     const line = `if ${event.node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
+    // The hint is of no use if the node is listed already, has certainly panicked, or had its disk damaged by a fault.
     const mayBeDesign = mayExit !== true && event.panic?.isCertain !== true && !this.damaged.has(event.node);
     if (restartPolicy !== undefined && mayBeDesign) this.emit({ type: "output", line });
   }
@@ -347,9 +358,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const { status } = this.clients ?? {};
     if (status === undefined) return super.status(node, signal);
-    // The user's client may be unable to tell a status before its set-up, which runs only when all nodes are ready. So
-    // during the boot, the health check above is enough.
+    // The user's client may be unable to report a node's status before the client's set-up has run, and that runs only
+    // when all nodes are ready. So during the boot, the health check above is enough.
     if (this.stage === "booting") return { node, ready: true, groups: [] };
+    // The status may include a summary of the node's replicated log. That is dropped if a fault has corrupted the
+    // node's files, because the node may then report anything about its log.
     return this.withoutUntrustedLog(await unlessAborted(signal, status(node, signal)));
   }
 

@@ -42,8 +42,9 @@ export interface ComposeOptions extends ServiceChoice {
   /** The shell command of a client that speaks JSON lines (docs/clients.md). */
   readonly client?: string | undefined;
   /**
-   * A description of the system, of which the client, the status and the timing apply, but not `launch`. If this is a
-   * function, it is called with those `settings` that neither the file nor `client` uses.
+   * The object with which the user describes a system to Minos (docs/own-system.md). Its client, its status and its
+   * timing apply, but not its `launch`, because the compose file starts the nodes. If this is a function, it is called
+   * with those `settings` that neither the file nor `client` uses, and returns that object.
    */
   readonly system?: SystemDescription | ((settings: Settings) => Promise<SystemDescription>) | undefined;
   /** Variables for the file, and for the client's environment. */
@@ -92,7 +93,7 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
   }
 
   const systemSettings = Object.fromEntries(Object.entries(settings).filter(([key]) => unclaimed.includes(key)));
-  // The other settings may be secrets, which Minos must mask in its output.
+  // The settings that the client or the file uses may be secrets, which Minos must mask in its output.
   for (const [key, value] of Object.entries(settings)) if (!unclaimed.includes(key)) hideSetting(key, value);
   const userSystem = typeof systemOption === "function" ? await systemOption(systemSettings) : systemOption;
   const base = systemWithClient(userSystem && completeSystem(userSystem), describedClient, name);
@@ -134,6 +135,7 @@ async function assertThresholdsHaveEffect(
   file: string,
 ): Promise<void> {
   for (const [variable, [value = 0]] of Object.entries(thresholds)) {
+    // Compare the project for the first listed value with that for the next higher number.
     const [low, high] = await Promise.all([projectWith({ [variable]: value }), projectWith({ [variable]: value + 1 })]);
     if (isDeepStrictEqual(low.model, high.model))
       throw new UsageError(
@@ -145,8 +147,8 @@ async function assertThresholdsHaveEffect(
 
 /**
  * Checks the client's "admin actions", the operator's commands that a fault may send to a node, such as a compaction.
- * Throws UsageError if an action names unknown nodes, names only a part of a tier (see `tiersOf`), or needs a leader
- * that Minos cannot find.
+ * Throws UsageError if an action names unknown nodes, names only a part of a tier (a set of nodes that do the same
+ * job, such as all brokers), or needs a leader that Minos cannot find.
  */
 export function assertAdminActionsFit(offered: DescribedClient["admin_actions"], system: System, roles: Roles): void {
   for (const [name, { on, nodes = [] }] of Object.entries(offered ?? {})) {
@@ -154,6 +156,7 @@ export function assertAdminActionsFit(offered: DescribedClient["admin_actions"],
     const unknown = nodes.find((node) => !roles.reasons.has(node));
     if (unknown !== undefined) throw unknownName("node", unknown, roles.reasons.keys(), errorPrefix);
 
+    // The tiers of the nodes that the action names, and then all nodes of those tiers.
     const tiers = roles.nodes.filter((node) => nodes.includes(node)).map((node) => system.services?.[node]);
     const peers = roles.nodes.filter((node) => tiers.includes(system.services?.[node]));
     if (peers.some((node) => !nodes.includes(node)))
@@ -166,7 +169,7 @@ export function assertAdminActionsFit(offered: DescribedClient["admin_actions"],
   }
 }
 
-/** Combines the user's description of the system and the client command into one system. Either may be missing. */
+/** Combines the user's `System` object and the client command into one system. One of the two may be missing. */
 function systemWithClient(userSystem: System | undefined, described: DescribedClient | null, name: string): System {
   if (described !== null)
     return userSystem === undefined ? systemOfClient(name, described) : withClient(userSystem, described);
@@ -239,8 +242,8 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
     clockTolerance: project.roles.clockTolerance ?? system.clockTolerance,
     // The compose file decides where the data is, so only its `x-minos` can name the files.
     dataFiles: project.roles.dataFiles,
-    // The thresholds of a system's description are dropped, because only its `launch`, which is not used, could apply
-    // them. Of the file's thresholds, those that the user has fixed with `--set` are not drawn.
+    // The thresholds of the user's `System` object are dropped, because only its `launch`, which is not used, could
+    // apply them. Of the file's thresholds, those that the user has fixed with `--set` are not drawn.
     thresholds: without(project.roles.thresholds, ...Object.keys(settings)),
     watchThresholds: {},
     upgradeTo: upgradeToImage(system, project),
@@ -266,7 +269,7 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
     refuses: whySizeIsRefused,
   };
 
-  // Containers cannot run in Minos' deterministic simulation, even if the system's description could.
+  // Containers cannot run in Minos' deterministic simulation, even if the user's `System` has nodes for it.
   delete adapted.deterministic;
   return adapted;
 }

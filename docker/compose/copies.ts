@@ -1,4 +1,5 @@
-// Fills the volumes that file/isolate.ts has put in place of the user's bind mounts.
+// Fills the volumes that file/isolate.ts has put in place of the user's bind mounts. Each gets a copy of the mounted
+// file or folder, so that a run cannot change the original.
 //
 // A temporary container, which runs as root, makes the copies, because only root can read all files and keep their
 // owners. For the volume with the key KEY in the file, it mounts the user's path at /from/KEY and the volume at
@@ -12,8 +13,8 @@ import { escapeDollars, mapValues, type Model, type Mount } from "./file/model.j
 import { maxQuotedLines, type Project, type ProgressOptions } from "./file/project.js";
 
 /**
- * Makes the copies that the run's project (`derived`, from file/derive.ts) mounts, and returns the project to start.
- * Rejects with ClusterError.
+ * Makes the copies that the run's compose project (`derived`, from file/derive.ts) mounts.
+ * Returns the project to start. Rejects with ClusterError.
  */
 export async function withFilledCopies(
   derived: Model,
@@ -28,6 +29,7 @@ export async function withFilledCopies(
   /** Returns the path within a copy, if the mount shows only that part of it. */
   const subpathOf = ({ source = "", volume }: Mount) => (source in project.copies ? volume?.subpath : undefined);
   const partialMounts = mounts.filter((mount) => subpathOf(mount) !== undefined);
+  // The script checks that none of these paths leads through a link, which could point out of the copy.
   const partPaths = partialMounts.map((mount) => `/to/${mount.source}/${subpathOf(mount)}`);
 
   const { signal = new AbortController().signal } = progress;

@@ -6,7 +6,7 @@ import { unlessAborted } from "../../common/index.js";
 import { startInside } from "../index.js";
 
 const maxQuotedCharacters = 200;
-/** The pause after a failed health check. A check can be expensive, because it may start a JVM. */
+/** The pause between a failed health check and the next. Checks must not run back to back: one may start a JVM. */
 export const healthEveryMs = 200;
 
 /** Returns the command of the health check that the file or the image defines, or null if there is none. */

@@ -58,7 +58,8 @@ export async function writeRoles(
 }
 
 /**
- * Boots the project, and observes its services. The trial cluster has no nodes, so that no exit counts as a crash.
+ * Boots the project once, and observes its services. For this trial, no service counts as a node, that is, as one that
+ * gets faults and must keep running. So no exit counts as a crash.
  * Rejects with ClusterError if the boot fails or an image is missing.
  */
 async function observe(
@@ -79,13 +80,14 @@ async function observe(
   onProgress?.("starting the services once, to see what each of them does");
   const roles = { ...original.roles, nodes: [], servers: [], client: hasClient ? original.roles.client : null };
   const project = { ...original, roles, model: hasClient ? original.model : { ...original.model, services } };
+  // The cluster has no nodes, but the client is told that all services are nodes, so that it tries each of them.
   const nodes = Object.keys(services).map(nodeName);
   // Every service is offered to the client as a server, but not every one will answer. With `onlyLeaderServes`, the
-  // boot ends as soon as one does.
+  // boot does not wait for all of them, and ends as soon as one answers.
   const timing = { ...baseSystem.timing, bootTimeoutMs: roles.bootTimeoutMs ?? baseSystem.timing.bootTimeoutMs };
   const { clientsAt, ...withoutClient } = { ...baseSystem, timing, servers: nodes, onlyLeaderServes: true };
-  // A client that routes requests itself may get its answers from any service, so they would show nothing about the
-  // service that it was given. Such a client is not tried.
+  // A client that routes requests itself may get its answers from any service. An answer would then show nothing about
+  // the service whose address the client was given. Such a client is not tried.
   const tryClientsAt = hasClient && !client.routes ? clientsAt : undefined;
   const system: typeof baseSystem = tryClientsAt
     ? { ...withoutClient, clientsAt: (site) => tryClientsAt({ ...site, nodes }) }
@@ -128,6 +130,7 @@ function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, ans
     all.filter((socket) => socket.state === "listening" && !isOnLoopback(socket)),
   );
 
+  /** Whether the service `from` has a connection to a port on which the service `to` listens. */
   const dials = (from: string, to: string): boolean => {
     const hosts = Object.values(states[to]?.NetworkSettings.Networks ?? {}).map(({ IPAddress }) => hexOf(IPAddress));
     const addresses = hosts.flatMap((host) => (listening[to] ?? []).map(({ localPort }) => `${host}:${localPort}`));

@@ -33,8 +33,9 @@ export async function behindInterceptors(
     };
 
     // To shift a node's clocks, the interceptor reads the time-outs of system calls from the node's memory. Many
-    // servers switch to another user, and then that takes the capability SYS_PTRACE. So Minos adds ("lends") it, unless
-    // the service has it already, or could trace foreign processes with it because it shares their namespace (`pid`).
+    // servers switch to another user, and reading their memory then takes the capability SYS_PTRACE. So Minos adds
+    // ("lends") that capability, with two exceptions. The service may have it already. Or the service may share the
+    // processes of another container or of this machine (`pid`), which it must not be enabled to trace.
     const addedCapabilities = [service["cap_add"] ?? []].flat();
     const addsPtrace = /"(?:(?:CAP_)?SYS_PTRACE|ALL)"/i.test(JSON.stringify(addedCapabilities));
     const hasPtrace = service["privileged"] === true || addsPtrace;

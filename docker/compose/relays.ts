@@ -32,6 +32,7 @@ export function relaysTo(
   { services, filters }: StartedProject,
   client: { readonly name: string; readonly filter: Filter | undefined } | null,
 ): RelayTo {
+  // A service with a packet filter lives in the filter's network namespace, so its ports and addresses are there.
   const containerOf = (name: string) => filters.get(name) ?? services.get(name);
   // The ports are read now, because a node may be down when a client needs its relay.
   const ports = new Map([...services.keys()].map((name) => [name, openPorts(containerOf(name)?.State.Pid ?? 0)]));
@@ -40,8 +41,8 @@ export function relaysTo(
     const targets = (ports.get(node) ?? []).map((targetPort) => ({ host, port: targetPort }));
     if (client === null) {
       const relayHost = randomHostIn(`127.${randomInt(1, 256)}`);
-      // If a port is taken, the user's own running copy of the compose project may have published it on all addresses.
-      // The client would then reach that copy instead of the relay, so this is an error.
+      // If a port is taken, the user may have started the same compose file outside Minos, and published that port on
+      // all addresses. The client would then reach the user's containers instead of the relay, so this is an error.
       for (const target of targets)
         await relay.listen(target, { ...target, host: relayHost }).catch((error: unknown) => {
           throw new ClusterError(

@@ -49,12 +49,13 @@ const checkStartsWithinMs = 2_000;
 const portWait = { withinMs: 10_000, pollMs: 50 } as const;
 
 export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements RealNode {
-  /** The engine's first description of the current container. An upgrade replaces the container. */
+  /** What the engine reported about the current container when Minos first inspected it. An upgrade replaces it. */
   inspection = this.options.inspection;
   /** During `startIn`, the function that creates the new container. */
   #replace: (() => Promise<Docker.ContainerInspectInfo>) | null = null;
   /**
-   * The state that follows from Minos' own actions. Asking the engine at each poll of the status would cost too much.
+   * The node's state as Minos tracks it from its own actions, the health checks and the engine's events. Minos polls
+   * the status of each node often, and asking the engine each time would cost too much.
    */
   #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
   #stateBeforePause: "healthy" | "starting" = "healthy";
@@ -97,6 +98,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
     // The restart policy has started the container again during the boot, and the log must follow the new process.
     if (StartedAt !== inspection.State.StartedAt) {
+      // The follower watches the log for crashes, and calls the time from one start to the next exit a life.
       await this.options.follower.beginLife();
       await this.log.followStarted(docker, container, node, StartedAt);
     }
@@ -273,6 +275,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
       // The engine's archive of a volume includes all that is mounted inside it. Those files are not the node's data,
       // so they are left out.
       const mountPaths = this.inspection.Mounts.map(({ Destination }) => Destination);
+      // The paths of all mounts, except this volume and any that contain it.
       const otherMounts = mountPaths.filter((path) => !isWithin(target, path));
       const isInVolume = (path: string): boolean =>
         !otherMounts.some((mountPath) => isWithin(join(target, path), mountPath));

@@ -63,6 +63,7 @@ export async function startProject(options: StartOptions): Promise<StartedProjec
 async function startInOrder(start: StartOptions): Promise<void> {
   const { derived } = start;
   const started = new Set<string>();
+  // The conditions of `depends_on` that are met, and the wait for each condition that has begun. Both go by `keyOf`.
   const met = new Set<string>();
   const waits = new Map<string, Promise<unknown>>();
 
@@ -148,7 +149,7 @@ function waitUntil(
   const late = `${missedGoal} within ${bootTimeoutMs / 1000} s`;
 
   return withLimit(signal, bootTimeoutMs, async (limited) => {
-    // What keeps the container from its goal. This ends the error message if the time runs out.
+    // What keeps the container from its goal. If the time runs out, this text becomes the end of the error message.
     let obstacle = goal === "ready" ? "it does not run" : "other services wait for that";
     for (;;) {
       const inspection = await inspectContainer(container, name);
@@ -215,7 +216,7 @@ async function explainFailedStart(start: StartOptions, errors: readonly string[]
     containers.map(async (found) => ({ found, state: (await inspectContainer(found.container, found.name)).State })),
   );
 
-  // Filters come first, because a dead filter is the cause of its service's failure.
+  // Filters come first: a service fails if its packet filter is dead, and the error should then name the filter.
   const filtersFirst = states.toSorted((a, b) => Number(b.found.isFilter) - Number(a.found.isFilter));
   for (const { found, state } of filtersFirst) {
     const { Status, ExitCode, Error: refusal } = state;

@@ -21,12 +21,16 @@ export const rejectFileAccess = (): Promise<never> => Promise.reject(new Cluster
 const sameReasonFor = (names: readonly CapabilityName[], reason: string | null) =>
   Object.fromEntries(names.map((name) => [name, reason]));
 
-/** Maps capabilities to the reason why this project lacks them. Null means that a capability is supported. */
+/**
+ * Maps each capability, such as a kind of fault, to the reason why this compose project lacks it. Null means that the
+ * capability is supported.
+ */
 export function unsupportedReasonsOf(
   { model, roles }: Pick<Project, "model" | "roles">,
   system: System,
 ): UnsupportedReasons {
   const { services, networks = {} } = model;
+  /** The reason of the first node that has one, or null if none has. */
   const firstReason = (reasonFor: (node: string) => string | null): string | null =>
     roles.nodes.map(reasonFor).find((reason) => reason !== null) ?? null;
 
@@ -47,6 +51,7 @@ export function unsupportedReasonsOf(
   // A power cut needs a data volume. But all nodes of a tier (services that do the same job, such as gateways) may do
   // without data, and a power cut then only kills them. So a node needs data if another node of its tier has some, or
   // if no node has any.
+  // `system.services` maps each node to its tier.
   const nodesWithData = roles.nodes.filter((node) => whyNoData(node) === null);
   const tiersWithData = new Set(nodesWithData.map((node) => system.services?.[node]));
   const needsData = (node: string): boolean => tiersWithData.size === 0 || tiersWithData.has(system.services?.[node]);

@@ -1,5 +1,5 @@
 // Upgrades the nodes of a compose file, for `--upgrade-to IMAGE`. Compose replaces a node's container by one with the
-// new image. The node keeps its volumes, and also its address, which belongs to its filter.
+// new image. The node keeps its volumes. It also keeps its address, which belongs to its packet filter's container.
 import { UsageError } from "../../common/index.js";
 import { ClusterError, requireBooted, RealVersions, type NodeName, type System } from "../../cluster/index.js";
 import { callEngine, inspectContainer, type Images } from "../index.js";
@@ -46,7 +46,10 @@ interface UpgradeContext extends Pick<StartOptions, "docker" | "project"> {
 /** Upgrades the nodes of a compose file, and finds out which version each of them runs. */
 export class ServiceVersions extends RealVersions {
   #context: UpgradeContext | null = null;
-  /** The name and the project of each step, by the id of its image, because a tag may move. */
+  /**
+   * For each step: the name of its image, and the compose project in which the nodes have that image. The key is the id
+   * of the image, because the name may later be given to another image.
+   */
   readonly #steps = new Map<string, { readonly image: string; readonly model: Model }>();
   /** For each node, the image that was last confirmed, and the version that the program reported in it. */
   readonly #programs = new Map<NodeName, { readonly image: string; readonly version: string }>();
@@ -125,7 +128,8 @@ export class ServiceVersions extends RealVersions {
     const image = this.#steps.get(Image)?.image ?? (hasTagMoved ? Image : Config.Image);
     if (this.options.system.runningVersion === undefined) return image;
 
-    // A mount may cover the program of the new image, so the program must report another version too.
+    // A mount may hide the program of the new image behind an old copy of it. So the upgrade counts only if the running
+    // program also reports another version than before.
     const version = await super.read(node, signal);
     const before = this.#programs.get(node);
     if (before?.version === version && before.image !== image) return `${version}, as in ${before.image}`;

@@ -90,6 +90,8 @@ export async function archiveOf(
   const plan = Array.isArray(subject) ? undefined : subject;
   const historyFiles = Array.isArray(subject) ? subject : [];
   const commands = plan === undefined ? [] : codeOf(plan);
+  // What the system itself needs, such as a compose file and the files that it mounts. `writable` are the folders that
+  // nodes write to, `outside` the paths that belong to this machine, and `build` is the hash of the files as they are.
   const sourceInputs = plan && (await sourceOf(plan).inputs?.());
   const { paths = historyFiles, writable = [], outside = [], variables = {}, build } = sourceInputs ?? {};
 
@@ -114,6 +116,7 @@ export async function archiveOf(
   // The root of the archive is the nearest folder, from the working directory upwards, that contains all inputs.
   const holdsAll = (folder: string) => [...inputs.keys()].every((path) => !relative(folder, path).startsWith(".."));
   const root = [...upwards(process.cwd())].find(holdsAll) ?? sep;
+  // A run writes its `plan.json` when it begins, so the time of that file is the time of the run's start.
   const runBeganMs = (plan && changedMsOf(join(dirname(resultFile), "plan.json"))) ?? Infinity;
   const { entries, lines } = packInputs(inputs, root, runBeganMs);
   for (const command of commands) {

@@ -1,7 +1,7 @@
 // Finds and reads the files that a run needs: those that its plan names, and those that these name in turn.
 //
 // The search parses no language. It looks for import statements and for words that look like file names, and follows
-// each that exists on the disk. So it may pack a file too many, or miss one whose name a program computes.
+// each that exists on the disk. So it may pack a file that is not needed, or miss one whose name a program computes.
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, extname, join, sep } from "node:path";
@@ -53,6 +53,8 @@ function pathsNamedIn(path: string, text: string): readonly string[] {
   const extension = extname(path);
 
   const imported = isCode(path) ? [...text.matchAll(importedName)].map(([, name = ""]) => name) : [];
+  // The files that an imported name may mean: the name as it is, with the importing file's extension, as the TypeScript
+  // source of a `.js` file, and as a dotted name of Python or Java.
   const spellingsOf = (name: string): readonly string[] => [
     name,
     name + extension,
@@ -95,8 +97,8 @@ export function readInputs(
     const files = filesBelow(path);
     if (files.length > maxFilesInFolder) return { mode: 0o777, leftOut: `it has ${files.length} files` };
 
-    // Binary files are not packed, and a database that finds only its text files may refuse to start. So a data folder
-    // is packed empty.
+    // A binary file is not packed, unless it is a program. So of a data folder only the text files would arrive, and a
+    // database may refuse to start on such a remnant. Therefore a data folder is packed empty.
     const holdsData = writable.includes(path) && files.some((file) => !isText(readFileSync(file)));
     if (holdsData) return { mode: 0o777, leftOut: "it holds data" };
     for (const file of files) queue.add(file);

@@ -1,6 +1,7 @@
 // Finds the commit that introduced an intermittent failure, as `git bisect` does for a failure that comes every time.
 //
-// One run that reproduces the failure proves a commit bad, but a clean run proves little. So the search has four steps:
+// One run that reproduces the failure proves a commit bad, but a clean (valid) run proves little. So the search has
+// four steps:
 //
 //   1. Measure how often the failure comes on the bad commit, and take a lower bound of that rate.
 //   2. Derive how many clean runs make a commit good. At a rate of 10 %, for example, about 70 are needed.
@@ -114,22 +115,30 @@ export interface BisectReport {
   readonly elapsedMs: number;
 }
 
-// The error probability of 1 % is divided: 0.2 % for each of two measured rates, and 0.6 % for the good commits.
+// The error probability of 1 % is divided: 0.2 % for each of the two measured rates (steps 1 and 4 above), and 0.6 %
+// for all commits that are called good.
 
 /** The allowed probability that a true rate is below the lower bound that was measured for it. */
 const errorChanceOfRate = 0.002;
 /** The allowed probability that any commit is wrongly called good. */
 const errorChanceOfGood = 0.006;
 /**
- * A commit is called good with only this share of the allowed error probability, and so gets a few more clean runs.
- * That spares it a second visit if a rate that is measured later is slightly lower.
+ * When a commit is decided, only this share of its allowed error probability is used, so it gets a few more clean runs
+ * than it needs. If the rate that step 4 measures is slightly lower, these runs still suffice, and the commit need not
+ * be built and run a second time.
  */
 const firstDecisionShare = 0.5;
-/** The measurement of a rate ends after this many failures. Real runs are slow, so they get by with fewer. */
+/**
+ * The measurement of a rate ends after this many failures. Real runs are slow, so for them fewer failures, and a less
+ * exact rate, must do.
+ */
 const enoughFailures = { simulation: 20, real: 12 };
 /** The measurement of a rate also ends when it has used this share of the time budget. */
 const measuringShare = 0.2;
-/** The seeds that decide about commits begin this far after those that measure rates, so that they do not overlap. */
+/**
+ * The seeds for deciding whether a commit is good begin this far after the seeds for measuring rates, so that the two
+ * ranges do not overlap.
+ */
 const seedsApart = 2 ** 24;
 /**
  * A run is inconclusive if it has no verdict, or shows another failure. From this many on, a commit counts as
@@ -278,7 +287,8 @@ class Bisection {
       const lastGood = this.#suspectAt(range.good);
       const firstBad = this.#suspectAt(range.bad);
       // The failure may be rarer on the first bad commit than on the user's bad one. The clean runs of the last good
-      // commit would then prove too little. So measure the rate here, and make more runs there if it calls for them.
+      // commit would then prove too little. So measure the rate on the first bad commit. If that rate calls for more
+      // clean runs, make them on the last good commit.
       if (!firstBad.measured) await this.#measure(firstBad);
       if (lastGood.tally.clean < this.#cleanRunsNeeded()) {
         await this.#decide(lastGood);
@@ -405,20 +415,26 @@ class Bisection {
   }
 
   /**
-   * How many clean runs make a commit good. `errorChanceOfGood` is divided among all commits that may be called good,
-   * and this decision uses `share` of its part.
+   * How many clean runs make a commit good. `errorChanceOfGood` is divided equally among all commits that may be called
+   * good. With a `share` below 1, only that share of one commit's part is used, which calls for more runs.
    */
   #cleanRunsNeeded(share = 1): number {
     return cleanRunsNeeded(Math.min(...this.#rateBounds), (share * errorChanceOfGood) / this.#maxGoodDecisions());
   }
 
-  /** How many commits can be called good at most: one for each halving, one for each skip, and the user's good one. */
+  /**
+   * How many commits can be called good at most: one for each halving of the range, one for each untestable commit,
+   * and the user's good one.
+   */
   #maxGoodDecisions(): number {
     const skipped = this.#suspects.filter(({ state }) => state === "untestable").length;
     return Math.ceil(Math.log2(Math.max(2, this.#suspects.length))) + 1 + skipped;
   }
 
-  /** The probability that the answer is right. It is wrong if a bad commit was clean by chance, or a bound is wrong. */
+  /**
+   * The probability that the answer is right. The answer may be wrong if all runs on a bad commit were clean by chance,
+   * or if a true rate is below the lower bound that was measured for it.
+   */
   #confidenceIn(lastGood: Suspect): number {
     const missed = chanceOfMissing(Math.min(...this.#rateBounds), lastGood.tally.clean);
     return 1 - this.#rateBounds.length * errorChanceOfRate - this.#maxGoodDecisions() * missed;

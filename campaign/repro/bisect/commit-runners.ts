@@ -51,6 +51,7 @@ const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRu
   async function* (plan, seeds) {
     // The failed run may have had a deliberate bug (a mutant). Leave it out, because the commit itself is under test.
     const build = { ...built, settings: withKnownBad(plan, null).settings };
+    // A function from a seed to its plan, or else the message that says why this commit cannot run the plan.
     const planOf = await loadBuild(build, plan.on)
       .then((system) => planFactoryFor(plan, system))
       .catch(messageOf);
@@ -97,7 +98,10 @@ const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: Runner
     }
   };
 
-/** A bisection asks only whether a run fails, so it sets no minimum of test strength and tolerates a busy machine. */
+/**
+ * A bisection asks only whether a run fails. So it sets no minimum of test strength, such as a number of operations,
+ * and lets a busy machine delay clients and faults by up to ten minutes.
+ */
 const lenientRequirements: Plan["requirements"] = { ...noRequirements, max_runner_lag_ms: 600_000 };
 
 /**

@@ -1,7 +1,7 @@
 // Chooses the next commit of a bisection. This is a binary search in which some commits turn out to be untestable.
 // The functions see only a list of states, oldest commit first, and answer with indexes into it.
 
-/** `untestable`: it does not build, or its runs give no verdict. `open`: not looked at yet. */
+/** An `untestable` commit does not build, or its runs give no verdict. An `open` one has not been looked at yet. */
 export type CommitState = "good" | "bad" | "untestable" | "open";
 
 /** The oldest bad commit, and the newest good commit before it. */
@@ -25,8 +25,8 @@ export function nextSuspect(states: readonly CommitState[]): number | null {
   const farthest = nearestFirst.at(-1);
   if (farthest === undefined) return null;
 
-  // The neighbours of an untestable commit are often untestable too. So each one that was found doubles the distance
-  // that the next try keeps from the middle.
+  // The neighbours of an untestable commit are often untestable too. So each untestable commit in the range doubles the
+  // distance that the next try keeps from the middle.
   const skipped = between.filter((index) => states[index] === "untestable").length;
   const minDistance = skipped === 0 ? 0 : 2 ** (skipped - 1);
   return nearestFirst.find((index) => distanceOf(index) >= minDistance) ?? farthest;

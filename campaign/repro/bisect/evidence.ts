@@ -14,8 +14,8 @@ export const tallyOf = (results: readonly SeedResult[], signature: Signature): T
   results.reduce((tally, result) => withRun(tally, result.seed, result, signature), noRuns);
 
 /**
- * Whether more runs would not help. That is so if at least `minInconclusive` runs had no verdict or another failure,
- * and these are more than ten times as many as the runs that were clean or reproduced the failure.
+ * Whether more runs would not help. A run is inconclusive if it had no verdict, or only another failure. More runs
+ * would not help if at least `minInconclusive` were inconclusive, and they outnumber the rest more than tenfold.
  */
 export function isHopeless(tally: Tally, minInconclusive: number): boolean {
   const inconclusive = inconclusiveRuns(tally);

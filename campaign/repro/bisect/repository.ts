@@ -72,7 +72,8 @@ export class Repository {
 
   /**
    * The commits to bisect, oldest first. They follow the first parents of `bad`, so a merged branch counts as one
-   * commit. The list begins with `good`, or with its last ancestor on that path if `good` is on a merged branch.
+   * commit. The list begins with `good`. If `good` is on a merged branch, and so is not among those first parents, the
+   * list begins with the newest of them that is an ancestor of `good`.
    */
   async commitsBetween(good: Commit, bad: Commit): Promise<readonly Commit[]> {
     if (good.hash === bad.hash) throw new UsageError("--good and --bad are the same commit");

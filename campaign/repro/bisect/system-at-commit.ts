@@ -54,8 +54,8 @@ export async function withSystemAt<T>(
   input: SystemAtCommitInput,
   use: (built: SystemAtCommit) => Promise<T>,
 ): Promise<T> {
-  // Node.js looks for a module's packages in the folders above it, so a user's system is checked out inside the
-  // project. The included store needs no packages, and goes to a scratch folder.
+  // Node.js looks for a module's packages in the folders above it. So a user's system is checked out in a temporary
+  // folder inside the user's project, where it finds them. The included store needs no packages, and can be anywhere.
   const folder = isUsersSystem(input) ? projectFolder("commit") : scratchFolder("commit");
   try {
     return await use(await buildAtCommit(input, folder));
@@ -64,7 +64,10 @@ export async function withSystemAt<T>(
   }
 }
 
-/** Whether the repository holds the user's own system, and not the sources of the store. */
+/**
+ * Whether the repository holds the user's own system, and not the sources of the included store. It does if the plan
+ * names files, such as a module or a compose file, or must run in the commit's folder.
+ */
 function isUsersSystem({ system, plan }: SystemAtCommitInput): boolean {
   const { paths, needsCheckout = false } = sourceOf({ ...plan, system });
   return needsCheckout || Object.keys(paths).length > 0;

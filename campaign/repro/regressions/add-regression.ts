@@ -8,6 +8,8 @@
 //   a known-bad build is given, the run was simulated    schedule
 //   a known-bad build is given, the run was real         campaign
 //   there is no known-bad build, the run was real        repeats
+//
+// A simulated run without a known-bad build is refused, unless it is that of a Maelstrom program.
 import { rmSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { processFolder, scratchFolder } from "../../../cluster/index.js";
@@ -78,7 +80,8 @@ const slugOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9
 export async function addRegression(input: AddInput): Promise<AddedRegression> {
   const repro = readRepro(input.from);
   const plan = repro.replay === undefined ? repro.plan : unpackPlan(repro.replay, processFolder());
-  // A known-bad build that the user names replaces the one in the plan, so that one need not be trusted.
+  // A known-bad build that the user names replaces the one in the plan. The plan's own never runs then, so it is left
+  // out of the check for untrusted code.
   if (input.allowCode !== true)
     assertNoCode(input.knownBad === undefined ? plan : withKnownBad(plan, null), input.from);
 
@@ -97,6 +100,7 @@ type MakeInput = AddInput & { readonly folder: string };
 /** Chooses the kind of the regression, and creates it in memory. */
 function createRegression(repro: StoredRepro, input: MakeInput, knownBad: string | null): Promise<NewRegression> {
   const { path, plan, replay } = repro;
+  // Only a Maelstrom program is edited in place: the user's fix overwrites it, so no build with the bug remains.
   if (sourceOf(plan).isEditedInPlace) {
     if (replay === undefined || (input.knownBad ?? input.measure) !== undefined) throw noBuildsToCompare(path);
     assertViolation(repro);
@@ -118,6 +122,7 @@ async function createWithoutKnownBad(repro: StoredRepro, input: MakeInput): Prom
   const { on_violation: _, ...plan } = withRelativePaths({ ...repro.plan, build: null });
   const file = await withPlanFile(plan, (planFile) => createRepeatsRegression(repro, { planFile, maxRepeats }, input));
 
+  // Paths that lead out of the working directory, and commands with its absolute path, may work only on this machine.
   const { paths, commands } = sourceOf(plan);
   const outside = Object.values(paths).filter((path) => path.split("/").includes(".."));
   const machineSpecific = [...outside, ...commands.filter((command) => command.includes(process.cwd()))];

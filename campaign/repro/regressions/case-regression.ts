@@ -1,7 +1,7 @@
 // The regression of the kind `case`. A case is the shrunk failing run that a hunt has found in a Maelstrom program.
 // The user fixes such a program by editing it, so Minos has no build with the bug that could show that the case still
-// detects it. To make up for that, the case also runs with other timings (`../variations.ts`). A case can be added
-// before or after the fix.
+// detects it. To make up for the missing build, the case also runs with other timings, called its variations
+// (`../variations.ts`). A case can be added before or after the fix.
 import { buildOf, loadBuild, simulateAndJudge, sourceOf } from "../../../plan/index.js";
 import { withWatchdog } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";

@@ -20,7 +20,8 @@ export interface Check {
   /** The file beside which GitHub shows an annotation about the check, if there is one. */
   readonly file: string | null;
   /**
-   * The time that the check is expected to take on an idle machine. It is 0 if it adapts to the budget that is left.
+   * The time that the check is expected to take on an idle machine. It is 0 for a check that has no fixed length, and
+   * uses whatever is left of the budget.
    */
   readonly needMs: number;
   /** True for a regression without a build that still has the bug. Nothing shows that it could still detect the bug. */
@@ -106,6 +107,7 @@ export async function performChecks(input: ChecksInput): Promise<readonly CheckR
     // How much slower this machine is than the one that made the regressions, as seen so far.
     const slowness = expectedMs === 0 ? 1 : Math.max(1, spentMs / expectedMs);
     const fits = leftMs > 0 && check.needMs * slowness * safetyFactor <= leftMs;
+    // Whether the check would fit if all checks, the earlier ones too, took only their expected times.
     const fitsWhenIdle = expectedMs + check.needMs * safetyFactor <= (budgetMs ?? Infinity);
 
     let outcome: Outcome;
@@ -153,7 +155,7 @@ function outcomeWithoutTime(
 
 /**
  * The share of a check that has no verdict, from 0 to 1, which `--allow-unknown` may tolerate. An ineffective check
- * counts 0 here, because it is never tolerated.
+ * counts 0 here, because it makes `minos ci` end as unknown by itself, whatever that option allows.
  */
 export function unknownShareOf({ check, outcome }: Pick<CheckResult, "check" | "outcome">): number {
   if (outcome.kind === "undecided" || outcome.kind === "starved") return outcome.share ?? 1;

@@ -229,7 +229,8 @@ function passedLines(results: readonly CiResult[], countLine: string): readonly 
   const passedCanaries = passed.filter(({ check }) => check.part === "canary").length;
   const took = seconds(results.reduce((sum, { tookMs }) => sum + tookMs, 0));
 
-  // A known-bad build still has the bug. A regression that has none was only repeated, and gets a line of its own.
+  // A known-bad build is a version of the system that still has the bug. A regression without one has not shown that
+  // it still detects its bug. Its run was only repeated, so it is counted apart, and gets a line of its own.
   const onlyRepeated = passed.filter(({ check }) => check.lacksKnownBad === true);
   const detecting = passedRegressions - onlyRepeated.length;
   const whichDetect =
@@ -241,7 +242,8 @@ function passedLines(results: readonly CiResult[], countLine: string): readonly 
   const whatLooksFurther = detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look";
 
   return [
-    // The heading is not "VALID", because these short runs need not meet the test strength that a valid verdict does.
+    // The heading is not "VALID". A valid verdict promises a minimum of operations and faults, which these short runs
+    // need not reach.
     `PASSED   ${passedRegressions} regressions in ${took}, no violation`,
     countLine,
     ...(hasOnlyRepeats ? [] : [`checked  ${whichDetect} known-bad build${canaries}`]),

@@ -1,8 +1,10 @@
 // The regression of the kind `performance`: operations must not get more costly, in messages, disk writes or time.
 //
-// Each check measures two builds: the current one, and a known-bad one that is slow. The current figure is compared
-// with the stored baseline. An increase within the noise band passes, one of twice the band is a violation, and one
-// in between is inconclusive. The known-bad build must still count as slower, or the regression could not detect it.
+// Each check measures two builds: the current one, and a known-bad one that is slow. The result of measuring a build is
+// its figure, such as its messages per operation. The current figure is compared with the baseline, which is the figure
+// at the time when the regression was created. An increase within the noise band passes, one of twice the band is a
+// violation, and one in between is inconclusive. The known-bad build must still count as slower than the baseline.
+// Otherwise the regression could no longer detect such a slowdown.
 //
 // Times on real clusters depend on the machine. So there the figure is the ratio of the two builds, which run in
 // turns, so that other load on the machine affects both.
@@ -55,10 +57,12 @@ async function figuresOf(comparison: Comparison, context: CiContext): Promise<Fi
   const knownBadRuns: MeasuredRun[] = [];
   // Alternate the builds, so that other load affects both.
   for (const seed of seeds) {
+    // Null stands for the current build.
     for (const build of [null, knownBad]) {
       const run = isSimulated(plan)
         ? await measureSimulated(withKnownBad({ ...plan, seed }, build))
         : await measureReal({ planFile, seed, knownBad: build }, context);
+      // Only an `Outcome` has a `kind`. It means that the run gave no figure.
       if ("kind" in run) return build === null ? run : outcomeOfKnownBad(run, build);
       const runsOfBuild = build === null ? currentRuns : knownBadRuns;
       runsOfBuild.push(run);

@@ -27,7 +27,10 @@ import {
 
 /** A system that still has the bug fails the regression with at least this probability. */
 export const fixedConfidence = 0.95;
-/** The answer can be wrong in two ways, and each gets half of the 5 %: a rate below its bound, or lucky repeats. */
+/**
+ * A system that still has the bug may pass for two reasons: the bug's true rate is below the lower bound that was
+ * measured, or the repeats were all clean by luck. Each reason may have this probability, which makes 5 % together.
+ */
 const errorChance = (1 - fixedConfidence) / 2;
 /** The measurement of the rate ends at this many failures. A more exact rate would save only a few repeats. */
 const enoughFailures = 5;
@@ -37,7 +40,7 @@ export const defaultRepeats = 20;
 const maxCleanRepeats = 60;
 /**
  * A check of a regression gives up after this many runs without a verdict. The measurement of the rate gives up when
- * such runs outnumber the others by this many.
+ * the runs without a verdict outnumber those with one by this many.
  */
 const maxUnknownRuns = 3;
 
@@ -116,7 +119,7 @@ export async function performRepeats(regression: RepeatsRegression, context: CiC
  */
 export function describePinnedFields(plan: Partial<Plan> | undefined, planFile: string): readonly string[] {
   // If the plan runs a command of the user's, such as a client, the bug is presumably in that command. A new release of
-  // the system is then unlikely to be the fix, so its version is not mentioned.
+  // the system is then unlikely to be the fix, so `system_version` is not mentioned.
   const version = sourceOf(plan ?? {}).commands.length === 0 ? plan?.system_version : undefined;
   const pinned = Object.entries({ settings: plan?.settings, system_version: version });
   return pinned
@@ -158,8 +161,9 @@ export async function createRealRegressionWithKnownBad(
       "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
     );
 
-  // All failed assertions have the same class, so only their fingerprints tell them apart. If each violating run has
-  // failed an assertion, the regression requires one of these fingerprints. For other violations the list is empty.
+  // All failed assertions have the same class, so only their fingerprints tell them apart. `signatureOf` gives one
+  // fingerprint for a run whose worst violation is a failed assertion, and none for any other run. If each violating
+  // run has one, the regression requires that the known-bad build fails with one of these fingerprints.
   const assertions = violating.flatMap(({ violations = [] }) => signatureOf(violations).fingerprints ?? []);
   return {
     ...formatFields,

@@ -67,7 +67,7 @@ export async function checksOf(choice: CheckChoice, context: CiContext): Promise
 
   const simulated = subjects.flatMap(({ name, hunt, canaries }, index) => {
     const seedSource = commit ?? `build ${hunt.system.buildHash ?? "without a hash"}`;
-    // The subjects that are still to come share the remaining budget equally.
+    // This subject and those after it share the remaining budget equally, so this one gets the fraction below.
     const commitSeeds = commitSeedsCheck(hunt, seedSource, 1 / (subjects.length - index), signal);
     const suffix = subjects.length === 1 ? "" : ` of ${name}`;
     return [...canaries, fixedSeedsCheck(hunt, signal), commitSeeds].map((check) => ({
@@ -105,9 +105,10 @@ async function systemsOf(regressions: readonly Regression[]): Promise<readonly S
 }
 
 /**
- * The Maelstrom programs that have a regression of the kind `case`, which is a failing run from a hunt. A program gets
- * the options of each such hunt. Default options could report false violations, because the program need not tolerate
- * faults that its user never asked for.
+ * The Maelstrom programs that have a regression of the kind `case`, which is a failing run from a hunt. A program's
+ * seeds run with the options of the hunt that found the case, and it is listed once for each distinct set of options.
+ * Default options could report false violations, because the program need not tolerate faults that its user never
+ * asked for.
  */
 function programsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
   const cases = regressions.filter((regression) => regression.kind === "case");

@@ -2,7 +2,8 @@
 // showed the bug (`replay.json` or `plan.json`), and `regression.json`, which says what to expect of that run.
 //
 // A test that passes proves little if it can no longer fail. So most regressions name a known-bad build: a version of
-// the system that still has the bug. `minos ci` requires that the current build passes, and that this one fails.
+// the system that still has the bug. `minos ci` requires that the current build passes, and that the known-bad build
+// fails.
 // The schemas below describe the five kinds of regression.
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -50,7 +51,7 @@ const schedule = v.object({
   classes: strings,
   /**
    * The verdict that the current build must get. A shrunk run is often too small to be valid, for example because it
-   * has no final reads. "no violation" accepts an unknown verdict for that reason alone.
+   * has no final reads. "no violation" also accepts an unknown verdict, if the run's small size is its only reason.
    */
   expect: v.picklist(["valid", "no violation"]),
   /**
@@ -77,8 +78,8 @@ const performance = v.object({
   kind: v.literal("performance"),
   measure: v.picklist(measureNames),
   /**
-   * The figure of the current build when the regression was created. In simulation it has the measure's unit. On real
-   * clusters it is the ratio to the figure of the known-bad build, because machines differ in speed.
+   * The measured cost of the current build when the regression was created. In simulation it has the measure's unit.
+   * On real clusters it is the ratio to the cost of the known-bad build, because machines differ in speed.
    */
   baseline: positive,
   /** The relative increase that counts as noise. Twice as much counts as slower. */
@@ -92,7 +93,7 @@ const repeats = v.object({
   kind: v.literal("repeats"),
   classes: strings,
   seed: integerFrom(0),
-  /** How many repeats reproduced the failure while the system had the bug. */
+  /** While the system had the bug, `shown` of `runs` repeats reproduced the failure. */
   measured: v.object({ shown: integerFrom(1), runs: integerFrom(1) }),
   /** The system must be valid in this many repeats. */
   clean_repeats: integerFrom(1),

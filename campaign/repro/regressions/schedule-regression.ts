@@ -2,8 +2,9 @@
 // build (a version of the system that still has the bug) must fail.
 //
 // A change of the system shifts the timing of a simulation, so the same faults may one day miss the code that had the
-// bug. To notice that, the regression also stores some trace events that its faults cause, such as a node receiving
-// a snapshot, and both builds must still reach them. If they do not, `renewRegression` hunts for a new schedule.
+// bug. To notice such a miss, the regression also stores some events of the simulator's trace that its faults cause,
+// such as a node receiving a snapshot, and both builds must still reach these events. If a build does not, the
+// regression is ineffective, and `renewRegression` can hunt for a new schedule.
 import { relative } from "node:path";
 import { messageOf, UsageError } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
@@ -89,6 +90,7 @@ function describeEvent(event: TraceEvent): Omit<CountedEvent, "count"> & { reado
     case "state":
       return { name: `become ${event.state.role}, ${event.state.phase}` };
     case "crash":
+      // `batch` says what became of a write that was not yet durable at the crash: it was kept, torn or lost.
       return { name: event.batch === undefined ? "crash" : `crash, batch ${event.batch}` };
     default:
       return { name: eventsWithoutDetails.includes(event.what) ? event.what : null };
@@ -122,6 +124,7 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
 /** Why the known-bad build does not show the bug as it should, or null if it does. */
 async function whyKnownBadPasses(regression: ScheduleRegression): Promise<string | null> {
   const { known_bad: name, replay, classes, events } = regression;
+  // The run of the known-bad build, or else the message that says why it could not be made.
   const bad = await tryPlan(replay.plan, knownBadBuildOf(regression)).catch(messageOf);
   if (typeof bad === "string") return `its known-bad build ${name} cannot be made or run: ${bad}`;
   const { valid, violations, summary } = bad.judged.verdict;
@@ -151,8 +154,8 @@ const backgroundShare = 0.1;
 
 /**
  * Chooses the events that a new regression requires, from three runs: of the current build, of the known-bad build,
- * and of the current build without faults. The best events are those that both builds reach only with the faults.
- * Next come those that the faults make more frequent, and last any that both builds have in common.
+ * and of the current build without faults. The best events are those that both builds reach only with the faults. If
+ * there are none, it takes those that the faults make more frequent, and as a last resort any that both builds reach.
  */
 function eventsToReach(current: Events, knownBad: Events, faultless: Events): ScheduleRegression["events"] {
   const receivedByKind = new Map<string, number>();
@@ -165,13 +168,14 @@ function eventsToReach(current: Events, knownBad: Events, faultless: Events): Sc
 
   const countInBoth = (name: string): number => Math.min(countIn(current, name), countIn(knownBad, name));
   const common = [...knownBad.keys()].filter((name) => countInBoth(name) > 0 && !isBackground(name));
+  /** Requires each of the events `names` at least `minOf(name)` times. */
   const required = (names: readonly string[], minOf: (name: string) => number): ScheduleRegression["events"] =>
     Object.fromEntries(names.toSorted().map((name) => [name, minOf(name)]));
 
   const onlyWithFaults = common.filter((name) => !faultless.has(name));
   if (onlyWithFaults.length > 0) {
-    // Which messages are lost depends on the exact timing, so such events would soon vanish. They are required only if
-    // there are no others.
+    // Which messages are lost depends on the exact timing, so the event of a lost message may vanish with any change of
+    // the system. Such events are required only if there are no others.
     const stable = onlyWithFaults.filter((name) => knownBad.get(name)?.isLoss !== true);
     return required(stable.length > 0 ? stable : onlyWithFaults, () => 1);
   }
@@ -182,7 +186,8 @@ function eventsToReach(current: Events, knownBad: Events, faultless: Events): Sc
 }
 
 /**
- * The plan to compare with, in order to see what the faults cause. A plan that has no faults loses its load instead.
+ * The plan without its faults, whose events are compared with the original's to see which of them the faults cause.
+ * If the plan has no faults, its operations must cause the bug, so they are removed instead.
  */
 function withoutFaults(plan: Plan): Plan {
   const { triggers: _triggers, scenes: _scenes, ...options } = plan.nemesis.options;

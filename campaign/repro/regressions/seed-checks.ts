@@ -18,7 +18,7 @@ interface Seeds {
 }
 
 const fixedSeeds: Seeds = { first: 1, count: 50 };
-/** The count for a search that should go on until its time is up. It is too large to be reached. */
+/** The number of seeds for a search that should go on until its time is up. It is too large to be reached. */
 export const maxSeeds = 1_000_000;
 /** The time limit for shrinking a failing run. */
 export const shrinkMs = 30_000;
@@ -26,7 +26,10 @@ export const shrinkMs = 30_000;
 const minUsefulMs = 3_000;
 /** A run takes hundredths of a second; one that takes this long hangs. */
 const hangMs = 180_000;
-/** If this process got less than this share of all processors' time, the machine counts as overloaded (starved). */
+/**
+ * Runs may lack a verdict because they ran out of time. The machine is blamed for that, and the check counts as
+ * starved, if this process got less than this share of all processors' time.
+ */
 const starvedShare = 0.5;
 
 /** What both checks share: they adapt to the time that is left, and may be skipped. */

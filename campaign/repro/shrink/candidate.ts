@@ -7,8 +7,9 @@
 //   compacted    |--B--D--|
 //   asRecorded   |-------------B-------------D---|
 //
-// A plan's faults either have fixed times, or are paced: each then begins when the system serves again after the one
-// before, and its `at_ms` is only the earliest start. A series is a group of faults that the nemesis drew together.
+// A plan's faults either have fixed times, or are paced. A paced fault begins when the system serves again after the
+// previous fault, and its `at_ms` is only its earliest start. A series is a group of faults that the nemesis drew
+// together.
 import {
   checkSchedule,
   confirmationMs,
@@ -27,8 +28,8 @@ export interface Candidate {
   /** The faults that are kept, with their new times. */
   readonly injected: readonly InjectedFault[];
   /**
-   * The length of the load. A plan with paced faults ends by itself, and does not use this. For such a plan it is an
-   * estimate, which is needed only if its last fault is removed too.
+   * The length of the load. A plan with paced faults ends by itself after the last of them, and keeps its time limit.
+   * For such a plan this is only an estimate. It becomes the time limit if the plan's only remaining fault is removed.
    */
   readonly loadMs: number;
 }
@@ -38,7 +39,10 @@ export type Timing = (injected: readonly InjectedFault[]) => Candidate;
 
 /** The load runs this long before the first fault, so that the system has data to lose. */
 const warmUpMs = 2_000;
-/** The load runs this long after the last fault. That can be short, because a run also waits for recovery after it. */
+/**
+ * The load runs this long after the last fault. The value can be small, because after its load a run also waits for
+ * the system to recover.
+ */
 const tailMs = 3_000;
 
 /** Sorts faults by their planned starts. Paced faults keep the order in which they were injected. */
@@ -88,6 +92,7 @@ export const compacted =
 
     for (const [index, recorded] of sorted.entries()) {
       const { at_ms: atMs, series } = recorded.fault;
+      // The time without any fault, from the end of the faults that are already moved to the start of this one.
       const quietMs = atMs - shiftMs - endMs;
       // Shorten the quiet time before this fault, but leave the minimum gap, and time to confirm the previous fault.
       if (index > tiedUntil && quietMs >= 0) {
@@ -96,8 +101,8 @@ export const compacted =
       }
       if (series !== undefined) tiedUntil = Math.max(tiedUntil, lastIndexOfSeries.get(series) ?? index);
 
-      // Two faults may have been close together only because a third overlapped both. Without it they break the
-      // minimum gap, and the schedule would be refused. If so, start this fault one gap later.
+      // Two faults may have been close together only because a third overlapped both. If the third is removed, the two
+      // break the minimum gap, and the schedule would be refused. In that case, start this fault one gap later.
       const soFar = faultsOf([...injected, movedTo(atMs - shiftMs, recorded, limits)]);
       const problems = checkSchedule({ timing, faults: soFar }, { ...limits, timeLimitMs: Infinity });
       if (problems.length > 0) shiftMs -= gapMs;
@@ -111,7 +116,7 @@ export const compacted =
 
 /**
  * Keeps the times of the stored run, for a failure that needs much data. The load lasts a little beyond the last fault
- * and beyond `untilMs`, the time of the violation, but no longer than it did in that run.
+ * and beyond `untilMs`, the time of the violation, but no longer than it did in the stored run.
  */
 export const asRecorded =
   (limits: ScheduleLimits, untilMs: number): Timing =>
@@ -124,8 +129,9 @@ export const asRecorded =
   };
 
 /**
- * The content of a candidate's plan file. Of the test-strength requirements, it keeps the upper limits and those that
- * were turned off with 0. The minimums would be too high for a shorter run, so `minos run` computes them anew.
+ * The content of a candidate's plan file. Of the test-strength requirements, it keeps the upper limits, and the
+ * minimums that were turned off with 0, except `confirmed_faults`. The other minimums would be too high for a shorter
+ * run, so they are left out, and `minos run` computes them anew.
  */
 export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
   const { requirements, requirements_not_asked: _waived, nemesis, upgrade_to, ...rest } = plan;
@@ -141,11 +147,11 @@ export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
     nemesis: {
       ...nemesis,
       name: injected.length === 0 ? "none" : nemesis.name,
-      // Triggers inject faults when a node sends or receives some message. Those that they injected in the recorded
-      // run are now in the list of faults, so the triggers are removed.
+      // Only an "overlapping" schedule can have triggers, which inject faults when a node sends or receives some
+      // message. The faults that they injected in the recorded run are in the list below, so the triggers are removed.
       ...(timingOf(nemesis) === "overlapping" ? { options: { triggers: [] } } : {}),
-      // A run that is short of time may skip its `droppable` faults. Any of these may be needed, so none keeps that
-      // flag.
+      // A run that is short of time may skip its `droppable` faults. The failure may need any fault of the candidate,
+      // so that flag is removed from all of them.
       faults: injected.map(({ fault: { droppable: _droppable, ...fault } }): Fault => fault),
     },
     requirements: Object.fromEntries(kept),

@@ -8,7 +8,10 @@ import { noRequirements, type Plan } from "../../../run/index.js";
 import { injectedFaults } from "../injected-faults.js";
 import { faultsIn, operationsIn } from "./plan-lists.js";
 
-/** Each fault ends this much earlier than recorded, because the next one may need its target at that very instant. */
+/**
+ * Each fault ends this much earlier than recorded, because the next fault may hit the same node or link at the very
+ * instant of the recorded end.
+ */
 const healEarlierNs = 1_000;
 
 /** The plan with the faults that were injected in its run, and without triggers. */
@@ -52,6 +55,7 @@ export function withOnlyNodes(plan: Plan, allNodes: readonly NodeName[], keptNod
   // Thread `t` talks to the node at index `t % nodes`, so a thread needs a new number to stay with its node.
   const operations = operationsIn.of(plan).map((operation) => {
     const keptIndex = keptNodes.indexOf(allNodes[operation.thread % allNodes.length] ?? "");
+    // The thread is the first (0), second (1), … client of its node.
     const clientOfNode = Math.floor(operation.thread / allNodes.length);
     return { ...operation, thread: keptIndex === -1 ? operation.thread : clientOfNode * keptNodes.length + keptIndex };
   });

@@ -1,13 +1,14 @@
 // The passes that shrink a simulated run. A pass tries smaller plans of one sort, such as those with fewer faults, and
-// keeps each that still fails (`shrink.ts`). Here the effort of a pass is the number of seeds that a candidate gets.
+// keeps each that still fails (`shrink.ts`). A smaller plan may pass by chance, so it is tried with several seeds. The
+// number of these seeds is the "effort" of `shrink.ts`, and the last argument of `accepts`.
 //
 // A plan normally draws its operations and the settings of the simulated world (its network, disks and clocks) from the
-// seed, so removing one thing would change all others. The first pass therefore pins them: it writes them into the
-// plan. The other passes then remove scenes (scripted sequences of faults), triggers (faults that fire on a message),
-// timed faults, noise (small random faults of the world) and operations.
+// seed, so removing one thing would change all that is drawn after it. The first pass therefore pins them: it writes
+// them into the plan. The other passes then remove scenes (scripted sequences of faults), triggers (faults that fire on
+// a message), timed faults, noise (small random faults of the world) and operations.
 //
 // A Maelstrom program is a black box without such a world. Its faults are pinned instead (`named-faults.ts`), and
-// `simpler-plans.ts` has its further candidates.
+// `simpler-plans.ts` lists further smaller plans for it.
 import {
   finalReadsOption,
   listOperations,
@@ -44,10 +45,10 @@ type SimulatedSearch = Search<SimulatedRepro>;
 const shortestLoadMs = 500;
 /** This much of the load is kept after the violation. */
 const tailMs = 200;
-/** A run with at most this many operations and faults is easy to read. */
+/** A run with at most `smallOperations` operations and `smallFaults` faults counts as small enough to read. */
 export const smallOperations = 20;
 export const smallFaults = 5;
-/** `lastSeconds` tries to keep only this much of the end of the load, the shortest first. */
+/** The pass `lastSeconds` tries to keep only the end of the load, with each of these lengths in turn. */
 const keptLengthsMs = [1_000, 2_000, 4_000, 8_000];
 /** Settings under which a crash always tears, always loses or always keeps the writes that are not yet synced. */
 const certainCrashSettings = [
@@ -89,7 +90,7 @@ export function blackBoxPasses(system: SystemWithParts, keepsNodes: boolean): re
   };
   // Nodes can be removed only from a plan whose faults name their nodes.
   const fewerNamedNodes: simpler.Candidates = (best) => (hasNamedFaults && !keepsNodes ? simpler.fewerNodes(best) : []);
-  // This has a candidate for each operation, so it is worth its time only in a small run.
+  // `fewerClients` has a candidate for each operation, so it is worth its time only in a small run.
   const fewerClientsIfSmall: simpler.Candidates = (best) =>
     operationsIn.of(best.plan).length <= smallOperations ? simpler.fewerClients(best) : [];
 
@@ -151,7 +152,8 @@ function shrinkList<T>({ of, put }: ListIn<T>): SimulatedPass {
  */
 function pinLoad(system: SystemWithParts): SimulatedPass {
   return async (search, seeds) => {
-    // The first round cuts the run short before it pins the operations. A later round tries again only if that failed.
+    // In the first round of the shrinking, cut the run short before pinning its operations. In a later round, there is
+    // nothing to do if an earlier one has pinned them.
     if (seeds === firstEffort) await cutAfterViolation(search);
     else if (listedOperationsOf(search.best.plan) !== null) return;
 
@@ -190,6 +192,7 @@ async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: 
     const fromMs = plan.time_limit_ms - keptMs;
     // Stop if this would remove less than a third of the run.
     if (fromMs < keptMs / 2) return;
+    /** Drops the items before `fromMs`, and moves the others earlier by that time. */
     const keepLate = <T extends { readonly at_ms: number }>(list: readonly T[]): T[] =>
       list.filter((item) => item.at_ms >= fromMs).map((item) => ({ ...item, at_ms: item.at_ms - fromMs }));
     const triggers = triggersIn.of(plan).map((trigger) => ({
@@ -204,7 +207,10 @@ async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: 
   }
 }
 
-/** Tries a group of three. The operations must be pinned, because other nodes would make the seed draw other ones. */
+/**
+ * Tries a single group of three nodes. This needs pinned operations, because with another number of nodes the seed
+ * would draw different operations.
+ */
 function fewerNodes(system: SystemWithParts): SimulatedPass {
   return async ({ best: { plan }, accepts }, seeds) => {
     if (plan.nodes <= fewestNodes || listedOperationsOf(plan) === null) return;
@@ -220,7 +226,7 @@ async function fewerScenes(search: SimulatedSearch): Promise<void> {
     if (!isConnectivity(scene)) await shrinkList(stepsIn(index))(search, 2);
 }
 
-/** Removes whole triggers, and then lets each of the others fire less often. */
+/** Removes whole triggers, and then lets each remaining trigger fire less often. */
 async function fewerTriggers(search: SimulatedSearch): Promise<void> {
   await shrinkList(triggersIn)(search, 2);
   for (const [index, trigger] of triggersIn.of(search.best.plan).entries())
@@ -243,6 +249,7 @@ async function lessNoise(search: SimulatedSearch): Promise<void> {
   const settings = pinned();
   if (settings === undefined) return;
 
+  /** Whether chance no longer decides what a crash does to unsynced writes. */
   const isCertain = (): boolean => {
     const { keptAtCrashChance: kept, tornAtCrashChance: torn } = search.best.run.worldSettings ?? settings;
     return kept === 1 || torn === 1 || (kept === 0 && torn === 0);

@@ -30,7 +30,10 @@ export const scenesIn: ListIn<Scene> = {
   put: (plan, scenes) => withNemesis(plan, { scenes }),
 };
 
-/** The steps of one scene. Only a scene that hands over the leadership has steps; for any other, the list is empty. */
+/**
+ * The steps of one scene. A scene either hands over the leadership in steps, or is a "connectivity" scene, which has
+ * no steps. For the latter, the list is empty.
+ */
 export const stepsIn = (sceneIndex: number): ListIn<HandOverStep> => ({
   of: (plan) => {
     const scene = scenesIn.of(plan)[sceneIndex];
@@ -73,8 +76,9 @@ export function withWorkload(plan: Plan, options: { readonly [name: string]: Jso
 export function withNodes(plan: Plan, nodes: number): Plan {
   const operations = operationsIn.of(plan).map((operation) => {
     const { node, ...rest } = operation;
-    // An operation names its node only if its client moves between nodes. It gets the client's home node in the new
-    // cluster. Without a name, the node follows from the number of the client's thread anyway.
+    // An operation names its node only if its client moves between nodes. That node may be gone now, so the operation
+    // gets the node on which its client starts in the new cluster. An operation that names no node needs no change,
+    // because its node follows from the number of the client's thread.
     return node === undefined ? rest : { ...rest, node: nodeNames(nodes)[operation.thread % nodes] ?? node };
   });
 

@@ -3,9 +3,9 @@
 // The search looks for few faults that still reproduce the failure. It starts with the last faults before the
 // violation, takes more until the failure comes, and then removes faults by delta debugging.
 //
-// The count then measures the result with fresh runs: how often it fails with all its faults, and how often without
-// each one. That tells the user which faults are needed. The search keeps whichever candidate happened to fail, so its
-// runs would overstate the rates, and none of them is counted.
+// The count then measures the resulting plan with fresh runs: how often it fails with all its faults, and how often
+// without each one. These rates tell the user which faults are needed. The runs of the search are not used for them.
+// The search keeps whichever candidate happened to fail, so its runs would overstate the rates.
 //
 // A run is conclusive if it reproduces the failure or is clean (valid). A series is a group of faults that the nemesis
 // drew together. A candidate is a subset of the faults with new times (`candidate.ts`).
@@ -33,7 +33,7 @@ export interface SearchLimits {
   /** No run starts after this time, or after `maxRuns` runs. */
   readonly budgetMs: number;
   readonly maxRuns: number;
-  /** How many conclusive runs the count gives to the result. */
+  /** How many conclusive runs the second phase, the count, makes of the plan that the search has found. */
   readonly repeats: number;
   readonly signal: AbortSignal;
 }
@@ -89,7 +89,10 @@ export interface SearchResult {
 
 /** A candidate must fail this often to be kept. A single failure may be luck, with a plan that hardly ever fails. */
 const reproductionsNeeded = 2;
-/** A candidate is rejected after `effort` clean runs. The effort doubles in each round of the search, up to this. */
+/**
+ * The effort is the number of clean runs after which a candidate that has never failed is rejected. It doubles in each
+ * round of the search, up to this value.
+ */
 const maxEffort = 8;
 /** Once the plan has at most this many series of faults, a further round with more effort is not worth its time. */
 const fewSeries = 3;
@@ -129,7 +132,9 @@ class FaultSearch {
   readonly #runs: EndedRun[] = [];
   /** The runs of the search so far, by the candidate as JSON. */
   readonly #tallies = new Map<string, Tally>();
+  /** The smallest candidate that has failed often enough. Until there is one, it has all faults. */
   #best: Candidate;
+  /** Whether any candidate has failed often enough to become `#best`. */
   #isReproduced = false;
   /** Whether the budget or an interrupt has kept a run from starting. */
   #isCutShort = false;
@@ -209,11 +214,13 @@ class FaultSearch {
       noRuns,
       (soFar) => !this.#isReproduced || !needsMoreRuns(soFar, repeats),
     );
+    // This many clean runs without a fault show that the failure needs that fault.
     const cleanNeeded = cleanRunsNeeded(rateLowerBound(rateOf(withAll), errorChance), errorChance);
 
     const rows = best.injected.map((fault) => ({ ...fault, without: noRuns }));
-    // Whether the candidate without a fault needs more runs. As long as they are all clean, they go on until the fault
-    // is shown to be needed, but for at most twice the repeats. After a failure they only measure the rate.
+    // Whether the candidate without a fault needs more runs. As long as these runs are all clean, they go on until the
+    // fault is shown to be needed, but for at most twice `repeats` runs. Once one has failed, the fault is not needed,
+    // and the runs go on up to `repeats` only to measure the rate.
     const isUndecided = ({ without }: Pick<Need, "without">): boolean => {
       const wanted = without.reproduced > 0 ? repeats : Math.min(cleanNeeded, 2 * repeats);
       return withAll.reproduced > 0 && needsMoreRuns(without, wanted);
@@ -225,6 +232,7 @@ class FaultSearch {
         if (!isUndecided(row) || !this.#mayStartRun()) continue;
         const fewer = { ...best, injected: best.injected.toSpliced(index, 1) };
         const runsBefore = allRuns(row.without);
+        // Make exactly one more run.
         row.without = await this.#repeat("count", fewer, row.without, (soFar) => allRuns(soFar) > runsBefore);
 
         const failsAsOften =
@@ -232,8 +240,8 @@ class FaultSearch {
           reproductionRateOf(row.without) >= Math.min(0.5, reproductionRateOf(withAll));
         if (isUndecided(row) || !failsAsOften) continue;
 
-        // The plan fails about as often without this fault, and the search has missed that by chance. So drop the
-        // fault, and count anew.
+        // The plan fails without this fault about as often as with it, or at least half of the time. The search has
+        // missed that by chance. So drop the fault, and count anew.
         this.#keepAsBest(fewer);
         return this.#count();
       }

@@ -57,8 +57,8 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
     ({ startNs }) => Math.floor(startNs / 1e6) <= untilMs,
   );
 
-  // A workload that brings its own faults times its operations by them. So such faults are never moved, and the load
-  // keeps its length.
+  // A workload that brings its own faults sends its operations at times that fit these faults. So such faults are never
+  // moved, and the load keeps its length.
   const timings =
     prepared.workload.ownFaults == null
       ? { compacted: compacted(limits, timingOf(plan.nemesis)), asRecorded: asRecorded(limits, untilMs) }
@@ -69,7 +69,8 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
 const faultEvent = v.looseObject({ type: v.literal("fault"), fault: v.number(), time: v.number(), stage: v.string() });
 
 /**
- * Reads the faults from `faults.jsonl`, which repeats the history's fault events. The history may be too long to read.
+ * Reads the faults from `faults.jsonl`, which has a copy of the history's fault events. That file is used because the
+ * history itself may be too long to read.
  */
 function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly InjectedFault[] {
   // The file is empty if a violation ended the run before its first fault. That is no damage.

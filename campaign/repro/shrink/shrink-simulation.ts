@@ -42,6 +42,7 @@ export interface Shrunk {
   readonly unjudged: string | null;
 }
 
+/** Shrinking ends after this many runs, even if there is time left. */
 const maxTries = 5_000;
 
 /** Shrinks a plan. Returns null if the plan does not fail. */
@@ -64,6 +65,7 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
     ...(isBlackBox ? { checker: worst.checker } : {}),
   };
 
+  // The number of runs so far, and the time of the slowest. Both begin with the run of the original plan.
   let tried = 1;
   let longestMs = nowMs() - beganMs;
   let unjudged: string | null = null;
@@ -72,7 +74,10 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   /** Whether another run may start: even one as slow as the slowest so far would end within the limit. */
   const hasTime = (): boolean => tried < maxTries && nowMs() - beganMs + longestMs < limitMs;
 
-  /** Whether a program's plan fails in the worker thread. Only then is it known to end, and run in this thread too. */
+  /**
+   * Whether a program's plan reproduces the failure in the worker thread, where an endless loop can be stopped. Only a
+   * plan that does is run again in the main thread, to get its history. It is then known to end.
+   */
   async function failsInThread(plan: Plan): Promise<boolean> {
     const hash = createHash("sha1").update(JSON.stringify(plan)).digest("base64");
     if (passed.has(hash)) return false;
@@ -104,6 +109,7 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
 
   /** Tries a candidate with up to `seeds` seeds. Returns the first run that reproduces the failure, or null. */
   async function reproduces(candidate: Repro, seeds: number): Promise<SimulatedRepro | null> {
+    // The latest run. The runs stop at the first that reproduces the failure, so in that case it is that run.
     let last: JudgedSimulation | undefined;
     const runner = oneByOne((plan, seed) => simulate({ ...plan, seed }));
 

@@ -65,6 +65,7 @@ export async function ddmin<T>(
   accepts: (remaining: readonly T[], size: number) => Promise<boolean>,
   hasTime: () => boolean,
 ): Promise<void> {
+  // First try without any item.
   if (all.length > 0 && (await accepts([], Infinity))) return;
 
   let items = all;

@@ -21,7 +21,10 @@ export const onlyCore: Candidates = ({ plan, run, verdict }) => {
   return fewer.map((operations) => operationsIn.put(plan, operations));
 };
 
-/** Keeps any three consecutive nodes, where the first node follows the last, or keeps all nodes but one. */
+/**
+ * Keeps three neighbouring nodes, or all nodes but one. For the first, the nodes count as a ring, so that n5, n1 and n2
+ * are neighbours in a cluster of five.
+ */
 export const fewerNodes: Candidates = (failing) => {
   const all = nodesOf(failing);
   const { plan } = failing;
@@ -48,7 +51,7 @@ export const simplerFaults: Candidates = (failing) => {
   );
 };
 
-/** Replaces two faults in a row by one of them, which then lasts as long as both did. */
+/** Replaces two faults in a row by one of them, which then lasts from the start of the first to the end of both. */
 export const mergedFaults: Candidates = ({ plan }) => {
   const faults = faultsIn.of(plan);
   return faults.flatMap((fault, index) => {
@@ -76,6 +79,7 @@ export const shorterPauses: Candidates = ({ plan }) => {
   return moments.flatMap((pauseEndMs, index) => {
     const pauseMs = pauseEndMs - (moments[index - 1] ?? 0);
     if (pauseMs <= shortPauseMs + 1 || pauseEndMs > plan.time_limit_ms) return [];
+    // Each candidate moves all that follows the pause earlier by `byMs`.
     return [Math.floor(pauseMs - shortPauseMs), Math.floor(pauseMs / 2)].map((byMs) => {
       const moved = (ms: number): number => (ms >= pauseEndMs ? ms - byMs : ms);
       const movedFaults = faults.map((fault) => ({

@@ -38,8 +38,8 @@ function otherUserOfVolume({ model, roles }: ModelWithRoles, node: string, volum
   const jobs = jobsOf(model).filter((job) => !roles.nodes.some((name) => name === job));
   const usesVolume = (name: string, { volumes = [], volumes_from: lenders = [] }: Service): boolean => {
     const mounts = volumes.filter(({ source }) => source === volumeKey);
-    // A job (`jobsOf`) has ended before the first fault, so it may prepare the volume without counting as a user.
-    // It counts only if it mounts a part of the volume.
+    // A job is a service for whose successful end another service waits. It has ended before the first fault, so it may
+    // prepare the volume without counting as a user. It counts only if it mounts a part of the volume.
     if (jobs.includes(name)) return mounts.some(({ volume }) => volume?.subpath !== undefined);
 
     // With `volumes_from: ["NODE"]` or `["NODE:ro"]`, a service mounts all volumes of the node.
@@ -65,6 +65,7 @@ export async function withVolumesOfImages(
 
   for (const [nodeIndex, node] of nodesWithoutData.entries()) {
     const { volumes: mounts = [], volumes_from: lenders, tmpfs = [] } = services[node] ?? {};
+    // A node with `volumes_from` mounts the volumes of another service, which may cover the same paths.
     if (lenders !== undefined) continue;
 
     const tmpfsTargets = [tmpfs].flat().map((entry) => entry.split(":")[0] ?? "");

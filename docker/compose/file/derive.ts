@@ -1,9 +1,9 @@
-// Derives the compose project that one run starts from the user's project.
+// Derives the compose project that one run starts from the project that the user's compose files describe.
 //
-// The derived project has its own names and labels for containers, networks and volumes, so that it collides neither
-// with the user's project nor with other runs. Each node also gets a "filter": a small container that runs
-// docker/scripts/filter.pl to cut and delay the node's links. The filter owns the network namespace, and the node joins
-// it:
+// The derived project has its own names and labels for containers, networks and volumes. So it collides neither with
+// other runs, nor with the containers that the user may have started from the same files. Each node (a service that
+// gets faults) also gets a "filter": a small container that runs docker/scripts/filter.pl to cut and delay the node's
+// links. The filter owns the network namespace, and the node joins it:
 //
 //   the user's file:   db (networks, aliases, ports)
 //   derived:           db-minos-filter (networks, aliases, ports)  <--  db (network_mode: service:db-minos-filter)
@@ -46,9 +46,9 @@ const logging = { driver: engineLog.Type, options: engineLog.Config };
 const filterNameOf = (name: string): string => `${name}-minos-filter`;
 
 /**
- * Names an object of the run in the Docker engine. Unlike `nameOf`, this leaves out the id of the run. The engine
- * answers a reverse DNS lookup with the names of a container and of its network, and a part of a DNS name is limited
- * to 63 characters.
+ * Names an object of the run in the Docker engine. Unlike `nameOf`, this leaves out the id of the run, to keep the name
+ * short. The engine answers a reverse DNS lookup with the names of a container and of its network, so each of these
+ * must fit into one part of a DNS name, which has at most 63 characters.
  */
 export const shortNameOf = ({ cluster }: RunIdentity, suffix: string): string => `minos-${cluster}-${suffix}`;
 
@@ -146,8 +146,8 @@ const clientFields = (command: readonly string[] | null): Service =>
 
 /**
  * Keeps the command of a health check, but sets so long an interval that the engine never runs it, and only Minos does.
- * With the engine's own checks on, Docker 20.10.24 at times gives no answer about a paused container until the check's
- * time-out.
+ * The engine's own checks are avoided because of a flaw of Docker 20.10.24: while a check hangs in a paused container,
+ * the engine at times answers no request about that container until the check has timed out.
  */
 const withDormantSchedule = (check: Service["healthcheck"] = {}) =>
   check["disable"] === true ? check : { ...without(check, "start_period", "start_interval"), interval: "240h" };
@@ -168,16 +168,19 @@ function nodeFields(node: NodeName, service: Service, { assertionsFileOf }: Deri
 function deriveService(name: string, service: Service, derivation: DerivationOptions): Service {
   const { project, identity, clientCommand } = derivation;
   const node = project.roles.nodes.find((candidate) => candidate === name);
+  // The service whose network namespace this one shares, by `network_mode: service:NAME`.
   const namespaceOwner = /^service:(.*)/.exec(service.network_mode ?? "")?.[1];
   const isOwnerFiltered = servicesWithFilter(project).some((candidate) => candidate === namespaceOwner);
 
   return {
-    // Published ports are dropped, because they would collide with the user's own project, and with other runs.
+    // Published ports are dropped. Other runs, or containers that the user has started from the same file, may already
+    // hold these ports of this machine.
     ...without(service, ...(project.roles.allowed.includes("published-ports") ? [] : ["ports"])),
     container_name: shortNameOf(identity, `service-${name}`),
     labels: { ...service.labels, ...labelsOf(identity, node === undefined ? "service" : "node", name) },
     logging,
-    // A terminal would merge stdout and stderr, so it is turned off. An open input keeps a shell alive just as well.
+    // A terminal would merge stdout and stderr, so it is turned off. Some files ask for one only to keep a shell from
+    // exiting, and an open stdin has the same effect.
     ...(service["tty"] === true ? { tty: false, stdin_open: true } : {}),
     // A service that shares the network namespace of a node must join the node's filter, which owns that namespace.
     ...(namespaceOwner !== undefined && isOwnerFiltered

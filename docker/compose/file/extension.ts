@@ -39,7 +39,7 @@ const entries = {
   claims_durability: flag,
   needs_survivor: flag,
   data_files: names,
-  // `wrapped` is the list of names without `optional` around it.
+  // `names.wrapped` is Valibot's way to get the schema of the list itself, which is not optional.
   tiers: v.optional(v.record(v.string(), names.wrapped, "expected the services of each tier, such as { db: [a, b] }")),
   thresholds: v.optional(
     v.record(

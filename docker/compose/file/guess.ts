@@ -1,4 +1,5 @@
 // Guesses which services of a compose file get faults (the nodes) and which get the requests of clients (the servers).
+// In this file, a "program" is a set of services that run the same image and command, and these are each other's peers.
 //
 // A compose file often holds more than the system under test, such as a dashboard or a job that creates a table. The
 // guess has three steps, which use the evidence of service-facts.ts:
@@ -30,8 +31,8 @@ const namesOf = (services: readonly ServiceFacts[]): readonly string[] => servic
 
 /**
  * Guesses the roles of the services `names`, in a model in which each service has one container.
- * `observations` has what a trial boot has shown, if there was one. `statedServers` are the servers that the user has
- * named, if any.
+ * `observations` has what `minos init` saw when it booted the project once, if it did. `statedServers` are the servers
+ * that the user has named, if any.
  */
 export function guessRoles(
   model: Model,
@@ -98,13 +99,15 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
     transitiveClosure(peersOf(facts), services, (from, to) => from.uses.includes(to.name)).size;
   const anyPeerPublishes = (facts: ServiceFacts): boolean => peersOf(facts).some((peer) => peer.publishesPort);
 
-  // A coordinator such as ZooKeeper usually serves another system, which gets the clients. But if the only other
-  // service keeps no data, as a dashboard does not, replicated coordinators are themselves the system under test.
+  // A coordinator such as ZooKeeper usually serves another system, which gets the clients. But the only other service
+  // may be one that keeps no data, such as a dashboard. Then replicated coordinators are themselves the system under
+  // test.
   const nonCoordinators = services.filter((facts) => !facts.isNamedLike("coordinator"));
   const hasOtherSystem = nonCoordinators.length > 1 || nonCoordinators.some(({ keepsData }) => keepsData);
   const onlyCoordinates = (facts: ServiceFacts): boolean =>
     facts.isNamedLike("coordinator") && (hasOtherSystem || facts.peers.length === 1) && !isDispatcher(facts);
 
+  // The services that may still become the servers, and the reason from the latest step that has dropped any.
   let candidates = services;
   let winningReason = "the only program";
   /**
@@ -144,7 +147,7 @@ const isDispatcher = (facts: ServiceFacts): boolean =>
 const isGateway = (facts: ServiceFacts): boolean =>
   facts.isNamedLike("balancer") || (facts.isNamedLike("gateway") && !facts.hasOwnImage) || isDispatcher(facts);
 
-/** Whether the service looks like the user's own application. */
+/** Whether the service looks like an application that the user wrote: it is built from source, and is no backend. */
 const isApplication = (facts: ServiceFacts): boolean => facts.service.build !== undefined && !facts.isBehindReplicas;
 
 /** Whether `candidate` belongs to the system, given that `member` does. */

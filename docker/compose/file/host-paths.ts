@@ -20,10 +20,16 @@ const kernelInterface = /^\/(?:proc|sys|dev(?!\/shm))(?:\/|$)/;
 /** Whether `path` is `folder` or lies below it. */
 export const isWithin = (path: string, folder: string): boolean => join(path, "/").startsWith(join(folder, "/"));
 
-/** Returns undefined if the path does not exist, and null if this user may not look at it, although the engine may. */
+/**
+ * Returns the result of `lstat`, or undefined if the path does not exist. Returns null if this user may not look at the
+ * path. It may then still exist, and the Docker engine, which runs as root, can mount it.
+ */
 export const statsOf = (path: string) => orElse(null, () => lstatSync(path, { throwIfNoEntry: false }));
 
-/** Resolves all links, also one whose target does not exist yet, because the engine would create a folder there. */
+/**
+ * Resolves all links in a path. Unlike `realpathSync`, it also follows a link whose target does not exist yet, because
+ * the engine would create a folder at that target.
+ */
 function realPathOf(path: string): string {
   try {
     return realpathSync(path);
@@ -49,7 +55,10 @@ export function hostPathOf({ type, source = "", volume }: Mount, { volumes = {} 
   return realPathOf(join(path, volume?.subpath ?? "").replaceAll("$$", "$"));
 }
 
-/** Whether the mount reaches a program or the kernel, so that neither a copy nor `:ro` protects this machine. */
+/**
+ * Whether the mount gives access to a running program, through a socket, or to a device or the kernel. Such a mount
+ * cannot be replaced by a copy, and a socket or a device can be used even with `:ro`.
+ */
 export function isSocketOrDevice(path: string, { read_only: isReadOnly }: Mount): boolean {
   const stats = statsOf(path);
   const isSpecialFile = stats ? !stats.isFile() && !stats.isDirectory() : path.endsWith(".sock");
@@ -59,6 +68,7 @@ export function isSocketOrDevice(path: string, { read_only: isReadOnly }: Mount)
 
 /** Throws UsageError if the file or folder takes more room than `max`. */
 export function assertSmall(root: string, max = maxCopy): void {
+  // The loop below also visits the paths that it appends.
   const paths = [root];
   let bytes = 0;
 

@@ -53,6 +53,7 @@ export async function inputsOf({ file, settings = {}, ...choice }: ComposeOption
 /** Returns the text of a `.env` file with the variables that the project uses, from its `.env` and from the shell. */
 async function usedAssignments(project: Project, dotenv: string): Promise<string> {
   const dotenvValues = parseEnv(dotenv);
+  // PWD and PATH describe this machine, and must not be set for another.
   const shellNames = Object.keys(process.env).filter((name) => name !== "PWD" && name !== "PATH");
 
   // Compose itself reads the variables COMPOSE_*, and one variable of `.env` may refer to another. Splitting at a
@@ -61,6 +62,7 @@ async function usedAssignments(project: Project, dotenv: string): Promise<string
     name.startsWith("COMPOSE_") || dotenv.split(variableReference).includes(name);
   const unmentioned = await project.unused([...shellNames, ...Object.keys(dotenvValues)]);
   const unused = unmentioned.filter((name) => !isUsedIndirectly(name));
+  // The value of an unused variable is still masked unless it is plainly harmless, because another file may repeat it.
   for (const name of unused) hideSetting(name, dotenvValues[name] ?? "", false);
 
   const fromDotenv = [...dotenv.matchAll(dotenvAssignment)].map(([line, name = ""]) => ({ name, line }));

@@ -13,7 +13,8 @@ export type Copies = Readonly<Record<string, string>>;
 
 /**
  * Turns each bind mount that a run could change into a volume for a private copy. Mounts within one folder share its
- * copy, each with a `subpath`; a single file has the subpath `file`. `folder` holds the project.
+ * copy, each with a `subpath`. A volume cannot be a single file, so a file's copy is stored in its volume under the
+ * name `file`, which becomes the subpath. `folder` is the folder of the compose file.
  * Throws UsageError if a copy would be too large.
  */
 export function withPrivateCopies(model: Model, folder: string): { readonly model: Model; readonly copies: Copies } {
@@ -62,8 +63,9 @@ function pathsToCopy(model: Model, projectFolder: string): readonly string[] {
     const holdsProject = isWithin(realpathSync(projectFolder), path);
     if (!holdsProject) return changed.some(liesInside);
 
-    // A read-only folder that holds the project itself is mounted for its code, and may be large. It is copied only if
-    // its service mounts a missing folder inside it, because that mount point must be created.
+    // A read-only folder that contains the compose project is mounted for its code, and may be large. It is copied only
+    // if the same service also mounts a missing folder inside it. The engine must create a mount point for that folder,
+    // and must not do so among the user's files.
     const nested = missing.filter(
       (bind) => bind.serviceName === serviceName && isWithin(bind.mount.target, mount.target),
     );
@@ -87,9 +89,11 @@ function redirectToCopy(mount: Mount, model: Model, copies: Copies): Mount {
   if (copy === undefined || isSocketOrDevice(path, mount))
     return type === "bind" ? mount : { type: "bind", source: escapeDollars(path), target, read_only: isReadOnly };
 
+  // `source` is the key of the volume with the copy, and `root` the path on this machine that is copied into it.
   const [source, root] = copy;
   const subpath = statsOf(root)?.isFile() === true ? "file" : escapeDollars(relative(root, path));
-  // The engine fills an empty volume with the image's files. `nocopy` prevents that for what was a bind mount.
+  // The engine fills an empty volume with the files that the image has at the mount point. A bind mount would hide
+  // those files, so a volume that replaces one gets `nocopy`, which turns the filling off.
   const volume = { nocopy: type === "bind", ...(subpath === "" ? {} : { subpath }) };
   return { type: "volume", source, target, read_only: isReadOnly, volume };
 }
@@ -107,6 +111,7 @@ export function withPrivateResources(model: Model, allowed: readonly Allowance[]
     mapValues(model[`${kind}s`], (resource, key): Resource => {
       if (!isShared(resource) || allowed.includes(`external-${kind}s`)) return resource;
 
+      // A volume that is really a bind mount gets a private copy, for which `describeCopy` has a note of its own.
       const isBind = hostPathOf({ type: "volume", source: key, target: "" }, model) !== null;
       if (!isBind) notes.push(`a new, empty ${kind} stands in for ${key}; --allow external-${kind}s uses the real one`);
       return {};

@@ -72,7 +72,8 @@ export const without = <T extends UntypedFields>(record: T, ...fields: readonly 
   Object.fromEntries(Object.entries(record).filter(([field]) => !fields.includes(field))) as T;
 
 /**
- * Doubles each `$`, so that Compose does not take it for a variable. In a replacement text, `$$` stands for one `$`.
+ * Doubles each `$`, so that Compose does not take it for a variable. The code has four, because `replaceAll` reads
+ * each `$$` of its second argument as one `$`.
  */
 export const escapeDollars = (text: string): string => text.replaceAll("$", "$$$$");
 
@@ -100,7 +101,10 @@ export function restartPolicyOf({ restart = "no", deploy }: Service): "always" |
 /** Removes the number at the end of a name, so that `etcd-2` becomes `etcd`. */
 const stemOf = (name: string): string => name.replace(/(?<=[^-_.\d])[-_.]?\d+$/, "");
 
-/** Returns a text that is equal for services that start alike, apart from their numbers and their peers' addresses. */
+/**
+ * Returns a text that is equal for services with the same command, variables and configs, apart from numbers and
+ * addresses such as `etcd-2:2380`.
+ */
 function startKeyOf(service: Service | undefined): string {
   const fields = ["entrypoint", "command", "environment", "configs"].map((field) => service?.[field]);
   const withoutAddresses = JSON.stringify(fields).replaceAll(/[\w.-]+:\d+/g, "");

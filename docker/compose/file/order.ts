@@ -29,6 +29,7 @@ export function allAwaited(model: Model): readonly Awaited[] {
 
 /** Returns the services that can start now. `met` holds the `keyOf` of each condition that is met. */
 export function nextWave(model: Model, started: ReadonlySet<string>, met: ReadonlySet<string>): readonly string[] {
+  // A service can start if its conditions are met, and each service that it depends on has started or can start too.
   const cache = new Map<string, boolean>();
   const isUnblocked = (name: string): boolean => {
     const areConditionsMet = awaitedBy(model, name).every((awaited) => met.has(keyOf(awaited)));

@@ -84,6 +84,7 @@ function runCompose(
   child.stdin.on("error", () => undefined).end(model === undefined ? "" : JSON.stringify(model));
 
   const printed = { stdout: "", stderr: "" };
+  // The latest chunk of stdout or stderr. Its last line is shown as the progress.
   let latestOutput = "";
   const progress = setInterval(() => {
     const lastLine = linesOf(latestOutput).at(-1)?.trim().slice(0, 200) ?? "";

@@ -1,8 +1,9 @@
 // Reads a compose project once, for all runs of a test, and finds every reason to refuse it before anything starts.
 //
-// Compose merges the files into a model (model.ts). Then this file finds the roles of the services (roles.ts), replaces
-// what the project shares with the user (isolate.ts), and refuses what cannot be replaced (safety.ts). derive.ts later
-// turns the result into the project of a single run.
+// A project is what Docker Compose makes of one or several compose files: their services, networks and volumes. Compose
+// merges the files into a model (model.ts). Then this file finds the roles of the services (roles.ts), replaces the
+// folders, volumes and networks in which the user may keep data by private ones (isolate.ts), and refuses what cannot
+// be replaced (safety.ts). derive.ts later turns the result into the project of a single run.
 import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -39,7 +40,7 @@ export interface Project {
   /** The paths of which each run gets a private copy. */
   readonly copies: Copies;
   readonly roles: Roles;
-  /** Guesses the roles again, with what a trial boot (../init.ts) has shown as further evidence. */
+  /** Guesses the roles again, with further evidence: what `minos init` saw when it booted the project (../init.ts). */
   rolesAfter(observations: ObservedServices): Roles;
   /** A hash of the project. It changes with the files and their variables, but not with the folder that holds them. */
   readonly hash: string;
@@ -127,7 +128,9 @@ export async function readProject(
       environment: variables,
       timeoutMs: downloadTimeoutMs,
     });
+  // The hash leaves out the sections that contain the project's name, because Compose takes that from the folder.
   const hashedText = JSON.stringify(without(original, "name", "networks", "volumes", "secrets", "configs"));
+  // The build of the images, once it has begun. A failed build is forgotten, so that the next call tries again.
   let built: Promise<void> | null = null;
 
   return {
@@ -188,8 +191,8 @@ async function readActiveServices(
   // service, and adds it even though its profile is not active.
   if (client !== undefined && !(client in model.services)) model = withService(model, parse(whole), client);
 
-  // Reading all profiles may fail, because a service that does not start may lack its `env_file`. That is harmless, and
-  // only leaves the list of inactive services empty.
+  // Reading the project with all profiles may fail, because a service of an inactive profile may lack its `env_file`.
+  // Such a failure is harmless, and only leaves the list of inactive services empty.
   const leftOut = without(whole.isOk ? parse(whole).services : {}, ...Object.keys(model.services));
 
   // Compose ignores an unknown profile, so a typing error would silently test fewer services. Minos refuses it.
@@ -223,6 +226,7 @@ const hashOf = (text: string): string => createHash("sha256").update(text).diges
 /** Adds the service `name` to the `active` project, with all that it depends on. `whole` has all profiles. */
 function withService(active: Model, whole: Model, name: string): Model {
   const wanted = new Set([...Object.keys(active.services), name]);
+  // A loop over a Set also visits the items that are added meanwhile.
   for (const service of wanted) {
     for (const dependency of Object.keys(whole.services[service]?.depends_on ?? {})) wanted.add(dependency);
   }
@@ -259,6 +263,7 @@ async function volumesOfImage(image: string): Promise<string[]> {
 
 async function buildImages(call: Project["call"], model: Model, progress?: ProgressOptions): Promise<void> {
   const all = Object.entries(model.services).filter(([, { build }]) => build !== undefined);
+  // One service for each image, because services with equal builds share their image.
   const distinct = new Map(all.map(([name, { image }]) => [image, name]));
   if (distinct.size === 0) return;
 

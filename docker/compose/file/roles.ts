@@ -56,7 +56,10 @@ export interface Roles {
   readonly needsSurvivor: boolean | undefined;
   /** `x-minos.data_files`. See `System.dataFiles`. */
   readonly dataFiles: readonly string[] | undefined;
-  /** The tier, such as "brokers", of each container that `x-minos.tiers` lists. `tiersOf` guesses the others. */
+  /**
+   * The tier of each container that `x-minos.tiers` lists. A tier is a set of containers that do the same job, such as
+   * "brokers". `tiersOf` guesses the tiers of the containers that are not listed.
+   */
   readonly tiers: Readonly<Record<string, string>>;
   /** Variables of the file, each with a list of values, from which each run draws one. */
   readonly thresholds: NonNullable<System["thresholds"]>;
@@ -64,7 +67,7 @@ export interface Roles {
 
 /** Maps each service that a profile keeps from starting to the advice that would start it. */
 type Inactive = Readonly<Record<string, string>>;
-/** The user's options, and in `observations` what a trial boot (../init.ts) has shown, which improves the guess. */
+/** The user's options. `observations` has what `minos init` saw when it booted the project, to improve the guess. */
 type Choice = ServiceChoice & { readonly observations?: ObservedServices };
 /** Expands names of services to their containers. `origin` is the option or the field that an error names. */
 type ResolveNames = (names: readonly string[] | undefined, origin: string) => readonly NodeName[] | undefined;
@@ -97,6 +100,7 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const client = clientOf(extension, file, resolve);
   const excluded = statedList("exclude", "exclude") ?? [];
   const statedNodes = statedList("targets", "nodes");
+  // No faults go to the excluded services, the client's service, and jobs, for whose end other services wait.
   const leftAlone = new Set([...excluded, client, ...(resolve(jobsOf(model), file) ?? [])]);
 
   // A service may be listed both as a node and as excluded. If one list is an option and the other is in the file, the
@@ -106,6 +110,7 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   if (contradicted !== undefined)
     throw new UsageError(`${file}: ${contradicted} cannot both get faults and be left alone`, extensionHint);
 
+  // The nodes that the user has stated, without those that `--exclude` takes away. Undefined if Minos must guess them.
   const targets = statedNodes?.filter((name) => choice.exclude === undefined || !excluded.includes(name));
   const candidates = targets ?? containers.map(nodeName).filter((name) => !leftAlone.has(name));
   const statedServers = statedList("serve", "serve");
@@ -116,8 +121,8 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const [advice = extensionHint] = Object.values(inactive);
   if (nodes.length === 0) throw new UsageError(`${file}: no service gets faults`, advice);
   if (servers.length === 0) throw new UsageError(`${file}: no service gets clients`, advice);
-  // A server without a network has no address. Clients on this machine would dial 127.0.0.1 instead, where the user's
-  // own project may listen, so such a server is refused.
+  // A server without a network has no address. Clients on this machine would dial 127.0.0.1 instead. There they might
+  // reach a real database that the user runs from the same compose file, so such a server is refused.
   const unreachable = servers.find((name) => client === null && model.services[name]?.network_mode === "none");
   if (unreachable !== undefined)
     throw new UsageError(

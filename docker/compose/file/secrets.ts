@@ -9,6 +9,7 @@ import type { Model } from "./model.js";
 /** Registers the project's secrets for masking. Skips the values of `--set` (`settings`), which the caller handles. */
 export function hideVariables(files: readonly string[], { services }: Model, settings: Record<string, string>): void {
   const text = files.map((file) => readText(file)).join("\n");
+  // The variables of the shell and of `.env`, and then the names and values of those that the files refer to.
   const outsideValues = variablesIn(dirname(files[0] ?? ""));
   const interpolated = [...text.matchAll(/\$\{?(\w+)/g)].map(([, name = ""]) => [name, outsideValues[name]] as const);
   const passedToServices = Object.values(services).flatMap(({ environment = {} }) => Object.entries(environment));
@@ -25,6 +26,7 @@ export function hideVariables(files: readonly string[], { services }: Model, set
     // The password of a URL such as `postgres://user:password@db`.
     const urlPassword = /:([^:@]*)@/.exec(value)?.[1];
     const hasPublicPassword = urlPassword !== undefined && publicNames.includes(urlPassword);
+    // Mask the whole value if it is probably a secret. Of any other value, mask only the credentials inside it.
     if (isSecretName(name) || isFromOutside) hideSetting(name, value, false);
     else if (!hasPublicPassword) hideCredentials(value);
   }

@@ -3,6 +3,8 @@
 // Minos knows no particular product here. The evidence is what any compose file shows: which services run the same
 // program, which ones mention each other's names, their ports and volumes, and the common words in their names.
 // `minos init` also boots the project once, and adds what it observes.
+//
+// In this file, a "program" is a set of services that run the same image and command, such as the replicas of a store.
 import { tiersOf, type Model, type Service } from "./model.js";
 
 /** What a boot has shown about one service. */
@@ -81,6 +83,7 @@ const optionsAndAddresses = /(?:^| )(?:-|\S*[:=]).*/s;
 const addressHint = /:|host|addr|seed|server|node|join|peer|endpoint/i;
 /** The parts around the bare name of an image, as in `quay.io/coreos/etcd:v3.5`. */
 const registryAndTag = /.*\/|[:@].*/g;
+/** Matches a path in a container that looks like a data directory. */
 const dataPathHint = /data|^\/var/;
 
 /** Reduces a text to lower-case words with spaces between them. Digits separate words too, except in `s3`. */
@@ -93,8 +96,8 @@ export const hasSetupCommand = (service: Service): boolean => setupCommandWords.
 /** Returns a text that is equal for services with the same image, program and networks. */
 function programKeyOf(name: string, service: Service): string {
   const command = commandOf(service);
-  // The program is the start of the command, up to its first option. But in `sh -c "…"`, that is only a shell, and says
-  // nothing. Such a service counts as a program of its own.
+  // The program is the start of the command, up to its first option. But in `sh -c "…"`, that start is only the shell,
+  // which would make all such services look alike. So each of them counts as a program of its own.
   const program = shellCommandOption.test(command) ? name : command.replace(optionsAndAddresses, "");
   return [imageOf(service), program, Object.keys(service.networks ?? {})].join();
 }
@@ -147,6 +150,7 @@ export function factsOf(
     const others = names.filter((other) => other !== name);
     const peers = peersOf(name);
     const nonPeers = others.filter((other) => !peers.includes(other));
+    // The services of other programs that connect to this one, or depend on it.
     const users = nonPeers.filter((other) => uses(other, name));
 
     // The name of an image that several services share does not tell them apart, so it is ignored for them.

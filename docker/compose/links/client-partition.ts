@@ -19,6 +19,7 @@ export const clientPartition = (client: NodeName): FaultDefinition =>
       }
       await partOf(cluster, "links").cut(links, "drop");
 
+      // The filters' counts at the start of the cut, and later at the heal. A confirmation looks at their growth.
       let baseline = await countsOf(cluster, links);
       /** Checks the bytes that each link has been offered and has delivered since `baseline` was read. */
       const confirm = async (isExpected: (offered: number, delivered: number) => boolean) => {

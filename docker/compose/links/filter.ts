@@ -34,7 +34,9 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
   const output = new PassThrough();
   docker.modem.demuxStream(stream, output, output);
 
+  // For each request that awaits its answer, by its number: the function that settles it.
   const pending = new Map<string, (answer: readonly string[] | Error) => void>();
+  // The start of the filter's error messages, which are quoted if it ends.
   let errorOutput = "";
   const endedError = () => new ClusterError(`the packet filter of ${service} has ended${errorOutput}`);
   createInterface({ input: output }).on("line", (line) => {

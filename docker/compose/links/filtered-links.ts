@@ -5,14 +5,16 @@
 //
 // A fault counts only if the byte counts confirm it, and a link may be idle, such as one between two followers. So the
 // sender's filter sends a one-byte "probe" over each idle link. Probes start only after the services themselves have
-// sent something. Otherwise they would confirm faults between services that never talk to each other directly.
+// sent something. Otherwise the probes would confirm faults between services that never talk to each other directly.
+//
+// A "reading" asks all filters for their counts (`#read`).
 import { allOrFirstError } from "../../../common/index.js";
 import { ClusterError, linkName } from "../../../cluster/index.js";
 import type { CutMode, DirectedLink, LinkObservation, LinkProxies, LinkShape } from "../../../cluster/index.js";
 import type { NodeName, PacketCounts, Packets, Recreated } from "../../../cluster/index.js";
 import type { Filter } from "./filter.js";
 
-/** One end of links: a service with its filter. */
+/** A service with its filter, at which links begin and end. */
 export interface Endpoint {
   readonly name: NodeName;
   readonly filter: Filter;
@@ -42,6 +44,7 @@ interface LinkState {
   readonly link: DirectedLink;
   readonly from: Endpoint;
   readonly to: Endpoint;
+  /** How the link is cut, or null if it is not. */
   cut: CutMode | null;
   /** The link's delay and jitter, or null for none. */
   shape: LinkShape | null;
@@ -54,7 +57,10 @@ interface LinkState {
 /** Whether a link joins two nodes, or has the clients' service at one end. */
 type LinkKind = "of-nodes" | "of-clients";
 
-/** The result of every change. Other backends must at times recreate a proxy that hangs, but here there is none. */
+/**
+ * The result of every change of links. It lists the proxies that had to be recreated because they hung, which can
+ * happen on other backends. Here there are no proxies, so the list is always empty.
+ */
 const nothingRecreated: Recreated = { recreated: [] };
 
 export interface FilteredLinksOptions {
@@ -68,7 +74,10 @@ export interface FilteredLinksOptions {
 
 export class FilteredLinks implements LinkProxies {
   readonly #links = new Map<string, LinkState>();
-  /** The kinds of links on which a service has sent a byte. A fault on a link of another kind has no effect. */
+  /**
+   * The kinds of links on which a service has sent a byte. A fault on a link of a kind that is not in this set disturbs
+   * nothing, and must not be confirmed.
+   */
   readonly #kindsInUse = new Set<LinkKind>();
   /** Whether a reading has found a fault on a link between two nodes. */
   #hasHadFault = false;
@@ -190,7 +199,8 @@ export class FilteredLinks implements LinkProxies {
     const { from, to, cut, shape, loss } = state;
     const peer = this.options.ends.indexOf(from);
     const mode = cut ?? "pass";
-    // The reverse link needs acknowledgements over this one. So they pass a cut, unless the reverse link is cut too.
+    // TCP can use the reverse link only if its acknowledgements come back over this link. So acknowledgements pass a
+    // cut of this link, unless the reverse link is cut too.
     const passesAcks = this.#reverseOf(state).cut === null ? 1 : 0;
     const { latencyMs = 0, jitterMs = 0 } = shape ?? {};
     return to.filter.request("set", peer, mode, passesAcks, latencyMs, jitterMs, loss?.percent ?? 0);
@@ -203,6 +213,7 @@ export class FilteredLinks implements LinkProxies {
       ends.map(async (to) => {
         const startedMs = performance.now();
         const answer = await to.filter.request("count");
+        // When the filter was asked, and when it answered. The counts are from some moment in between.
         const read = { startedMs, endedMs: performance.now() };
         const senders = [...ends.entries()].filter(([, from]) => from !== to);
         return senders.map(([index, from]) => ({
