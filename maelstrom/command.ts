@@ -168,7 +168,10 @@ async function performTests(
   }
 }
 
-/** The command that repeats a test names the workload and the seed by itself, and needs neither of the other two. */
+/**
+ * The options that `optionsToRepeat` leaves out. The command that repeats a test gets its workload and its seed
+ * separately, and needs neither `--test-count` nor `--json`.
+ */
 const notRepeated = ["workload", "seed", "testCount", "json"];
 
 /** The options that the user gave and that decide a test, as text for a command line. */
@@ -246,7 +249,8 @@ function programTextOf(options: MaelstromFlags, parameters: readonly string[]): 
     throw new UsageError("name your node with --program", "minos maelstrom -w echo --program ./node.js");
   if (parameters.length === 0) return program;
 
-  // With a space, `--program` is a command line, but `--bin` is still one path.
+  // A `--program` with a space is already a command line. A `--bin` is always one path, and gets quotes if it needs
+  // them.
   const isCommandLine = /\s/.test(program) && options.bin === undefined;
   const start = isCommandLine ? program : commandText([program]);
   return `${start} ${commandText(parameters)}`;

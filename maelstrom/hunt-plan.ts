@@ -2,7 +2,9 @@
 // its own number of nodes, rate, latency and faults. Whatever the user has given stays fixed.
 //
 // Minos does not know how fast a program elects a leader or retries a message. So each run also draws an "election
-// time", and scales its length, its rate and its faults to that. nemesis.ts says what rough faults are.
+// time", a guess at how long one election takes, and scales its length, its rate and its faults to that time. The
+// faults are "rough" by default: short and overlapping (nemesis.ts). They come in rounds, and one round lasts
+// `electionsPerRound` election times.
 import type { System } from "../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../common/index.js";
 import { generators, huntNemesisName, electionsPerRound, defaultElectionMs } from "../nemesis/index.js";
@@ -84,7 +86,8 @@ function drawSize(random: Random, options: HuntPlanOptions, isPlain: boolean): P
 }
 
 /**
- * Draws the election time of a run. Apart from the default, a time is only drawn if one round of faults fits the run.
+ * Draws the election time of a run. A time other than the default is only drawn if one round of faults, which grows
+ * with it, fits into the time limit.
  */
 function drawElectionMs(random: Random, timeLimitMs: number | undefined, isPlain: boolean): number {
   if (isPlain) return plain.electionMs;
@@ -145,8 +148,8 @@ export function huntPlan(seed: number, options: HuntPlanOptions, { program, syst
 /**
  * Adapts a hunt to a program that elects its leader slowly. `firstOkMs` makes a trial run without faults, and returns
  * the time of its first successful operation, which is about the length of one election. If that is more than twice the
- * default, this returns the text of settings that fix a slightly longer election time. It returns undefined if the
- * default fits, or if the user has set a time limit or a fault interval.
+ * default election time, this returns a text for `--set` that fixes the election time a little above the measured one.
+ * It returns undefined if the default fits, or if the user has set a time limit or a fault interval.
  */
 export async function fitHunt(
   options: HuntPlanOptions,

@@ -1,6 +1,6 @@
 // Tests programs that speak Maelstrom's protocol on standard input and output (docs/maelstrom.md). To the rest of
-// Minos, a program is a system that brings its own backends, workloads and nemesis. README.md follows one run through
-// this folder.
+// Minos, a program is a system under test that brings its own backends (real processes, and a simulation), workloads
+// and nemesis. README.md follows one run through this folder.
 //
 // This file is all that Minos loads at its start. The code that runs a program is in parts.ts, and is loaded on demand.
 import type { Extension } from "../plan/index.js";

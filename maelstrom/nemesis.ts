@@ -37,8 +37,8 @@ export function roughKindsIn(text: string, nodes: number, canPause: boolean): Pi
   for (const kind of named) assertKindSupported(kind, nodes, canPause);
 
   const linkKinds = nodes > 1 ? kindsIn("standard") : [];
-  // `rough` adds kills only where pauses are possible. The reason is that such a kill, which the user did not ask for,
-  // is turned into a pause if the program keeps no state (rough/fault-host.ts).
+  // `rough` adds kills only where pauses are possible. The user did not ask for these kills, so they are turned into
+  // pauses if the program keeps no state (rough/fault-host.ts).
   const processKinds = canPause ? ["pause", "kill"] : [];
   const roughKinds = asked.includes(roughName) ? [...linkKinds, ...processKinds] : [];
   return { named, kinds: [...new Set([...roughKinds, ...named])] };

@@ -1,7 +1,7 @@
 // Describes a user's program as a `System`, so that the rest of Minos can test it like any other. The system brings its
 // own parts: one workload, two backends (`stdio` for real processes, `simulation` for virtual time), a nemesis, and the
-// plans of a hunt. A program has no ports and no status, because its cluster talks to it only through standard input
-// and output.
+// plans of a hunt, which is a search for bugs in many short, random runs. A program has no ports and no status, because
+// its cluster talks to it only through standard input and output.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";

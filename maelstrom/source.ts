@@ -1,5 +1,5 @@
 // The `SystemSource` for `--program`, which tells plans, replays and campaigns where the system under test comes from.
-// Most questions can be answered from the options alone, so only `load` imports the code that runs a program.
+// Most of its fields follow from the options alone, so only `load` imports the code that runs a program.
 import { sep } from "node:path";
 import { plural, UsageError } from "../common/index.js";
 import type { SystemChoice, SystemSource } from "../plan/index.js";

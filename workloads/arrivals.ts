@@ -19,15 +19,15 @@ export interface Arrival {
 
 export interface ArrivalSource {
   /**
-   * Queues all arrivals that are due by now. They continue past the end of the load only with `keepGoing`, which the
-   * run loop sets while a late fault still needs a load.
+   * Queues all arrivals that are due by now. Arrivals continue past the end of the load only with `keepGoing`. The run
+   * loop sets it while a fault is still in force or yet to come, so that no fault hits an idle system.
    */
   advance(nowMs: number, keepGoing: boolean): void;
 
   /** Takes the earliest due arrival that one of these threads can serve, or null. */
   take(freeThreads: readonly number[]): Arrival | null;
 
-  /** Reports that the thread has finished its arrival. */
+  /** Reports that the thread has finished the work that it began for an arrival. */
   completed(thread: number, nowMs: number): void;
 
   /** When the next arrival is due; null if that depends on a completion. */
@@ -50,14 +50,14 @@ function afterGap(fromMs: number, gapMs: number, rate: RateAt | null): number {
   if (rate === null) return fromMs + gapMs;
 
   let atMs = fromMs;
-  let leftMs = gapMs;
+  let gapLeftMs = gapMs;
   // The loop ends because the phases repeat, and the options require one of them to have a rate above 0.
   for (;;) {
     const { factor, untilMs } = rate(atMs);
-    const lengthMs = untilMs - atMs;
+    const phaseLeftMs = untilMs - atMs;
 
-    if (factor > 0 && leftMs <= lengthMs * factor) return atMs + leftMs / factor;
-    leftMs -= lengthMs * factor;
+    if (factor > 0 && gapLeftMs <= phaseLeftMs * factor) return atMs + gapLeftMs / factor;
+    gapLeftMs -= phaseLeftMs * factor;
     atMs = untilMs;
   }
 }
@@ -166,8 +166,9 @@ export class ClosedLoop implements ArrivalSource {
 export class Saturation implements ArrivalSource {
   readonly dropped = 0;
   #nowMs = 0;
-  /** When the current burst began. */
+  /** When the current burst began. A burst is a group of `burst` operations that count as due at the same time. */
   #lastMs = -Infinity;
+  /** How many operations of the current burst have yet to start. */
   #leftInBurst = 0;
 
   constructor(

@@ -2,7 +2,7 @@
 // client reads the total and replaces it by cas. objects.ts explains how the total is stored.
 //
 // Clients also subtract, so totals recur (5 → 6 → 5). A cas that runs twice, or that two nodes grant, is therefore
-// likely to find the value that it expects, and only the sum reveals it.
+// likely to find the value that it expects. Such a bug shows as a total that the sum of the additions cannot explain.
 import { checkCounter, countsOf, sequencesOf, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";

@@ -15,7 +15,10 @@ import type { MissedBugs, Workload } from "./workload.js";
 export interface Choice {
   /** Random numbers from the run's seed. A workload must not use any other source of randomness. */
   readonly random: Random;
-  /** The suggested key: first each key once, then by the plan's key distribution. A burst of operations shares one. */
+  /**
+   * The suggested key. Each key is suggested once, and after that the option `key_distribution` decides. Operations
+   * that are due at the same time (the option `burst`) get the same suggestion.
+   */
   readonly key: string;
   /**
    * The number of earlier operations on `key`. Write when it is 0, because a read of an unwritten key shows nothing.
@@ -117,7 +120,8 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     requirementsBeyond: judgesRegisters(checker) ? {} : withoutStaleReads(),
     signatures: new Map(functions.map((functionName) => [functionName, signatureOf(functionName, definition)])),
     notTested: definition.notTested ?? bugsMissedBy(checker),
-    // Minos does not know what a user's function leaves of an earlier write, so it assumes that nothing is left.
+    // The functions that may replace an earlier write. Minos does not know what a user's function does, so it assumes
+    // this of each that is neither a read nor a cas.
     overwrites: functions.filter((functionName) => !reads.includes(functionName) && functionName !== "cas"),
   };
 
@@ -227,7 +231,9 @@ function createLoad(definition: WorkloadDefinition, { keys, options, seed, numbe
   const arrivals = arrivalsOf(random.fork("arrivals"), options, numberOption("burst"));
   const pick = pickerOf(options);
 
+  /** By key: how many operations have been chosen for it so far. */
   const countsByKey = new Map(keys.map((key) => [key, 0]));
+  /** How many operations have been chosen in all. */
   let count = 0;
   /** The time and the key of the last arrival. */
   let burst: { readonly intendedMs: number; readonly key: string } | null = null;

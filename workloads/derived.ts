@@ -11,8 +11,9 @@ import type { JsonValue, Operation, Outcome } from "../history/index.js";
 import type { Transition } from "./objects.js";
 
 /**
- * Combines a checker with the check that the keys which hold the objects are linearizable registers. The combination
- * names the model of registers, so `minos check` repeats only that second check on a stored history.
+ * Combines a checker with a second check: that the keys which hold the objects are linearizable registers. The result
+ * has the model "cas-register". `minos check` chooses its checker by the model, so on a stored history it repeats only
+ * the second check.
  */
 export const overRegisters = (checker: Checker): Checker => ({
   ...all(linearizable("cas-register"), checker),

@@ -46,8 +46,9 @@ export const unlessAnswer = (refusal: false | null, did: string): Effect => ({
 });
 
 /**
- * The effect of cas: it swapped the value. Under contention, a correct system may refuse many cas in a row. So a cas
- * only should have had an effect if it expects the value of the last put before it, and that put was acknowledged.
+ * The effect of cas: it swapped the value. Under contention, a correct system may refuse many cas in a row. So a cas is
+ * expected to swap only if it expects the value of the last put before it, and that put was acknowledged before the cas
+ * was called.
  */
 export const swaps: Effect = {
   did: "swapped a value",

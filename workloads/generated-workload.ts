@@ -1,6 +1,7 @@
 // The common frame of the workloads that draw their operations from the seed, which are nearly all. Such a workload
 // supplies a table of its options and a function that creates the load of one run. `generatedWorkload` adds the
-// validation of the options, keys that are spread over the groups, and the default final reads.
+// validation of the options, the choice of keys, and the default final reads. In a sharded system, each key is served
+// by one "group" of nodes, and the keys are spread evenly over these groups.
 //
 // The rest of the file has helpers for the generators of these workloads.
 import { getOrCreate, type WorkloadSetup } from "../checker/index.js";
@@ -89,8 +90,9 @@ export function generatedWorkload(
 }
 
 /**
- * Waives the two test-strength requirements on "exposing" reads, which are reads that could have shown a stale value.
- * The result goes into `Workload.requirementsBeyond`, and `reason` says why the workload cannot meet them.
+ * Waives two of the requirements that a run must meet to count as a strong enough test. Both ask for "exposing" reads,
+ * which are reads that could have shown a stale value. The result goes into `Workload.requirementsBeyond`, and `reason`
+ * says why the workload cannot meet the two requirements.
  */
 export const withoutStaleReads = (reason = "Minos can test the detection of stale values only on a register") => ({
   exposing_read_share: reason,

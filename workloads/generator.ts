@@ -45,9 +45,9 @@ export interface GeneratorUpdate {
 
 /**
  * A pure state machine that produces operations. It depends only on its seed and these calls.
- * The run loop calls `next` until it must wait, and `update` once for each completion. After an
- * `info` the thread gets a new client and the process number process + concurrency. The generator
- * just sees that the thread is free again.
+ * The run loop calls `next` until it must wait, and `update` once for each completion. After an `info`, the run loop
+ * gives the thread a new client, and raises its process number by the concurrency, as Jepsen does. The generator just
+ * sees that the thread is free again.
  */
 export interface Generator {
   next(context: GeneratorContext): GeneratorStep;

@@ -15,7 +15,9 @@ export function spreadKeys(
   groupOfKey: (key: JsonValue) => number,
 ): readonly string[] {
   const maxKeysInGroup = Math.ceil(count / groups.length);
+  // If the keys do not divide evenly, this many groups get one key more than the others.
   const remainder = count % Math.max(1, groups.length);
+  /** By group: how many more keys it may get. */
   const roomByGroup = new Map(groups.map(({ group }) => [group, maxKeysInGroup]));
 
   const keys: string[] = [];
@@ -44,7 +46,10 @@ export const chainsOf = <Key>(keys: readonly Key[], length: number): readonly (r
     keys.slice(index * length, (index + 1) * length),
   );
 
-/** For loads that replace keys: returns a function that gives the next unused name in the same group as a key. */
+/**
+ * For loads that replace keys. Returns a function that takes a key, and gives the next unused name which the same group
+ * serves.
+ */
 export function keySuccessors(
   keys: readonly string[],
   groupOfKey: (key: JsonValue) => number,

@@ -45,6 +45,7 @@ export const shapeOptions = [
   },
 ] as const satisfies readonly OptionDeclaration[];
 
+/** The highest value of the option `burst`. */
 const maxInBurst = 20;
 
 /** For loads that can send several operations to one key at once. */
@@ -84,7 +85,8 @@ export function arrivalsOf(random: Random, options: WorkloadOptions, burst = 1):
     return new ClosedLoop(random, meanPauseMs, concurrency, rate);
   }
 
-  // The backlog holds one arrival for each thread, so an arrival waits at most about as long as one operation takes.
+  // The backlog is the queue of arrivals that wait for a free thread. With room for one arrival per thread, it is empty
+  // again when each thread has finished one operation. So no arrival waits much longer than an operation takes.
   const maxBacklog = concurrency;
   return new OpenLoop(random, 1000 / ratePerS, timeLimitMs, maxBacklog, rate, burst);
 }

@@ -5,7 +5,7 @@
 //   reader:  k2, then k1, then k0
 //
 // After a client has seen a version at one key, all earlier keys of the chain must have at least that version, even if
-// other groups serve them.
+// other groups of nodes serve those keys.
 import { keysIn, sequencesOf, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { JsonValue } from "../cluster/index.js";
 import { judgeDerived } from "./derived.js";
@@ -21,6 +21,7 @@ import type { Workload } from "./workload.js";
  * higher one, and at an outcome other than `ok`.
  */
 function* raise(keys: readonly string[], version: number): Steps {
+  /** The object id of the chain's first key, once the writer has seen it. */
   let chainObjectId: number | null = null;
   const change: Change = ({ objectId, content }) => {
     if ((parseNumber(content) ?? Infinity) >= version) return null;

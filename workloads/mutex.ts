@@ -77,6 +77,7 @@ interface Holding {
 
 /** The holdings of one lock, in the order in which they began. */
 function holdingsOf(acquires: readonly LockStep[], releases: readonly LockStep[]): readonly Holding[] {
+  /** By owner: the call of the first cas that may have released its lock. Each owner takes a lock only once. */
   const firstReleaseNs = new Map<string, number>();
   for (const { from, effect, operation } of releases) {
     if (effect === "none") continue;
@@ -146,6 +147,8 @@ function check(run: Recorded) {
   const { operations } = sequencesOf(run);
   const steps = transitionsOf(operations, parseLock);
   const locks = groupBy(steps, ({ object }) => JSON.stringify(object));
+  // Three more things are checked: the tokens of a lock only rise, the tokens in a guarded counter only rise, and the
+  // guarded counter loses no increment.
   const lockTokens = transitionsOf(operations, (text) => parseLock(text)?.token ?? null);
   const guardedTokens = transitionsOf(operations, (text) => parseGuarded(text)?.token ?? null);
   const guarded = counterHistory(operations, (text) => parseGuarded(text)?.count ?? null);

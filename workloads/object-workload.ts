@@ -40,7 +40,7 @@ interface Specification extends Pick<Workload, "name" | "description" | "prefers
   readonly checker: Checker;
   /**
    * Set if clients that lose a cas retry at once, so that tasks overlap on a key however fast the system is. Otherwise
-   * the workload waives the requirement of concurrent operations.
+   * a run of the workload need not meet `mean_concurrency`, the requirement that operations overlap.
    */
   readonly isContended?: true;
   /** Creates the writer of one run. */
@@ -77,7 +77,10 @@ export function objectWorkload(specification: Specification): Workload {
   });
 }
 
-/** Creates a task that sends the requests until they end, or until one is not `ok`. `onAnswer` then gets null. */
+/**
+ * Creates a task that sends the requests until they end, or until one is not `ok`. `onAnswer` gets each answer, and
+ * null for a request that was not `ok`.
+ */
 function taskOf(requests: TaskRequests, onAnswer: (answer: Answer | null, key: JsonValue) => void): Task {
   const first = requests.next();
   if (first.done === true) throw new Error("a task needs at least one step");
@@ -102,7 +105,7 @@ interface StoredObject {
 /** Creates the objects of a run, tracks which exist, and draws the tasks that read and change them. */
 class Objects implements TaskSource {
   readonly #objects: readonly StoredObject[];
-  /** For each key: the last answer that showed a string, as a stored object is. */
+  /** For each key: the last answer that showed a string. Only a string can be a stored object. */
   readonly #lastAnswers = new Map<JsonValue, Answer>();
   readonly #pick: (objects: readonly StoredObject[]) => StoredObject;
   readonly #writer: Writer;
@@ -133,8 +136,9 @@ class Objects implements TaskSource {
   }
 
   /**
-   * Creates a task that reads the keys of an object in reverse order. It begins at `written`, a key that was just
-   * written. If that is null, it reads all keys of a random object.
+   * Creates a task that reads the keys of an object from the last to the first, which is the order that monotonic.ts
+   * needs. The task begins at `written`, a key that was just written. If that is null, it reads all keys of a random
+   * object.
    */
   read(written: JsonValue | null): Task {
     const isWritten = (key: string): boolean => key === written;

@@ -118,6 +118,7 @@ export function transitionsOf<State>(
   const transitions: Transition<State>[] = [];
   for (const operation of operations) {
     const { function: name, key, input, output, outcome } = operation;
+    /** Adds a transition of this operation from one stored value to another. */
     const add = (
       isRead: boolean,
       effect: Transition<State>["effect"],

@@ -12,8 +12,8 @@ import { once, TaskLoad, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "./generator.js";
 
-// The workload does not declare `is-empty` among its `reads`, because only the drain calls it. During the load,
-// dequeues take the place of reads.
+// `is-empty` only reads. Even so, the workload takes no list of `reads` from this declaration, because the load never
+// calls `is-empty`: only the final drain does. During the load, dequeues take the place of reads.
 const { functions, signatures } = declareFunctions({
   enqueue: plainWrite("enqueue"),
   dequeue: { effect: returns("a message"), buffered: true, stores: () => [], answer: answersValue },
@@ -71,7 +71,8 @@ const retryAfterMs = 250;
 /**
  * Empties the queues at the end of a run, in rounds. In a round, each thread first dequeues from one queue until it
  * gets nothing. Then one thread asks whether that queue is empty. No other request is open then, so no other client
- * holds a message. The drain ends when each queue was empty through each node not in `without`, or after `boundMs`.
+ * holds a message. The drain ends when each node has answered that each queue is empty, or after `boundMs`. The nodes
+ * in `without` get no request.
  */
 class Drain implements Generator {
   /** The rounds to come, beginning with the current one: the queue, and the thread that asks whether it is empty. */

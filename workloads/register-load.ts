@@ -102,7 +102,8 @@ export class RegisterLoad implements Generator {
 
     const small = smallDomainKeys(keys, options, numberOption("small_domain_share"));
     this.#activeKeys = keys.map((key, index) => {
-      // Each key starts with another count of operations, so that the keys do not all retire at once.
+      // A key retires when its count of operations reaches a limit. The counts start evenly spread between 0 and that
+      // limit, so that the keys do not all retire at once.
       const used = shape.retire === undefined ? 0 : Math.floor((index * numberOption(shape.retire.name)) / keys.length);
       return { ...newKeyState(key, small.has(key)), operations: used };
     });
@@ -125,7 +126,9 @@ export class RegisterLoad implements Generator {
 
   #choose({ intendedMs, threads: freeThreads }: Arrival): PlannedOperation {
     const random = this.#random;
+    // The key of the current burst, or null if this operation is the first at its time.
     const burstKey = this.#burst?.intendedMs === intendedMs ? this.#burst.state : null;
+    /** Builds the operation, and notes its key for the rest of the burst and for the key's retirement. */
     const plan = (thread: number, state: KeyState, name: string, input: JsonValue): PlannedOperation => {
       this.#burst = this.#numberOption("burst") > 1 ? { intendedMs, state } : null;
       this.#countOperation(state);
@@ -258,7 +261,8 @@ export class RegisterLoad implements Generator {
 }
 
 /**
- * Chooses the keys with a small domain. They are the first of each group, so that every group gets both sorts of keys.
+ * Chooses the keys with a small domain. In a sharded system, each group of nodes serves some of the keys. The first
+ * `share` of each group's keys are chosen, so that every group gets both sorts of keys.
  */
 function smallDomainKeys(keys: readonly string[], options: WorkloadOptions, share: number): ReadonlySet<string> {
   const byGroup = groupBy(keys, options.groupOfKey);

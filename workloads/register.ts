@@ -7,8 +7,8 @@
 //   the cycle.
 // - Reads follow writes at once, through other nodes. This catches a follower or deposed leader
 //   that answers locally.
-// - One thread of each node only reads, if the node has several. Writes hang on an isolated
-//   leader, and would leave no thread to get a stale value from it.
+// - One thread of each node only reads, if the node has several. Writes hang on an isolated leader. If all threads
+//   wrote, all would soon hang there, and none would be left to read a stale value from that leader.
 // - Each key is written first, so that reads see more than the initial value.
 //
 // `register` does all of this. The other workloads add or stress one aspect.
@@ -63,7 +63,7 @@ function registerWorkload(specification: RegisterSpecification): Workload {
     table,
     (loadContext) => {
       // Under a consistency model that ignores real time, the checker compares the reads of a process with its own
-      // writes. So each thread must do both, and none is kept for reads only.
+      // writes. So each thread must both read and write, and none is kept for reads only.
       const allThreadsWrite = allowsStaleReads(loadContext.options.consistency);
       const options = allThreadsWrite ? { ...loadContext.options, allThreadsWrite } : loadContext.options;
       const numberOption = withCasShare(loadContext.numberOption);

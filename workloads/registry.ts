@@ -45,7 +45,10 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
   Object.values(builtInWorkloads).map((workload) => [workload.name, workload]),
 );
 
-/** The functions that the built-in workloads declare. A user's workload that calls one of them gets its checks too. */
+/**
+ * The signatures (signatures.ts) of the functions that the built-in workloads declare. If a user's workload calls a
+ * function of the same name, its answers and effects are checked in the same way.
+ */
 export const builtInSignatures: Signatures = new Map([
   ...sharedSignatures,
   ...[...workloads.values()].flatMap((workload) => [...((workload.native ?? workload).signatures ?? [])]),

@@ -67,6 +67,7 @@ function comparisonsOf(observations: readonly Observation[]): readonly Compariso
   /** The highest answer so far at each position. */
   const maxima: (Observation | undefined)[] = [];
   const comparisons: Comparison[] = [];
+  /** The index in `byReturn` of the first observation that is not yet in `maxima`. */
   let returnIndex = 0;
   for (const observation of byCall) {
     for (; returnIndex < byReturn.length; returnIndex += 1) {

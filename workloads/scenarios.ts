@@ -138,12 +138,15 @@ const deadForMs = 7_000;
 const operationsFromMs = 3_500;
 
 const scenario3Chains = range(30, 40).map((key) => [put(key, key), get(key)]);
-/** A kill tests nothing before the first acknowledged write, so these puts are sent as soon as the load begins. */
+/**
+ * A kill tests nothing unless a write was acknowledged before it. The other chains start only after the kill, so these
+ * extra puts are sent as soon as the load begins.
+ */
 const earlyChains = range(41, 46).map((key) => [put(key, key)]);
 
 /**
- * Requires that each step was answered while the node was dead. A scenario whose kill silently failed would pass, so
- * two sources must show the kill: the confirmation of the fault, and the exit of the node.
+ * Requires that each step was answered while the node was dead. If the kill had silently failed, the steps would be
+ * answered and prove nothing. So two events must show the kill: the confirmation of the fault, and the node's exit.
  */
 function judgeScenario3(run: Recorded): CheckerResult {
   const unknown = (message: string) =>

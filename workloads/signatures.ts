@@ -19,7 +19,10 @@ export function declareFunctions(signatures: DeclaredFunctions) {
   return { functions, reads, signatures: new Map(Object.entries(signatures)) };
 }
 
-/** Checks the form of an answer that should be one of the written values. */
+/**
+ * Checks the form of an answer that should be one of the written values. `written` knows what the run's clients have
+ * written.
+ */
 export const answersValue: NonNullable<Signature["answer"]> = (output, written) => written.problemOfValue(output);
 
 /** The signature of a function that stores its input, and answers nothing. `name` is its name in error messages. */

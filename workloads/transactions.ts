@@ -1,6 +1,7 @@
 // The workloads `list-append` and `rw-register`. Each operation is a transaction of a few steps, such as
-// [["r", "k0", null], ["append", "k1", 7]]. All keys of a transaction belong to one group, and no value is written to a
-// key twice. After a number of writes a key "retires": a new key takes its place, so that lists stay short.
+// [["r", "k0", null], ["append", "k1", 7]]. In a sharded system, all keys of a transaction are served by one group of
+// nodes. No value is written to a key twice. After a number of writes a key "retires": a new key takes its place, so
+// that lists stay short.
 //
 // Source of both workloads: Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations"
 // (2020).
@@ -17,6 +18,7 @@ import { TaskLoad, type Task } from "./task-load.js";
 import type { MissedBugs, Workload, WorkloadOptions } from "./workload.js";
 
 const maxSteps = 64;
+/** One transaction of the final reads reads at most this many keys. */
 const keysInFinalRead = 16;
 /**
  * The chance that a write goes to a key that its transaction has read. A lost update needs such transactions, and
@@ -96,8 +98,8 @@ export class Transactions {
 
   /**
    * The keys for which a valid run must show a write and a read. A new key may rightly be unwritten at the end, so only
-   * keys with an acknowledged write count. But if a group has no such key, all its keys in use count. The run then
-   * misses the requirement, as it should if a whole group never took a write.
+   * keys with an acknowledged write count. But a group that never took a write must not pass unnoticed. So for such a
+   * group all keys in use are listed, which makes the run miss the requirement.
    */
   get requiredKeys(): readonly string[] {
     return this.#groups.flatMap(({ retired, inUse }) => {
@@ -175,7 +177,10 @@ export class Transactions {
   }
 }
 
-/** Why these workloads waive the test-strength requirements that were made for registers. */
+/**
+ * The reason that is given for waiving the requirements on a run's strength that only make sense for registers.
+ * `contended_transactions` is the requirement that takes their place.
+ */
 const whyWaived = "transactions must meet contended_transactions instead";
 
 const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];

@@ -10,6 +10,7 @@ import type { Generator } from "./generator.js";
 export interface WorkloadOptions {
   /** The nodes that get clients (`System.servers`). Faults target the members of `groups`. */
   readonly nodes: readonly NodeName[];
+  /** The groups of nodes. Each key is served by one group, and a system without shards has a single group. */
   readonly groups: readonly GroupLayout[];
   /** Returns the number of the group that serves a key. */
   readonly groupOfKey: (key: JsonValue) => number;
@@ -89,7 +90,7 @@ export interface Workload {
   readonly readsOf?: (keys: readonly JsonValue[], options: WorkloadOptions) => readonly ClientRequest[];
   /**
    * Set if the final reads depend on their own answers, so that no fixed list can stand for them. A run that replays a
-   * list of operations then also ends with the workload's final reads, in place of `readsOf`.
+   * list of operations then ends with `WorkloadRun.finalReads` too, and not with the requests of `readsOf`.
    */
   readonly hasOwnFinalReads?: true;
   /**
@@ -99,7 +100,7 @@ export interface Workload {
   readonly dependsOnAnswers?: true;
   /**
    * Set if the load writes the same few values again and again. Under many faults, a few indeterminate writes could
-   * then explain every read, so hunts do not draw this workload.
+   * then explain every read. So a hunt, which tries many runs with random workloads and faults, leaves this one out.
    */
   readonly repeatsValues?: boolean;
   /** The weakest isolation level that passes the checker. A hunt draws the workload only if the system claims it. */
@@ -112,7 +113,7 @@ export interface Workload {
   readonly ownFaults: ((options: WorkloadOptions) => readonly JsonValue[]) | null;
   /** The minimum work of a meaningful run, if that does not follow from rate and time. */
   readonly requirements?: (options: WorkloadOptions) => WorkloadRequirements;
-  /** The test-strength requirements that this load cannot guarantee, with the reason. */
+  /** The requirements on the strength of a test that this load cannot guarantee and need not meet, with the reason. */
   readonly requirementsBeyond?: RequirementsBeyond;
   /** Returns one sentence for each problem with the options. */
   problems(options: WorkloadOptions): readonly string[];

@@ -28,8 +28,8 @@ function valuesOf(operation: Operation, key: JsonValue): ValuesOfKey {
   const { function: name, input, output, outcome } = operation;
   const isOk = outcome === "ok";
 
-  // An operation on a register has the key as its own. Any other operation can touch the key only in the steps of a
-  // transaction.
+  // An operation on a register names its key in `operation.key`. If that is not the wanted key, the operation can touch
+  // the wanted key only as a transaction, in its steps.
   if (operation.key !== key) {
     const steps = stepsIn(isOk ? output : input).filter((step) => step.key === key);
     const valuesOfSteps = (isWrite: boolean): readonly JsonValue[] =>
@@ -92,6 +92,7 @@ function isCutOff({ operations, faults }: ProgramRun, read: Operation, write: Op
 const hadFaultBy = ({ faults }: ProgramRun, timeNs: number | null | undefined): boolean =>
   faultBetween(faults, -Infinity, timeNs ?? Infinity) !== undefined;
 
+/** The typical cause of a violation of linearizability, or false. */
 function causeInRegisters(violation: Violation, run: ProgramRun): string | false {
   const { class: name, claims = [], culprit = Infinity, key, timeNs } = violation;
   if (name === "read of a failed write")
@@ -148,6 +149,7 @@ function causeInTransactions({ class: name, counterexample, timeNs }: Violation,
   const hasRace = involved.some((first, firstPosition) =>
     involved.some((second, secondPosition) => overlap(first, second) && conflict(firstPosition, secondPosition)),
   );
+  // "garbage" (a value that nobody wrote) and "duplicate" (a value that appears twice) do not come from a race.
   if (!hasRace || name === "garbage" || name === "duplicate" || hadFaultBy(run, timeNs)) return false;
 
   return name === "lost update" || name === "incompatible orders" ? overwritten : interleaved;

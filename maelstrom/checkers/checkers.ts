@@ -40,7 +40,10 @@ export const programCheckers = {
   }),
 } satisfies Record<string, Checker>;
 
-/** Only this many violations of a result are explained, because each may need another check of its key. */
+/**
+ * Only this many violations of a result are explained. To compare one with Maelstrom, the operations on its key may
+ * have to be checked again, which takes time.
+ */
 const maxExplained = 10;
 
 /** Wraps a checker so that each violation ends with its typical cause, and says if Maelstrom would be more lenient. */
@@ -67,7 +70,10 @@ function withAdvice(violation: Violation, run: JudgedRun): Violation {
   return { ...violation, message: sentences.filter(Boolean).join(" ") };
 }
 
-/** Returns the run together with `remainsWith`, by which stricter.ts checks the violation's key with other outcomes. */
+/**
+ * Returns the run together with `remainsWith`. With that function, stricter.ts checks the violation's key again, as if
+ * some operations had ended with other outcomes.
+ */
 function judgedRunOf(checker: Checker, run: Recorded, { key }: Violation, level: string | undefined): JudgedRun {
   return {
     ...withSequences(run),

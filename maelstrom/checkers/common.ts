@@ -28,7 +28,7 @@ import {
 export interface ProgramRun extends Pick<Recorded, "faults" | "nodes"> {
   readonly events: Sequence<HistoryEvent>;
   readonly operations: Sequence<Operation>;
-  /** The events that are neither calls nor completions. Having them apart saves a pass over all events. */
+  /** The events that are neither calls nor completions. If they are given, a checker need not search `events`. */
   readonly others?: readonly HistoryEvent[];
 }
 

@@ -56,7 +56,8 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   });
 
   // A node that only lags shows the sum of some subset of all additions. If each final read shows such a sum, more time
-  // might have been enough. All additions have far more sums than the indeterminate ones, so fewer ranges are kept.
+  // might have been enough. The subsets of all additions have far more sums than those of the indeterminate ones. To
+  // bound the time that this takes, `subsetSums` gets a lower limit on its ranges here.
   const amounts = [...acknowledged, ...indeterminate].map(amountOf);
   const partialSums = wrongReads.length === 0 ? null : subsetSums(amounts, maxRanges / 100);
   const isOnlyLate = partialSums === null || reads.every(({ output }) => isAmong(partialSums, Number(output)));
@@ -145,6 +146,7 @@ function diagnoseTotal(
   if (minTotal <= value && value <= maxTotal)
     return { shape: "in part", advice: "An addition must count in full or not at all." };
 
+  // `allGains` exceeds `maxTotal` by just the acknowledged subtractions.
   const hasSubtractions = allGains > maxTotal;
   if (hasSubtractions && value > total) {
     const advice =

@@ -88,14 +88,14 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
     .filter((loss) => loss !== null);
   // If a node has dropped an element that it had shown or acknowledged, other nodes probably lack the element for that
   // reason alone. Then only the nodes that dropped something are reported.
-  const causes = losses.filter((loss) => hasShape(loss, "forgotten") || hasShape(loss, "not kept"));
-  const lost = (causes.length > 0 ? causes : losses).slice(0, maxShown);
+  const droppedByNode = losses.filter((loss) => hasShape(loss, "forgotten") || hasShape(loss, "not kept"));
+  const reportedLosses = (droppedByNode.length > 0 ? droppedByNode : losses).slice(0, maxShown);
 
   const latenciesNs = required.map(({ proof, lackedNs }) => Math.max(0, lackedNs - (proof?.returnNs ?? 0)));
-  const hasConverged = lost.length === 0 && unknownReasons.length === 0;
+  const hasConverged = reportedLosses.length === 0 && unknownReasons.length === 0;
   const isOnlyLate = unexpected.length === 0 && !losses.some((loss) => hasShape(loss, "forgotten"));
   return {
-    ...resultOf(checker, [...unexpected, ...lost], {}, unknownReasons),
+    ...resultOf(checker, [...unexpected, ...reportedLosses], {}, unknownReasons),
     message: `In the end, every node holds all ${required.length} values.`,
     figures: hasConverged ? latencyFigures("stable latency", latenciesNs) : [],
     ...boundByTimeIf(isOnlyLate),
@@ -182,7 +182,7 @@ interface Loss {
   readonly missing: readonly Element[];
   /** What the workload calls an element. */
   readonly noun: string;
-  /** An earlier read through the same node that shows the example. */
+  /** An earlier read through the same node that shows one of the missing elements, if there is such a read. */
   readonly earlierRead: Operation | undefined;
 }
 

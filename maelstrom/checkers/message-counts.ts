@@ -12,8 +12,9 @@ import {
 import { latencyFigures, type ProgramRun } from "./common.js";
 
 /**
- * Warns if more requests were dropped than `sent`, because no client was free when they were due. A slow program may
- * stay below `--rate`, but its verdict must not seem to cover that rate.
+ * Warns if most of the planned requests were never sent. A request is given up if no client is free when it is due, and
+ * `sent` is the number of the others. A slow program may stay below `--rate`, but its verdict must not seem to cover
+ * that rate.
  */
 function unsentWarnings(events: readonly HistoryEvent[], sent: number): readonly string[] {
   const [dropped] = runnerEvents(events, "dropped-arrivals");

@@ -92,7 +92,8 @@ function faultDuringSetup({ faults }: ProgramRun, node: string, untilNs: number)
   );
   if (restart?.healRequested == null) return undefined;
 
-  // The fault that ended with the restart counts only if it also hit other nodes.
+  // `restart` is the fault whose end started this node again. It counts only if it also hit other nodes, which may
+  // still have been starting.
   const candidates = faults.filter((fault) => fault !== restart || fault.targets.length > 1);
   return faultBetween(candidates, restart.healRequested, untilNs);
 }
@@ -174,6 +175,7 @@ function judgeMissingReplies(
   missingReplies: readonly RecordedMistake[],
   findings: Findings,
 ): void {
+  // A missing reply that no fault can explain, because none was in force while its request was open.
   const faultFree = missingReplies.find(
     ({ operation, violation }) =>
       operation !== undefined && faultBetween(faults, operation.callNs, violation.timeNs) === undefined,
@@ -199,6 +201,7 @@ function judgeMissingReplies(
 /** The result is unknown if a function only got errors, or if no transaction saw another. */
 function judgeProgress(byFunction: ReadonlyMap<string, readonly Operation[]>, { unknownReasons }: Findings): void {
   for (const [name, requests] of byFunction) {
+    // A request that got a reply. If no request succeeded, that reply is an error.
     const refused = requests.find((request) => !isUnanswered(request));
     if (refused === undefined || requests.some(({ outcome }) => outcome === "ok")) continue;
 

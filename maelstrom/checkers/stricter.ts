@@ -40,7 +40,9 @@ const registers: Difference = (_violation, _shape, run) => {
   return !remains && "the errors 20 and 22, and a read of null, count as answers; Maelstrom ignores them";
 };
 
-/** Timers are not exact, so a pause before the final reads counts as Maelstrom's 10 s if it is this share of them. */
+/**
+ * Timers are not exact. So a pause before the final reads counts as Maelstrom's 10 s if it lasts this share of that.
+ */
 const timerTolerance = 0.99;
 
 const convergence: Difference = (violation, shape, run) => {
@@ -59,6 +61,7 @@ const convergence: Difference = (violation, shape, run) => {
   const pauseNs = timeIntoFinalReadsNs(run, read) ?? recoveryNs;
   if (pauseNs < timerTolerance * recoveryNs) return "Maelstrom lets the nodes converge for 10 s";
 
+  // The read lacks elements. If another final read has all of them, Maelstrom might have looked only at that one.
   const sizeOf = ({ output }: Operation): number => new Set(arrayOrEmpty(output)).size;
   const largerReads = finalReadsOf(run).reads.filter((finalRead) => sizeOf(finalRead) > sizeOf(read));
   const added = selectOperations(run.operations, (name, outcome) => name !== "get" && outcome === "ok");

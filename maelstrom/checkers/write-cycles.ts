@@ -24,7 +24,10 @@ interface Overwrite {
   readonly value: JsonValue;
 }
 
-/** Returns the reads whose value the transaction overwrote: each is its first step on a key that it later writes. */
+/**
+ * Returns the reads whose value the transaction overwrote. Such a read is the transaction's first step on a key, and a
+ * later step writes that key.
+ */
 export function overwrittenReadsOf({ output }: Operation) {
   const steps = stepsIn(output);
   return steps.filter((step) => {

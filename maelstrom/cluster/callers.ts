@@ -160,14 +160,18 @@ export class Caller {
     if (!isMeantAsReply) return;
 
     const isLateReply = isEarlierId(repliedId, open.id);
-    // A late reply to an earlier request explains less, so it never replaces a stray reply that is already known.
+    // A late reply to an earlier request says less about a time-out than a reply with a wrong id does. So it never
+    // replaces a stray reply that is already known.
     if (!isLateReply || open.stray === null) open.stray = line;
     // During the setup, a reply with a wrong id can only be meant for the open request. So the request fails at once,
     // and the user need not wait for its time-out.
     if (open.operation === null && !isLateReply) this.#giveUp(open.id);
   }
 
-  /** Takes a message that a node wrote to itself under this client's name, probably as a reply with unswapped names. */
+  /**
+   * Takes a message that a node addressed to itself, with this client's name as its `src`. That is probably a reply in
+   * which the node forgot to swap `src` and `dest`.
+   */
   receiveSelfAddressed(from: NodeName, line: string, { body }: Message): void {
     const open = this.#open;
     if (open?.node !== from) return;

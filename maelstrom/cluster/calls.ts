@@ -78,7 +78,7 @@ export const calls = {
       request: { type: "generate" },
       expects: { field: "id", shown: "<any value>" },
       takesFloats: true,
-      // The id is recorded as text, because the numbers of a history have only 53 bits.
+      // The id is recorded as text. An id may have 64 bits, and as a number in the history it would keep only 53.
       output: (reply, exact) => ("id" in reply ? identityOf(exact["id"]) : undefined),
     }),
   },

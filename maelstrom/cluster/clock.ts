@@ -31,7 +31,8 @@ export class RealClock implements Clock {
   }
 
   /**
-   * After a stall of this process, timers fire before pipes are read. So this waits for one round of the event loop.
+   * After a stall of this process, Node.js fires its timers before it reads its pipes, so a request could time out
+   * while its reply waits in a pipe. So this waits for one round of the event loop, in which the pipes are read.
    */
   afterOutput(run: () => void): void {
     setImmediate(run);

@@ -114,7 +114,10 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     this.#listeners.push(listener);
   }
 
-  /** Starts and sets up all nodes. A program's mistake during `init` is a violation, so it does not fail the boot. */
+  /**
+   * Starts and sets up all nodes. A program's mistake during `init` does not fail the boot. It is kept in
+   * `#heldEvents`, and later becomes a violation in the history.
+   */
   async boot(signal: AbortSignal) {
     const beganNs = this.clock.nowNs();
     const onAbort = (): void => this.router.hangUp();

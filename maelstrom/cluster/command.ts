@@ -24,7 +24,8 @@ const interpreterOf = (file: string, ending: string): Command | undefined =>
   typeScriptEnding.test(ending) ? typeScriptRunner(resolve(file)) : interpreters[ending];
 
 /**
- * `existsSync` comes first because `path` may be any argument of a command, and `statSync` throws if it is too long.
+ * Whether a path names a file. `path` may be any argument of a command, and `statSync` throws for one that is too long
+ * for a path. So `existsSync` is asked first.
  */
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
@@ -108,6 +109,7 @@ export function windowsCommandOf(first: string, args: readonly string[]): Comman
   const interpreter = interpreterOf(first, ending);
   if (interpreter !== undefined && isFile(first)) return [...interpreter, resolve(first), ...args];
 
+  // The names that the file may have, and the folders of PATH in which to look if the current folder has none of them.
   const names = windowsEndings.includes(ending) ? [first] : windowsEndings.map((added) => first + added);
   const isPath = hasSeparator(first);
   const folders = isPath ? [] : (process.env["PATH"] ?? "").split(delimiter).filter(Boolean);

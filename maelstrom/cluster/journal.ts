@@ -13,7 +13,10 @@ const maxLogLines = 60_000;
 /** An event without its time. The condition makes TypeScript apply `Omit` to each member of the union. */
 type Untimed<Event> = Event extends unknown ? Omit<Event, "time_ns"> : never;
 
-/** For a line of this length or more, the shown text is cut from the line, which saves serializing a large body. */
+/**
+ * The text that the report shows of a message is normally its body, serialized again. For a line of this length or more
+ * that would be slow, so the text is cut from the line itself.
+ */
 const maxSerializedLength = 1_000;
 
 /** The beginning of a message's body, as the report shows it. */

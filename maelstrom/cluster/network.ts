@@ -53,7 +53,8 @@ interface Path {
 
 /**
  * Minos confirms a fault by the counters of its links. But a correct program may never use a link, for instance if it
- * only talks to a service. So each observation of the links sends this message through them, which no node sees.
+ * only talks to a service. So each observation sends this dummy message through the links. It moves their counters, and
+ * reaches no node.
  */
 const probe: Packet = { bytes: 1, arrive: () => undefined, drop: () => undefined };
 

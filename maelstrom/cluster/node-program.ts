@@ -32,7 +32,10 @@ export interface NodeProgramOptions extends NodeHooks {
   readonly directory: string;
   /** The node's position in the cluster, from 1. */
   readonly position: number;
-  /** Finds the processes that leave the program's group. Null on Windows, which ends them by itself. */
+  /**
+   * Finds the processes that leave the program's process group. Null on Windows, which by itself ends the programs
+   * together with Minos.
+   */
   readonly processes: RunProcesses | null;
 }
 
@@ -104,7 +107,10 @@ export class NodeProgram implements ProgramNode {
     return (this.#current?.child.stdin.writableLength ?? 0) + this.#unsent.length;
   }
 
-  /** Minos does not see which files a real process reads, so it judges by their names. */
+  /**
+   * A file in which the program seems to keep its state. Minos does not see which files a real process reads, so it
+   * judges by the names of the files.
+   */
   stateFile(): string | undefined {
     try {
       const home = join(this.options.directory, "data");
@@ -181,8 +187,8 @@ export class NodeProgram implements ProgramNode {
   async pause(): Promise<void> {
     const { child } = this.#livingIncarnation();
     const members = (await this.options.processes?.ofNode(this.options.position)) ?? [];
-    // `RunProcesses` finds processes by marks that a program can hide. So the pid of the first process is added in any
-    // case, or `resume` might miss it.
+    // `RunProcesses` finds processes by marks that a program can hide. The first process is stopped below in any case,
+    // so its pid is added to the list even if it was not found. Otherwise `resume` might miss it.
     this.#lastPausedPids = [...new Set([...this.pids, ...members.map(({ pid }) => pid)])];
     this.#pidsToResume = this.#lastPausedPids;
 

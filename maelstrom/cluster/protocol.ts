@@ -66,8 +66,8 @@ export function parseMessage(line: string): Message | "not-json" | "not-a-messag
 }
 
 /**
- * How deeply a message to a service or a client may be nested. The services walk a value by recursion, and a client's
- * answer goes into the history, whose reader has a limit of 200 levels.
+ * How deeply a message to a service or a client may be nested. The services walk a value by recursion, so a deeper one
+ * could overflow the stack. A client's answer goes into the history, whose reader refuses more than 200 levels.
  */
 export const maxLevels = { service: 1_000, client: 100 };
 

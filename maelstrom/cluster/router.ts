@@ -44,11 +44,14 @@ export interface RouterOptions {
   show(line: string): void;
 }
 
-/** The first client of a thread has the thread's number in its name. Each later one gets a number above this one. */
+/**
+ * The first client of a thread is named after the thread, such as `c3`. The numbers of all later clients lie above this
+ * value, so that they do not collide with those names.
+ */
 const maxThreads = 1_000;
-/** More than this in the network, or in the input of one node, counts as a flood. */
+/** More waiting bytes than this, in the network or in the input of one node, count as a flood. */
 const maxWaitingBytes = 64 * 2 ** 20;
-/** The longest time for which messages wait for the first line of their receiver. */
+/** Messages to a node that has written nothing yet are held back (`awaitFirstLine`), but for no longer than this. */
 const firstLineMs = 5_000;
 const envelopeFields = ["src", "dest", "body"];
 const byteOrderMark = "\ufeff";
@@ -89,6 +92,7 @@ export class Router {
   readonly #serviceMemory = { bytes: 0 };
   readonly #callers = new Map<string, Caller>();
   readonly #lastLineNs = new Map<NodeName, number>();
+  /** The `id` of the last message. Maelstrom numbers all messages of a run. */
   #lastId = 0;
 
   constructor(private readonly options: RouterOptions) {
@@ -122,8 +126,9 @@ export class Router {
   }
 
   /**
-   * Holds back the messages to `node` until it has written a line. Nodes that start faster may already send to it. A
-   * program with a thread for each message, such as Maelstrom's own in Ruby, could handle those before its `init`.
+   * Holds back the messages to `node` until it has written a line, which is normally its reply to `init`. Nodes that
+   * start faster may already send to it. A program with a thread for each message, such as Maelstrom's own in Ruby,
+   * could otherwise handle their messages before its `init`.
    */
   awaitFirstLine(node: NodeName): void {
     this.#waitingArrivals.set(node, []);
@@ -204,7 +209,8 @@ export class Router {
 
     const isForNode = this.options.inboxes.has(message.dest as NodeName);
     const levels = this.#services.has(message.dest) ? maxLevels.service : maxLevels.client;
-    // Each level takes two brackets, so a line with fewer characters than that cannot be too deep, and is not searched.
+    // Each level takes two brackets. So a line with no more than two characters for each allowed level cannot be too
+    // deep, and is not searched.
     if (!isForNode && line.length > 2 * levels && isDeeperThan(levels, message)) {
       return reject(
         "not-a-message",

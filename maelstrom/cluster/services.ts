@@ -71,6 +71,7 @@ function orderedStore(window: number, random: Random, memory: Memory): Service {
     const laterChange = changes.slice(changes.length - (version - seenVersion)).find((change) => change.key === key);
     const seenValue = laterChange === undefined ? values.get(key) : laterChange.before;
 
+    // First try the request on the drawn version. If it changes nothing there, that possibly stale reply is the answer.
     const [staleReply, staleNext] = apply(request, seenValue);
     if (isSame(seenValue, staleNext)) {
       lastVersionByNode.set(from, seenVersion);
@@ -82,6 +83,7 @@ function orderedStore(window: number, random: Random, memory: Memory): Service {
     const [reply, next] = laterChange === undefined ? [staleReply, staleNext] : apply(request, before);
     values.set(key, next);
     changes.push({ key, before });
+    // A replaced value stays in `changes`, and so in memory, until its change leaves the window.
     const forgotten = changes.length >= window ? changes.shift() : undefined;
     memory.bytes += bytesOf(key, next) - bytesOf(forgotten?.key ?? "", forgotten?.before);
     version += 1;
@@ -96,6 +98,7 @@ const mergeChance = 0.25;
 /** A store with two replicas. Each request goes to either, and they merge now and then: the later write wins. */
 function lastWriteWins(random: Random, memory: Memory): Service {
   const merged = new Map<string, Stored>();
+  /** The writes since the last merge, oldest first. Each is visible only on the replica that took it. */
   const unmerged: { readonly replica: number; readonly key: string; readonly value: Stored }[] = [];
   return (_, request) => {
     const writesToMerge = random.chance(mergeChance) ? unmerged.splice(0) : [];

@@ -33,8 +33,9 @@ const entries = {
   /** The share of the requests that must succeed. */
   availability: numberUpTo(1, "0"),
   /**
-   * The mean length of a fault, and of the time between two. With 0, that follows from the time limit. For rough faults
-   * (maelstrom/nemesis.ts), this is the time that the program needs to elect a leader, and with 0 it is guessed.
+   * The mean length of a fault, and of the time between two. With 0, Minos derives it from the time limit. For the
+   * short, overlapping faults of `--nemesis rough`, the value has another meaning: the time that the program needs to
+   * elect a leader. There 0 lets Minos guess.
    */
   "fault-interval-ms": numberUpTo(3_600_000, "0"),
   /** What all services may store together, in MiB. */

@@ -58,7 +58,10 @@ function recycle(realm: Realm): void {
   if (pooledRealms.length < maxPooledRealms && realm.reset()) pooledRealms.push(realm);
 }
 
-/** Throws if the clock runs inside of a promise's callback, where a guest's promises would run only after its turn. */
+/**
+ * Throws if the clock runs inside of a promise's callback. There `drain` cannot run promises, so those of a guest would
+ * run only after its turn.
+ */
 function checkDraining(): void {
   let hasRun = false;
   void Promise.resolve().then(() => {

@@ -65,6 +65,7 @@ const isLoss = ({ kind }: Pick<Fault, "kind">): boolean => kind === "packet-loss
  * answer `init`, the cluster's more helpful report comes first.
  */
 const timeoutMs = 60_000;
+/** While it waits, the host looks at the nodes at growing intervals, up to this one. */
 const maxPollEveryMs = 25;
 const neverAborted = new AbortController().signal;
 
@@ -103,8 +104,9 @@ export class ProgramHost implements FaultHost {
       const warnings = this.#hasSkippedKills ? [noKillsWarning] : [];
       const file = endedByViolation === true && this.#injectedKinds.has("kill") ? this.#stateFile : undefined;
       // A violation after a kill that the user did not ask for may only mean that the file holds no state, so the
-      // verdict warns of that. In virtual time (with a `runtime`) a trial restart has shown that the node reads the
-      // file back. There the warning is only given if the file's name does not suggest state.
+      // verdict warns of that. In real time it always does. In virtual time (with a `runtime`), a trial restart has
+      // shown that the node reads the file back, so the warning is only given if the file's name does not suggest
+      // state.
       if (file !== undefined && (this.run.cluster.runtime === undefined || !isNamedAsState(file)))
         warnings.push(killedWarning(file));
       return { ...resultOf("rough-faults", [], undefined, unknownReasons), warnings };
@@ -124,7 +126,8 @@ export class ProgramHost implements FaultHost {
 
     this.inside.traffic.listener = ({ from, to, type, rank, quietMs }) => {
       // A trigger waits either for a type of message, or for a rare message: one whose type the node has not sent for
-      // `quiet_ms`. `place` limits that to the type with this rank (traffic.ts), and 0 allows any type.
+      // `quiet_ms`. Types are numbered by their first use, and that number is their `rank` (traffic.ts). A trigger for
+      // a rare message takes only the type whose rank is `place`, or any type if `place` is 0.
       const typeIfMatching = (on: Trigger["on"]): string | null => {
         if (typeof on === "string") return on === type ? type : null;
 
@@ -184,6 +187,7 @@ export class ProgramHost implements FaultHost {
     if (!cluster.nodes.includes(node)) return null;
     const kind = trigger.do === "cut" ? "partition" : trigger.do;
     const view = this.view({ kind }, open);
+    // `glitch` marks the fault as short on purpose. Other faults must last at least three operation time-outs.
     const timed = { at_ms: Math.floor(nowMs), for_ms: forMs, glitch: true };
 
     const links = linksCutBy(trigger, node, cluster.nodes)

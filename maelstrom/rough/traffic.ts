@@ -31,6 +31,7 @@ export class Traffic {
   readonly #types = new Map<string, { readonly rank: number; readonly lastNs: Map<NodeName, number> }>();
   /** The senders of the latest messages, as a ring buffer. */
   readonly #latest: NodeName[] = [];
+  /** The number of messages so far, which gives the next position in `#latest`. */
   #count = 0;
 
   constructor(private readonly nodeCount: number) {}

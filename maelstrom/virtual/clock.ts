@@ -24,8 +24,9 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Each number depends on the time at which it is drawn, and not on how many were drawn at earlier times. So if
-   * shrinking removes a request, the other messages keep their delays.
+   * Returns a source of random numbers in [0, 1). Each number depends on the time at which it is drawn, and not on how
+   * many were drawn at earlier times. So if Minos shrinks a failing run by removing a request, the other messages keep
+   * their delays.
    */
   noise(random: Random): () => number {
     const salt = random.uint32();

@@ -32,6 +32,7 @@ import { NodeLog } from "./node-log.js";
 import { VirtualNode } from "./node.js";
 import { StateProbe } from "./state-probe.js";
 
+/** How often the status of the nodes is recorded, in virtual time. */
 const sampleEveryMs = 500;
 /** The delay of a request that fails. A client that finds its node down must not ask again at the same instant. */
 const refusalMs = 0.1;
@@ -63,7 +64,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
   readonly #disks = createDisks(this.nodes);
   /** When the load began. */
   #originNs = 0;
-  /** The current simulated second, for `maxStepsPerSecond`. */
+  /** The current simulated second: when it ends, and the number of events and messages before it began. */
   #second = { endsNs: 0, stepsBefore: 0 };
   /** Why the run needs real time, once that is known. */
   #notSimulated: string | null = null;
@@ -121,6 +122,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     // The draws depend only on the seed and the time, in steps of 100 ms. So of nodes that are killed together, either
     // all kills are aimed or none is. The draws also stay the same if shrinking removes an earlier fault.
     const random = createRandom(this.options.plan?.seed ?? 0, `kill at ${Math.floor(this.clock.nowNs() / 1e8)}`);
+    // Whether the kill was aimed, and has hit just before a system call on the disk.
     const isAtStep =
       random.chance(share) &&
       (await this.programOf(node).runToStep(random.integer(0, random.pick(maxSkips)), withinMs));

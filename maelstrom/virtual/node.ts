@@ -1,6 +1,6 @@
-// One node of a program in virtual time. The program runs as a guest (maelstrom/guest/), with a simulated pipe for its
-// input and another for its output. Each start creates a new incarnation of the guest. The node's disk and log outlive
-// a kill.
+// One node of a program in virtual time. The program runs inside of this process, as a "guest" (maelstrom/guest/), with
+// a simulated pipe for its input and another for its output. Each start creates a new "incarnation", that is, one life
+// of the guest. The node's disk and log outlive a kill.
 import { ClusterError, type ProcessObservation } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "../cluster/node.js";
@@ -207,8 +207,9 @@ export class VirtualNode implements ProgramNode {
 
   #onGuestEnd(current: Incarnation, end: GuestEnd): void {
     if (end.type === "not-simulated") return this.options.onNotSimulated(end.reason);
-    // The program has ended by itself before its first message. Packages use rare features of Node.js while they load,
-    // so the cause may be a gap in the simulation. Only a run in real time can tell, so this does not count as a crash.
+    // If the program has ended by itself before its first message, the cause may be a gap in the simulation, because
+    // packages use rare features of Node.js while they load. Only a run in real time can tell, so this does not count
+    // as a crash.
     if (!this.#hasWrittenOutput && !current.isEndRequested)
       return this.options.onNotSimulated(this.#describeEarlyEnd());
 

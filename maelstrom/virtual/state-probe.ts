@@ -51,8 +51,8 @@ export class StateProbe {
     if (this.#inputLength < maxInputLength) this.#inputs.push(text);
     this.#inputLength += text.length;
 
-    // A probe is costly. So the next one waits until the node has written more than twice as often as at the last, and
-    // a program that only logs is probed ever more rarely.
+    // A probe is costly. So the next one waits until the node's number of writes has more than doubled since the last
+    // probe. A program that only logs is thus probed ever more rarely.
     const hasHandledInit = this.#inputs.length >= 2;
     const hasWrittenEnough = disk.writes > 2 * this.#writesAtLastProbe;
     if (!hasHandledInit || !hasWrittenEnough || !disk.seeksOwnFile) return;

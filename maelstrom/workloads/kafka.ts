@@ -39,10 +39,12 @@ class Logs {
   /** The highest acknowledged offset of each key. */
   readonly acknowledged = new Map<string, number>();
   /**
-   * For each thread and key: the offset after the last message that the thread has polled. This is kept by thread,
-   * because another node may already have more messages than the thread's own.
+   * For each thread and key: the offset after the last message that the thread has polled. Each thread has its own
+   * offsets. A shared offset could come from a node with more messages, and lie beyond the end of the log on this
+   * thread's node.
    */
   readonly #next = new Map<number, Offsets>();
+  /** How many logs there have been so far, which is also the name of the next. */
   #keyCount: number;
 
   constructor(
@@ -83,8 +85,8 @@ class Logs {
     const next = getOrCreate(this.#next, thread, (): Offsets => ({}));
     const count = random.chance(unassignedShare) ? 0 : random.integer(1, 3);
     const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, count);
-    // A committed offset may be ahead of what this thread's node has. So a poll begins at `from` only as far as this
-    // thread has already read.
+    // A committed offset may be ahead of what this thread's node has. So a poll begins at the offset in `from`, or at
+    // the one up to which this thread has already read, whichever is lower.
     const poll = (from: Offsets): ClientRequest => {
       const offsets = keys.map((key) => [key, Math.max(0, Math.min(from[key] ?? 0, next[key] ?? 0))] as const);
       return requestOf("poll", Object.fromEntries(offsets));

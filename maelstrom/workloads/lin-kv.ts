@@ -1,9 +1,9 @@
 // Maelstrom's workload `lin-kv`: clients read, write and compare-and-set registers, which must be linearizable.
 //
 // Half of the keys take the few values that Maelstrom writes. The other half get unique values, so that each read shows
-// which write it saw. In a hunt, a key may also be "frozen" after some writes: clients then only read it. On other
-// keys, the next write soon hides a wrong value that one node holds. On a frozen key, that value stays until a read
-// finds it.
+// which write it saw. A hunt, which searches for bugs in many short runs, may also "freeze" a key after some writes:
+// clients then only read it. On other keys, the next write soon hides a wrong value that one node holds. On a frozen
+// key, that value stays until a read finds it.
 import { linearizable } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
 import { fieldOf, type JsonValue, type Outcome } from "../../history/index.js";

@@ -106,15 +106,17 @@ export function programWorkload(
 }
 
 /**
- * About how many requests `endingWith` replaces. With more, a node that only reads seq-kv now and then would miss the
- * last writes much more often than it does in Maelstrom.
+ * About how many requests `endingWith` replaces. The number is small to keep the test about as hard as Maelstrom's.
+ * Some nodes only read seq-kv now and then, and with more such requests they would miss the last writes much more
+ * often.
  */
 const lastRequests = 4;
 
 /**
- * Replaces the last few operations of a load with this request, sent through the first node. This exposes a node with a
- * slightly old view, which lacks only the very last writes. Maelstrom's load ends with such writes by chance. The
- * requests are a part of the load, because a write after the faults could make up for a message that a fault dropped.
+ * Replaces the last few operations of a load with this request, sent through the first node. This exposes another node
+ * whose view is slightly old, and lacks only the very last writes. Maelstrom's load ends with such writes by chance.
+ * The requests belong to the load and not to the final phase, because a write after the faults could make up for a
+ * message that a fault dropped, and so hide a bug.
  */
 function endingWith(request: ClientRequest, load: Generator, options: WorkloadOptions): Generator {
   const { timeLimitMs, ratePerS, nodes } = options;
@@ -197,7 +199,8 @@ export function readsAfterPause({
     const boundMs = pauseMs + operationTimeoutMs;
     const firstReads = finalReads([getOf(null)], nodes, boundMs);
 
-    // `finalReads` reads once for each name in its list. With a name for each thread, each remaining thread reads once.
+    // `finalReads` reads once through each "node" in its list, and maps thread t to the node with the index t. So with
+    // one made-up node for each thread, each thread reads once. The threads of `firstReads` are left out.
     const threads = Array.from({ length: concurrency }, (_, thread) => String(thread));
     const otherReads = finalReads([getOf(null)], threads, boundMs, new Set(threads.slice(0, nodes.length)));
     return inTurn(waitUntil(pauseMs), firstReads, otherReads);

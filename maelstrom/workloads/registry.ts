@@ -73,7 +73,8 @@ const setWorkload = (name: string, add: "add" | "broadcast", description: string
       let elementCount = 0;
       let isRepeat = false;
       const write = (): Task => {
-        // Only `g-set` repeats elements. The exercises promise that the messages of a broadcast differ.
+        // Only `g-set` repeats elements. The exercises promise that the messages of a broadcast differ. A repeat adds
+        // the last element again, and is never followed by another repeat.
         isRepeat = !isRepeat && add === "add" && elementCount % addedTwiceEvery === 2;
         if (!isRepeat) elementCount += 1;
         return once(add, elementCount - 1);

@@ -15,7 +15,10 @@ const longestList = 1_000;
  * overwrites the other. Only two transactions that each overwrite what the other wrote show a cycle of writes.
  */
 const crossingShare = 0.15;
-/** In a load with fewer writing transactions than this, it may happen that no two of them overlap on a key. */
+/**
+ * In a load with fewer writing transactions than this, it may happen that no two of them overlap on a key. Such a load
+ * ends with a few transactions that do.
+ */
 const fewTransactions = 100;
 
 /** `action` is the step that writes: an append to a list, or a write to a register. */

@@ -24,8 +24,8 @@ export async function performBank(
   perform: (step: MicroOperation) => Promise<MicroOperation>,
 ): Promise<JsonValue> {
   const { from, to, amount, accounts, opening } = input as Input;
-  // Each account is a row with the key `[key, account]`. A step is `[action, key, value]`, so index 2 is the value
-  // read.
+  // Each account is a row with the key `[key, account]`. `perform` returns the step as `[action, key, value]`, so the
+  // balance that it has read is at index 2.
   const balanceOf = async (account: number) => (await perform(["r", [key, account], null]))[2] ?? opening;
 
   if (name === "balances") {

@@ -1,6 +1,7 @@
-// What each real system of the catalogue provides: how to find or install its server, which settings it has, and how
-// to describe one version of it. An entry must be cheap to load, because `minos systems` loads them all. The
-// description, which needs the client library, is loaded only by `describe`.
+// What each real system of the catalogue (system/catalogue.ts) provides: how to find or install its server, which
+// settings it has, and a "description" of one version of it. That is the `SystemDescription` object, which tells Minos
+// how to start the nodes, ask for their status and connect clients. An entry must be cheap to load, because `minos
+// systems` loads them all. The description needs the client library, so it is loaded only by `describe`.
 import { type KnownError, type SystemDescription } from "../../cluster/index.js";
 import type { UpgradePath } from "./upgrade-path.js";
 
@@ -35,7 +36,9 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   readonly packages: readonly string[];
   /** Further packages that some settings need. */
   packagesFor?(settings: Chosen<S>): readonly string[];
-  /** The errors that writes can get, each with its outcome and the evidence for that. */
+  /**
+   * The errors that writes can get, each with the outcome that it gives, and the experiment that shows that outcome.
+   */
   readonly errors: readonly KnownError[];
   readonly server: {
     /** The name of the main file. Minos looks for it on PATH and in the folder of each version. */
@@ -49,7 +52,7 @@ export interface CatalogueEntry<S extends Settings = Settings> {
     readonly isOutsideDebian?: true;
     /** A shell command that puts this version's main file into `folder`. */
     install?(version: string, folder: string): string;
-    /** The official image of a version. Without one, docker needs the system on this machine. */
+    /** The name of the official image of a version. Without one, the backend `docker` uses this machine's files. */
     image?(version: string): string;
     /** The version that docker runs if the machine has none. */
     readonly pinnedVersion: string;
@@ -58,7 +61,10 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   describe(release: Release, settings: Chosen<S>): Promise<SystemDescription>;
 }
 
-/** The reason why a system that contains etcd cannot take the fault `disk-full`: that fault uses too small a disk. */
+/**
+ * The reason why a system that contains etcd cannot take the fault `disk-full`. "Such a disk" is the small one that
+ * this fault gives to a node.
+ */
 export const etcdLogTooLarge = "etcd reserves 64 MB for its log, and such a disk has 32 MB";
 
 /** The fields that all descriptions of the catalogue begin with. */
@@ -71,8 +77,9 @@ export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version 
   }) satisfies Partial<SystemDescription>;
 
 /**
- * The kinds of faults that can cause a failover. A system that admits to losing writes in a failover lists these as the
- * `afterFaults` of that weakness, so that a loss without such a fault is not attributed to it.
+ * The kinds of faults that can cause a failover. If a system's documentation admits that a failover may lose writes,
+ * its `DocumentedWeakness` lists these as `afterFaults`. A loss without such a fault is then not excused by that
+ * weakness.
  */
 export const failoverFaults: readonly string[] = [
   "partition",

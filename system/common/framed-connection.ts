@@ -3,13 +3,18 @@ import { openSocket, type Address, type PooledConnection } from "../../cluster/i
 
 const lengthBytes = 4;
 
-/** `sizeOf` reads the first four bytes of an answer, and returns its whole size. Rejects as `openSocket` does. */
+/**
+ * Opens a connection that has one request open at a time. `sizeOf` reads the first four bytes of an answer, and returns
+ * the size of the whole answer. Rejects as `openSocket` does.
+ */
 export async function openFramedConnection(
   address: Address,
   signal: AbortSignal,
   sizeOf: (head: Buffer) => number,
 ): Promise<PooledConnection<Uint8Array, Buffer>> {
+  /** The bytes of the current answer so far. */
   let received = Buffer.alloc(0);
+  /** Settles the promise of the open request, if there is one. */
   let waiting: { resolve(answer: Buffer): void; reject(error: Error): void } | null = null;
   let endError: Error | null = null;
 

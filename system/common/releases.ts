@@ -65,6 +65,7 @@ export function programOf(
   { command, path, needs = [] }: Pick<ImageProgram, "command"> & Partial<Pick<Executable, "path" | "needs">>,
 ): ImageProgram | Executable {
   const main = release.path ?? entry.server.file;
+  // The program on this machine. With an image, it is the fallback for the case that the image cannot be used.
   const otherwise = { kind: "executable", path: path ?? main, needs: [main, ...needs] } as const;
   if (entry.server.image === undefined) return otherwise;
   const image = { kind: "image", reference: entry.server.image(release.version), command } as const;

@@ -37,12 +37,15 @@ export interface Dialect {
   readonly steps: Readonly<Record<MicroOperation[0], string>>;
 }
 
-/** A register holds its value as JSON. A list has a comma before each element, as in `,1,2`. */
+/** The column `v` holds a register's value as JSON. For a list it has a comma before each element, as in `,1,2`. */
 export const createTable = "CREATE TABLE IF NOT EXISTS items (k VARCHAR(100) PRIMARY KEY, v TEXT NOT NULL)";
 
 export const sqlFunctions = [transactionFunction, ...bankFunctions];
 
-/** A connection that is logged in. Minos owns the socket, because a library's own `close` waits for the server. */
+/**
+ * A connection that is logged in. Minos creates the socket itself, so that it can destroy it at once. A library's own
+ * `close` would wait for the server, which may be paused or cut off.
+ */
 export interface Session {
   readonly socket: Socket;
   readonly query: Query;
@@ -74,7 +77,8 @@ export function sqlClient(dialect: Dialect, address: Address): Client {
 
 /**
  * Runs the request as one transaction. Its outcome is unknown only if it has written and its COMMIT fails. Any other
- * error is thrown as `NotSent`, because a transaction that was never committed has no effect.
+ * error is thrown as `NotSent`, which gives the outcome `fail`, because a transaction that was never committed has no
+ * effect.
  */
 async function transact(dialect: Dialect, { socket, query }: Session, request: ClientRequest) {
   const completedSteps: MicroOperation[] = [];
@@ -87,7 +91,8 @@ async function transact(dialect: Dialect, { socket, query }: Session, request: C
   let mayHaveWritten = false;
   try {
     await query(dialect.begin);
-    // The output of a transaction is its completed steps, so this list fills up below.
+    // The output of a plain transaction is `completedSteps`, which `perform` fills. A bank operation has its own
+    // output.
     let output: JsonValue = completedSteps;
     if (bankFunctions.includes(request.function)) output = await performBank(request, perform);
     else for (const step of request.input as readonly MicroOperation[]) await perform(step);

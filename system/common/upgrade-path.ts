@@ -4,7 +4,7 @@ import { UsageError } from "../../common/index.js";
 import { isOlder } from "../../cluster/index.js";
 
 export interface UpgradePath {
-  /** The release lines (major.minor, such as `3.5`) in order. A step may not skip one. */
+  /** The release lines (major.minor, such as `3.5`) in order. An upgrade must not skip one. */
   readonly lines: readonly string[];
   /** For a release line, the oldest version from which the makers advise an upgrade to it. */
   readonly minVersionBefore?: Readonly<Record<string, string>>;

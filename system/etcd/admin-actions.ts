@@ -1,10 +1,10 @@
-// The admin actions of etcd: what `etcdctl` lets an operator do. The numbers of the fields come from etcd's
-// api/etcdserverpb/rpc.proto.
+// The admin actions of etcd: what `etcdctl` lets an operator do, and what Minos does to a cluster during a run, as it
+// does faults. The numbers of the fields come from etcd's api/etcdserverpb/rpc.proto.
 import { pooledRequester, type JsonValue, type AdminActionSite, type System } from "../../cluster/index.js";
 import { Channel } from "./grpc/channel.js";
 import { header, headerOf } from "./grpc/fields.js";
 
-/** Some calls to one member, which return the evidence that the action was done. */
+/** Makes some calls to one member. The result goes into the history, as evidence that the action was done. */
 type Work = (channel: Channel) => Promise<JsonValue>;
 
 const maintenance = "/etcdserverpb.Maintenance";
@@ -26,7 +26,8 @@ const statusHeaderOf = async (channel: Channel) => headerOf(await channel.call(`
 
 /** The mildest actions come first, because the nemesis `deep` begins to use them in this order. */
 export const adminActions = {
-  // The hash itself is not used. The action matters because the member commits its database in order to compute it.
+  // The hash is only recorded, and never compared. The action is a useful test because the member commits its database
+  // in order to compute the hash.
   hash: onAnyMember(async (channel) => ({ hash: (await channel.call(`${maintenance}/Hash`, [])).integer(field.hash) })),
   snapshot: onAnyMember(async (channel) => {
     let bytes = 0;

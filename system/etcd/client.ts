@@ -24,6 +24,7 @@ export function leanClient(address: Address, { reads }: EtcdSettings): Client {
     errors,
     reads: ["get", ...watchReads],
     async open(signal) {
+      // This "lease" is the client's hold on a gRPC channel, which it may share with others. It is not a lease of etcd.
       const lease = await leaseChannel(address, signal);
       return withWatches(
         { ...lease, perform: (invocation) => perform(lease.channel, invocation, reads === "serializable") },

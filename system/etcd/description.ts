@@ -41,8 +41,8 @@ export async function describeEtcd(
     defaults: {
       rate_per_s: 500,
       concurrency: 24,
-      // The load is spread over many keys. A read that overlaps many writes of its key may return any of their values,
-      // so with few keys a stale read would mostly go unnoticed.
+      // The load is spread over many keys. A read that overlaps many writes of its key may return any of their values.
+      // With few keys most reads would overlap many writes, and a stale read would mostly go unnoticed.
       keys: 32,
       time_limit_ms: 55_000,
       operation_timeout_ms: 1_000,

@@ -4,7 +4,10 @@ import { Etcd3, type IOptions, type IWatchResponse } from "etcd3";
 import { eventOf, type Directories, type EventSink } from "../../cluster/index.js";
 import { prefixOf } from "./watch.js";
 
-/** The library reconnects a watcher after this constant time in ms. By default it would wait for up to 30 s. */
+/**
+ * A back-off policy with which the library reconnects a watcher after a constant `duration` in ms. By default it would
+ * wait for up to 30 s.
+ */
 const backOff = { duration: 200, next: () => backOff };
 
 export const etcd3Directories = ({ kv }: Etcd3, options: IOptions): Directories => ({

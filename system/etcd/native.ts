@@ -38,8 +38,8 @@ async function acquire(channel: Channel, key: string, ttlMs: number): Promise<nu
   const answer = await ifCreatedAt(channel, key, 0, [[step.put, onLease]]);
   if (answer !== null) return revisionOf(answer);
 
-  // The unused lease is revoked. Each election restarts the time of all leases, so under faults they would pile up.
-  // An error is ignored, because the lock was not acquired in either case.
+  // The unused lease is revoked. Each election restarts the time to live of all leases, so under faults unused ones
+  // would not expire, and would pile up. An error is ignored, because the lock was not acquired in either case.
   await revokeLease(channel, lease.id(grant.id)).catch(() => undefined);
   return null;
 }
@@ -55,7 +55,7 @@ async function release(channel: Channel, key: string, token: number): Promise<nu
  *
  * A keep-alive asks no majority, so a deposed leader may answer it, and the new leader never learns of it. The renewal
  * therefore counts only if linearizable reads before and after it show the same Raft term; otherwise this throws. An
- * election after the second read does no harm, because a new leader restarts the time of all leases.
+ * election after the second read does no harm, because a new leader restarts the time to live of all leases.
  */
 async function renew(channel: Channel, key: string, token: number): Promise<boolean> {
   const before = await leaseOf(channel, key, token);

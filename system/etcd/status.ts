@@ -63,8 +63,9 @@ const ask = pooledRequester(async (address, signal) => {
 });
 
 /**
- * Creates the `status` of a system. It does not report the Raft term as `ballot`. etcd does not read its term and its
- * leader atomically, so the pair could wrongly show two leaders in one term.
+ * Creates the function that reads the status of a member. The status leaves out the Raft term, from which Minos would
+ * check that each term has one leader. etcd does not read its term and its leader atomically, so the pair could wrongly
+ * show two leaders in one term.
  */
 export function statusReader(): System["status"] {
   // etcd names its leader only by id. Each member tells its own id, so this map learns the node of each id.

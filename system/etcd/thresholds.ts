@@ -1,5 +1,5 @@
-// The thresholds of etcd: small values for its flags, with which it takes snapshots, commits and compacts often enough
-// for a short test to reach that code.
+// The "thresholds" of etcd: small values for its flags, with which it takes snapshots, commits and compacts often
+// enough for a short test to reach that code. Each flag lists the values that a run may draw.
 import type { NodeContext, System } from "../../cluster/index.js";
 
 /**
@@ -11,17 +11,18 @@ const isBefore36 = (version: string): boolean => /^3\.[45]\./.test(version);
 export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> => ({
   "snapshot-count": [50, 200, 1_000],
   ...(isBefore36(version) ? {} : { "snapshot-catchup-entries": [10, 50, 200] }),
-  // The batches are not made smaller than this. A database that commits after each write would still have a write that
-  // the log has lost, and so would hide that loss.
+  // etcd commits writes to its database in batches, whose size and age these two flags limit. Smaller values are left
+  // out on purpose. A database that commits after each write would still have a write that the Raft log has lost, and
+  // so would hide that loss.
   "backend-batch-limit": [50, 1_000],
   "backend-batch-interval-ms": [25, 50, 100],
   "compaction-batch-limit": [50, 200],
 });
 
 /**
- * The thresholds for workloads with watchers. With tiny batches, the last batch of a compaction is often exactly full,
- * which is otherwise a rare case in etcd's code. Tiny batches make compactions slow, so they are used only where
- * clients read old revisions and could notice a mistake, as watchers do.
+ * The thresholds for workloads with watchers. A compaction removes old revisions in batches. With tiny batches, the
+ * last one is often exactly full, which is otherwise a rare case in etcd's code. Tiny batches make compactions slow, so
+ * they are used only where clients read old revisions and could notice a mistake, as watchers do.
  */
 export const watchThresholds = { "snapshot-count": [50, 200], "compaction-batch-limit": [3, 4] } as const;
 
@@ -46,4 +47,5 @@ export const progressVariables = (version: string): Readonly<Record<string, stri
   [`ETCD_${isBefore36(version) ? "EXPERIMENTAL_" : ""}WATCH_PROGRESS_NOTIFY_INTERVAL`]: "100ms",
 });
 
+/** The log lines by which Minos sees that a member has taken a snapshot, or has received one from its leader. */
 export const snapshotLines = { taken: /"msg":"saved snapshot(?: to disk)?"/, received: /"msg":"applied snapshot"/ };

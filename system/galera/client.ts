@@ -20,7 +20,7 @@ export const dialect: Dialect = {
       connectTimeout: 0,
       stream: (use) => use(undefined, socket.connect(address)),
     });
-    // The event can be ignored, because the pending query gets the same error.
+    // The event "error" can be ignored, because the pending query gets the same error.
     connection.on("error", () => undefined);
     return doubtingConflicts(async (statement, values) => {
       const result = await connection.query<unknown>(statement, values);

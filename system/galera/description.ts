@@ -26,7 +26,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     // A node that returns gets the missing transactions (IST) at the port `increment`, or all data (SST) at `snapshot`.
     ports: { client: 3306, admin: 3306, peer: 4567, increment: 4568, snapshot: 4444 },
     timing: {
-      // Galera has no leader. Its counterpart of an election is that the nodes go on without a silent one, after 5 s.
+      // Galera has no leader. Its counterpart of an election is that the nodes exclude a silent node, which takes 5 s.
       electionTimeoutMs: 6_000,
       bootTimeoutMs,
       stopTimeoutMs: 60_000,

@@ -1,6 +1,6 @@
 // Galera reports a conflict between transactions as a deadlock at COMMIT, which means that the transaction has failed.
 // But it gives the same error if the node has lost its peers during the COMMIT, and then the transaction may have
-// committed on them (README.md has the source). To record that as `fail` would accuse a correct system.
+// committed on those peers (README.md has the source). To record that as `fail` would accuse a correct system.
 //
 // So the error is believed only if the node's view, its set of members, has not changed since the session began.
 // Otherwise it becomes a "doubted conflict", whose outcome is `info`.

@@ -11,10 +11,15 @@ export const kafkaClient = (address: Address, settings: KafkaSettings): Client =
 
 async function open(address: Address, { acks, producer }: KafkaSettings, opening: AbortSignal): Promise<Connection> {
   const { socket, query } = await openBroker(address, opening);
+  /**
+   * This client's hold on a producer of kafkajs, which the clients of a broker share. It is taken at the first send.
+   */
   let lease: ProducerLease | null = null;
   let isKnownLeader = false;
 
-  /** Only the leader answers this request, so it also shows whether this broker leads. */
+  /**
+   * Asks for the offset at which the log ends. Only the leader answers, so this also shows whether this broker leads.
+   */
   async function askForEndOffset(): Promise<number> {
     isKnownLeader = false;
     const end = await endOffset(query).catch((error: unknown) => Promise.reject(new NotSent(error)));
@@ -38,6 +43,7 @@ async function open(address: Address, { acks, producer }: KafkaSettings, opening
         timeout: Math.ceil(timeoutMs / 2),
         messages: [{ key: JSON.stringify(key), value: JSON.stringify(input) }],
       };
+      // The producer "lean" is Minos' own, which sends a single request on this connection.
       if (producer === "lean") return produce(query, send);
       lease ??= leaseProducer(address, producer === "kafkajs-idempotent");
       return lease.send(send);

@@ -38,6 +38,7 @@ export function leaseProducer(address: Address, idempotent: boolean): ProducerLe
 
 function openProducer(address: Address, idempotent: boolean): SharedProducer {
   const sockets = new Set<Socket>();
+  /** Null while the producer is open. Afterwards, the error with which its requests and new connections fail. */
   let closed: Error | null = null;
   const kafka = new kafkajs.Kafka({
     brokers: [textOf(address)],

@@ -9,6 +9,7 @@ import { collection, database } from "./documents.js";
 /** A message begins with its length, two ids, the opcode, the flags, and the kind of its only section. */
 const headerBytes = 21;
 const opcodeOffset = 12;
+/** The opcode of OP_MSG. */
 const opMsg = 2013;
 
 const ask = pooledRequester((address, signal) => openFramedConnection(address, signal, (head) => head.readInt32LE()));

@@ -29,9 +29,10 @@ const connectDriver = (address: Address): Promise<MongoClient> =>
     // whose first attempt took effect.
     retryWrites: false,
     retryReads: false,
-    // The driver monitors its server. By polling, that takes one connection less than by streaming.
+    // The driver monitors its server with heartbeats. The mode "poll" needs one connection less than the default.
     serverMonitoringMode: "poll",
-    // After "not primary", the driver sends nothing until its next heartbeat, so heartbeats may follow quickly.
+    // After "not primary", the driver sends nothing until its next heartbeat. So that heartbeat is allowed to come
+    // soon.
     minHeartbeatFrequencyMS: 10,
     serverSelectionTimeoutMS: 1_000,
   });

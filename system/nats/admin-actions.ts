@@ -1,5 +1,5 @@
-// The admin actions of NATS, as requests to JetStream's API. JetStream has two kinds of leaders: each stream has one,
-// and the meta leader decides which servers hold which streams.
+// The admin actions of NATS: what an operator may do to a running cluster, as requests to JetStream's API. JetStream
+// has two kinds of leaders: each stream has one, and the meta leader decides which servers hold which streams.
 // Source: https://docs.nats.io/reference/reference-protocols/nats_api_reference
 import { createInbox, type NatsConnection } from "@nats-io/transport-node";
 import { unlessAborted } from "../../common/index.js";

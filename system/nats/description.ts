@@ -76,8 +76,8 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     setUp: (clients, signal, _, functions) =>
       withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], limited, functions)),
     status: statusWith(settings),
-    // The digest holds only counts from the monitoring page. The messages themselves cannot be read from one chosen
-    // server, because a direct get goes to a random replica.
+    // The digest is what Minos compares between the replicas. Here it holds only counts from the monitoring page. The
+    // messages themselves cannot be read from one chosen server, because a direct get goes to a random replica.
     async digest({ admin, signal }) {
       const [stream] = (await jetStreamAt(admin, signal)).streams;
       if (stream === undefined) throw new Error("the server has no stream");
@@ -111,7 +111,8 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
             listen: textOf(listen.peer),
             authorization,
             routes: [...peers.values()].map((peer) => `nats-route://${user}:${password}@${textOf(peer)}`),
-            // Servers pass this address on and dial it. The real one would bypass the proxies, so it is a dead one.
+            // Servers tell each other this address, and dial it. The server's real address would bypass Minos' proxies,
+            // so this is one at which nothing listens.
             advertise: "127.0.0.1:1",
           },
   };
@@ -123,8 +124,8 @@ const statusWith =
   async (admin, signal, { node, nodes }) => {
     const { meta, streams } = await jetStreamAt(admin, signal);
     const [stream] = streams;
-    // A restarted server wrongly names itself as the leader until it has joined the stream's group. Until then it lists
-    // no replicas, so its leader is ignored in that case.
+    // A restarted server wrongly names itself as the leader until it has joined the stream's Raft group. Until then it
+    // also lists no replicas. So the leader that a server names is ignored while it lists none.
     const namedLeader = stream?.cluster?.replicas === undefined ? undefined : stream.cluster.leader;
     const isAlone = nodes.length === 1;
     const leader = isAlone ? node : nodeOfServer(namedLeader, nodes);

@@ -52,6 +52,7 @@ async function currentServers({ nodes, adminOf, signal }: MemberSite): Promise<r
       ({ streams }) => streams,
       () => [],
     );
+  // The streams as all servers have them now. After the wait, a current server must have got at least this far.
   const expected = (await Promise.all(nodes.map(streamsAt))).flat();
   await elapse(maxLagMs);
 

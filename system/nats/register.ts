@@ -55,8 +55,8 @@ async function exchange(key: Key, change: (value: JsonValue) => JsonValue, signa
     signal.throwIfAborted();
     const next = change(value);
     if (await key.update(next, revision)) return value;
-    // A refused update that would change the value must not take effect later. One that only writes it back is
-    // harmless.
+    // The update was refused, but may still take effect later. If it would change the value, the next round may begin
+    // only when it is certainly lost. If it only writes the same value back, a late effect is harmless.
     if (next !== value) await proveUpdateLost(key, { value: next, revision }, signal);
   }
   return throwNotSent(new Error(`the revision changed ${maxRounds} times`));

@@ -62,7 +62,9 @@ export function bucketDirectories(connection: NatsConnection, client: JetStreamC
  * only that the consumer's own numbering shows the gap. The watcher then ends, so that the gap is no violation.
  */
 export function receiver(prefix: string, from: number, sink: Pick<EventSink, "event" | "end">) {
+  /** How many messages of the consumer have arrived, not counting heartbeats. */
   let received = 0;
+  /** Whether an event at or after the revision `from` has arrived. */
   let hasBegun = false;
   return (message: Pick<Msg, "headers" | "reply" | "subject" | "string">): void => {
     const endWithLoss = (): void => sink.end(new Error("a message of the consumer was lost or repeated"));
@@ -80,8 +82,8 @@ export function receiver(prefix: string, from: number, sink: Pick<EventSink, "ev
     received += 1;
     if (number !== received) return endWithLoss();
 
-    // If `from` lies beyond the end of its replica, an older server begins at that end, by design. So the events
-    // before the first one at or after `from` are skipped.
+    // If `from` lies beyond the last message of the consumer's replica, an older server by design begins at the end of
+    // that replica, and so before `from`. Such early events are skipped.
     hasBegun ||= revision >= from;
     const isDelete = message.headers?.get(operationHeader) === "DEL";
     if (hasBegun) sink.event(eventOf(revision, message.subject, prefix, isDelete ? null : message.string()));

@@ -52,6 +52,7 @@ export async function describePatroni(
     etcd: await installedPathOf(etcd),
   };
   const ask = sqlRequester(driver);
+  // A standby names its primary only by address, so `launch` records the address of each node here.
   const nodesByAddress = new Map<unknown, NodeName>();
 
   return {

@@ -11,9 +11,9 @@ import type { Ask } from "../common/sql.js";
 const curlCommand = String.raw`echo "user = $API_LOGIN" | curl --config - --silent --noproxy '*' --max-time 2 --data "{\"leader\":\"$NODE\"}" "$API/switchover" >/dev/null &`;
 
 /**
- * Patroni 3.0.2 refuses a switchover for two seconds after it has chosen a synchronous standby. Minos does not see that
- * answer, so it asks again after this time. That is safe, because each request names the old primary, and Patroni
- * refuses it once another node leads.
+ * How long Minos waits for a switchover before it asks again. Patroni 3.0.2 refuses a switchover for two seconds after
+ * it has chosen a synchronous standby, and Minos does not see that refusal. Asking again is safe, because each request
+ * names the old primary, and Patroni refuses it once another node leads.
  */
 const askAgainMs = 3_000;
 

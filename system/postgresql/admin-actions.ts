@@ -1,5 +1,5 @@
-// The admin actions of a PostgreSQL server, alone or under Patroni, and its thresholds: the settings that a run makes
-// small, so that checkpoints happen often.
+// The admin actions of a PostgreSQL server, alone or under Patroni: what an operator may do to it while it runs. This
+// file also has its "thresholds": the settings that a run makes small, so that checkpoints happen often.
 import type { NodeContext, System, AdminAction } from "../../cluster/index.js";
 import type { Ask } from "../common/sql.js";
 
@@ -8,7 +8,7 @@ import type { Ask } from "../common/sql.js";
  * a standby refuses to vacuum, and may skip a checkpoint.
  */
 export function maintenance(ask: Ask, on: AdminAction["on"]): NonNullable<System["adminActions"]> {
-  /** An action that runs `statement`. The evidence is that `query` gives another answer afterwards. */
+  /** An action that runs `statement`. It counts as done only if `query` gives another answer afterwards than before. */
   const confirmedBy = (statement: string, query: string): AdminAction => ({
     on,
     async perform({ admin, signal }) {

@@ -12,7 +12,7 @@ export const driver: Driver = async (socket, address) => {
   const user = superuser.username;
   const client = new Client({ ...address, user, password, database: "postgres", ssl: false, stream: () => socket });
   const warnings: string[] = [];
-  // The event can be ignored, because the pending query gets the same error.
+  // The event "error" can be ignored, because the pending query gets the same error.
   client.on("error", () => undefined);
   client.on("notice", ({ severity, message = "" }) => severity === "WARNING" && warnings.push(message));
   await client.connect();

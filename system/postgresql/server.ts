@@ -23,7 +23,7 @@ export const parameters = {
 /** A PANIC, or a server process that died of SIGABRT (6) or SIGSEGV (11). */
 export const crashPatterns = [/ PANIC: /, /was terminated by signal (?:6|11)\b/];
 
-/** The folder with the programs of a server, and all that an image needs of Debian's package. */
+/** Returns `bin`, the folder with the server's programs, and `needs`, all files that a container image must have. */
 export function installationOf(server: string): { readonly bin: string; readonly needs: readonly string[] } {
   const bin = dirname(realpathSync(server));
   const home = dirname(bin);

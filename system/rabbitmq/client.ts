@@ -20,8 +20,8 @@ import { errors } from "./errors.js";
 export const queueName = "k0";
 
 export function rabbitMqClient(address: Address): Client {
-  // A dequeue is listed as a read, so that each error of it means `fail`. That is right because such a dequeue has sent
-  // no `ack`, so RabbitMQ must put its message back into the queue.
+  // A dequeue is listed as a read, so that any error during a dequeue gives the outcome `fail`. That is right because a
+  // dequeue with an error has sent no `ack`, so RabbitMQ must put its message back into the queue.
   return libraryClient({ open: (signal) => open(address, signal), errors, reads: ["dequeue", "is-empty"] });
 }
 

@@ -35,7 +35,8 @@ export async function openRedis(address: Address, signal: AbortSignal): Promise<
     disableClientInfo: true,
   });
 
-  // If `connect` fails, its error only says that the connection is closed. The event has the cause, so it is used.
+  // If `connect` fails, its error only says that the connection is closed. The event "error" has the real cause, so the
+  // promise of that event takes part in the race below.
   const failed = new Promise<never>((_, reject) => redis.on("error", reject));
   try {
     await unlessAborted(signal, Promise.race([failed, redis.connect()]));

@@ -32,8 +32,8 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
       bootTimeoutMs,
       // A primary waits up to 10 s for its replicas before it stops.
       stopTimeoutMs: 25_000,
-      // A deposed primary that returns keeps serving for a long time. A Sentinel asks for its role only every 10 s, and
-      // then watches it for 8 s before it makes it a replica. The load must last that long.
+      // A deposed primary that returns keeps serving for a long time. A Sentinel asks a server for its role only every
+      // 10 s, and then waits another 8 s before it turns the server into a replica. The load must last that long.
       loadAfterReturnMs: 20_000,
       statusEveryMs: 400,
     },

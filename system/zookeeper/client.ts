@@ -90,8 +90,8 @@ async function read(session: Session, path: string, reads: Reads): Promise<Znode
 
 /**
  * Reads all znodes from the server's own copy, so that the replicas can be compared, and closes the session. The copy
- * cannot lag, because a server grants a new session only after it has applied all earlier writes. So the digest needs
- * no `position`.
+ * cannot lag, because a server grants a new session only after it has applied all earlier writes. So the result needs
+ * no `position`, by which other systems say how far their copy has got.
  */
 export async function digestOf(session: Session, signal: AbortSignal) {
   signal.addEventListener("abort", () => session.close());

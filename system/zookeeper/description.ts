@@ -73,7 +73,9 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
   };
 }
 
-/** A server is ready before the first election, but grants sessions only after it. */
+/**
+ * Waits until a server grants a session. A server counts as ready before the first election, but serves only after it.
+ */
 async function untilServing(address: Address, signal: AbortSignal): Promise<void> {
   const session = await retry("ZooKeeper elected no leader", signal, () => openSession(address, signal));
   session.close();

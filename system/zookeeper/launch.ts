@@ -12,8 +12,9 @@ import { jarsBeside } from "./jars.js";
 import { hostsFileOf, namedAddressesOf, namesRelay } from "./named-peers.js";
 import { sessionTimeoutMs } from "./session.js";
 
+/** ZooKeeper's basic unit of time, in which its configuration gives the next two limits. */
 const tickMs = 250;
-/** A leader and a follower give each other up after this much silence. */
+/** A leader and a follower end their connection after this much silence. */
 export const syncLimitMs = 1_500;
 /** A follower has this long to join a new leader. */
 const initLimitMs = 3_000;

@@ -44,7 +44,8 @@ async function ask(
   socket.write(connectRequest);
   socket.once("readable", () => socket.write(Buffer.concat([request, closeRequest])));
 
-  // The server ends the connection after the last request. The first of its answers is that to the ConnectRequest.
+  // The server ends the connection after the last request, so this reads all three answers. The first, which belongs to
+  // the ConnectRequest, is skipped by its length.
   const bytes = await buffer(socket);
   const answer = bytes.length < 4 ? bytes : bytes.subarray(4 + bytes.readInt32BE());
   if (answer.length < answerAt.dataLength) throw new Error(`${node} ended the connection without an answer`);

@@ -28,7 +28,10 @@ export const hostsFileOf = (context: NodeContext): string =>
  */
 export const redialMs = 500;
 
-/** A further program of the node, which passes the server's connections to its proxies, and theirs to the server. */
+/**
+ * A further program of the node. It passes the server's outgoing connections to the proxies of its peers, and the
+ * incoming connections from the proxies to the server.
+ */
 export function namesRelay(context: NodeContext): Pick<Launch, "program" | "args"> {
   const routes = context.nodes.flatMap((node) =>
     Object.entries(ports).map(([name, port]) => {

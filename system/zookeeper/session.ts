@@ -28,7 +28,9 @@ export interface Session {
   close(): void;
 }
 
-/** Longer than a fault, so that a session does not expire while its server is paused. */
+/**
+ * The time-out of a session. It is longer than a fault, so that a session does not expire while its server is paused.
+ */
 export const sessionTimeoutMs = 40_000;
 
 type Done<T> = (error: Error | Exception | null, result: T) => void;
@@ -47,7 +49,7 @@ interface RawRequest {
   toBuffer(): Buffer;
 }
 
-/** Rejects if the server does not serve. A new session needs a majority. */
+/** Opens a session. Rejects if the server does not serve, as when it has no majority, which a new session needs. */
 export async function openSession({ host, port }: Address, signal: AbortSignal): Promise<Session> {
   const client = zookeeper.createClient(`${host}:${port}`, { sessionTimeout: sessionTimeoutMs, retries: 0 });
   const manager = (client as Client & { readonly connectionManager: ConnectionManager }).connectionManager;

@@ -22,8 +22,8 @@ interface KnownLeader {
 }
 
 /**
- * A follower does not say whom it follows, so Minos remembers which server last said that it leads. The key is the
- * array of nodes, which is the same object in all calls for one cluster.
+ * A follower does not say whom it follows, so Minos remembers for each cluster which server last said that it leads.
+ * The key is the array of nodes, which is the same object in all calls for one cluster.
  */
 const leaders = new WeakMap<Asked["nodes"], KnownLeader>();
 

@@ -44,7 +44,10 @@ const offsetsAround = 3;
 
 export class Anomalies {
   readonly #found = new Map<Kind, Violation>();
-  /** Whether the kept "skip" is the clearest sort: a poll left out a message that an earlier operation had shown. */
+  /**
+   * Whether the "skip" in `#found` is of the sort that is easiest to understand: a poll left out a message that an
+   * earlier operation had shown.
+   */
   #hasPlainSkip = false;
 
   constructor(private readonly operations: Sequence<Operation>) {}
@@ -123,8 +126,8 @@ export class Anomalies {
 
   /** A poll leaves out a message that another answer shows. */
   reportSkip(log: Log, skipped: Observation, pollIndex: number): void {
-    // The clearest example is the skip of a message that was known before the poll. So the first such skip replaces any
-    // other that was kept.
+    // The clearest example is the skip of a message that was known before the poll. So the first such skip replaces a
+    // skip of another sort, if one is in `#found`.
     if (skipped.operationIndex < pollIndex && !this.#hasPlainSkip) {
       this.#hasPlainSkip = true;
       this.#found.delete("skip");

@@ -32,6 +32,7 @@ export function checkOffsetLog(run: Recorded): CheckerResult {
   if (logs.problem !== null) return resultOf(name, [], undefined, [unknownReason("answers-malformed", logs.problem)]);
 
   judgeCommits(logs);
+  // Warnings, and reasons for an unknown result. The violations of all stages are collected in `logs`.
   const ofTransactions = judgeTransactions(logs);
   judgeUnplaced(logs);
   // The remaining stages only look for missing messages. All violations until here come from answers that contradict
@@ -42,6 +43,7 @@ export function checkOffsetLog(run: Recorded): CheckerResult {
   const unknownReasons = [...(ofFinalPolls?.unknown ?? []), ...judgeCoverage(logs, run), ...ofTransactions.unknown];
   const warnings = [...ofTransactions.warnings, ...(ofFinalPolls?.warnings ?? [])];
 
+  // For each log: how many of its acknowledged messages a poll has shown.
   const polledByLog = logs.all.map(
     ({ records }) => records.filter((record) => record.isAcknowledged && isPolled(record)).length,
   );
@@ -112,6 +114,7 @@ function judgeCommits(logs: Logs): void {
     const returnNs = listing.returnNs ?? Infinity;
     for (const [key, listed] of entriesOf(listing.output)) {
       const commits = byKey.get(key) ?? [];
+      // Only the commits that were called before the listing returned can have had an effect on its answer.
       const begun = countWhile(commits.length, (index) => itemAt(commits, index).callNs <= returnNs);
       const highest = commits[begun - 1]?.highest ?? -1;
       const uncommitted = logs.logOf(key).recordFrom(highest + 1);

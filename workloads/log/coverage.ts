@@ -17,7 +17,10 @@ import { isPolled, type Log, type LogRecord } from "./log.js";
 import type { Logs } from "./logs.js";
 import { batchesOf } from "./operations.js";
 
-/** How long a message may stay invisible before it counts as lost. Maelstrom lets its nodes converge for as long. */
+/**
+ * How long a message may stay invisible before it counts as lost. The value is the 10 seconds that Maelstrom gives its
+ * nodes to converge.
+ */
 export const patienceNs = 10e9;
 
 /** The offsets of one log that one final poll covers. */
@@ -40,6 +43,7 @@ interface FinalPhase {
   readonly beganNs: number;
   /** The index of the first operation of the final reads. */
   readonly firstIndex: number;
+  /** By log: what each of its final polls covers, in the order of the calls. */
   readonly ranges: ReadonlyMap<Log, readonly PolledRange[]>;
 }
 
@@ -132,6 +136,7 @@ function judgeEachNode(phase: FinalPhase, run: Recorded): readonly UnknownReason
 /** The first record that lies in none of the ranges. The records must be in the order of their offsets. */
 function firstUncovered(ranges: readonly PolledRange[], records: readonly LogRecord[]): LogRecord | undefined {
   // Sorted so that `pop` gives the range that begins first.
+  // This pairs the records with the ranges in one pass. `coveredUpTo` is the last offset of the range taken last.
   const remaining = ranges.toSorted((one, other) => other.from - one.from);
   let coveredUpTo = -Infinity;
 

@@ -1,9 +1,10 @@
 // Finds a cycle among the dependencies of transactions and their order in real time, in linear time.
 //
 // The search is Kahn's topological sort, which visits an operation after all that it depends on. Real time needs no
-// edges: each operation gets the earliest time at which it can commit, which is the latest call among itself and all
-// that it depends on. If that time is after its return, the dependencies contradict real time. If the sort cannot visit
-// all operations, the dependencies have a cycle by themselves.
+// edges: each operation gets the earliest time at which it can commit. That is the time of its own call, or of the
+// latest call of an operation that it depends on, whichever is later. If the operation had returned before that time,
+// the dependencies contradict real time. If the sort cannot visit all operations, the dependencies have a cycle by
+// themselves.
 import type { JsonValue } from "../../history/index.js";
 import type { Log } from "./log.js";
 import type { Logs } from "./logs.js";

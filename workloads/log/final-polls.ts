@@ -9,7 +9,10 @@ import { finalRead, retryAfterMs } from "../final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../generator.js";
 import { isOffset, offsetAfter, pollOf } from "./operations.js";
 
-/** The most last messages for one log. A log that has lost its tail may need several to reach its old length again. */
+/**
+ * At most this many last messages are stored in one log. One is not always enough, because a log that has lost its tail
+ * needs several to reach its old length again.
+ */
 const maxLastMessages = 100;
 
 /** The end of one log, which all of its readers share. */

@@ -30,9 +30,10 @@ export interface LogRecord extends Observation {
   /** Whether the send of this value ended with `ok`. */
   isAcknowledged: boolean;
   /**
-   * Offsets may have holes. A poll that shows this record also claims that it left nothing out: there is no record from
-   * the offset `gapFrom` up to just before this one. This field has the lowest offset that any poll has claimed so. It
-   * is Infinity as long as no poll has shown the record.
+   * Offsets may have holes. A poll that shows this record also claims that it left nothing out before it: that there is
+   * no record from some offset up to just before this one. That offset follows the poll's previous message, or is the
+   * one that the poll asked for. `gapFrom` is the lowest such offset among all polls. It is Infinity as long as no poll
+   * has shown the record.
    */
   gapFrom: number;
   /** The index of the poll that made the claim in `gapFrom`. */
@@ -65,7 +66,10 @@ export class Log {
 
   constructor(readonly key: JsonValue) {}
 
-  /** The index in `records` at which an offset is or belongs. A right `guess` saves the binary search. */
+  /**
+   * The index in `records` of the record with this offset, or at which such a record would be inserted. If `guess` is
+   * that index, the binary search is skipped.
+   */
   positionOf(offset: number, guess = this.records.length): number {
     const isGuessRight = (guess === 0 || this.#offsetAt(guess - 1) < offset) && offset <= this.#offsetAt(guess);
     if (isGuessRight) return guess;

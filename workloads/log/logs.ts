@@ -21,11 +21,14 @@ type Kind =
   | "undecided"
   /** Got messages from a poll. */
   | "polling"
-  /** Has a poll for which the file records where its consumer stood. The poll may have begun elsewhere. */
+  /**
+   * Has a poll for which Jepsen's file records the offset at which the consumer stood before. The poll may have begun
+   * at another offset, which transactions.ts calls a jump.
+   */
   | "moving"
   /** Belongs to Jepsen's final polls. */
   | "final"
-  /** Has a poll whose answer the file lacks. */
+  /** Has a poll whose answer Jepsen's file lacks. */
   | "partial";
 
 export class Logs {
@@ -96,7 +99,7 @@ export class Logs {
     return lazySequence(indices.length, (position) => this.at(itemAt(indices, position)));
   }
 
-  /** Reads what has happened since the last call. Throws OutOfMemory. */
+  /** Reads the calls and answers that the history has gained since the previous `catchUp`. Throws OutOfMemory. */
   catchUp(): this {
     // The operations that were still open last time may have an answer now. Those without one join the list again.
     const previouslyOpen = this.#open.splice(0);
@@ -233,12 +236,14 @@ export class Logs {
 
     let position = log.records.length - 1;
     for (const { 0: offset, 1: value } of pairs) {
-      // A poll that is out of order may show the records of a gap elsewhere, so it makes no claim about gaps.
+      // If a poll is out of order, a record that seems to be missing here may come elsewhere in its answer. So such a
+      // poll makes no claim about gaps.
       if (isUnordered) gapFrom = offset;
       position = log.positionOf(offset, position + 1);
       const record = this.#observe(log, position, { offset, value, operationIndex }, returnNs ?? Infinity);
 
-      // The record holds another value than this poll shows if two values have one offset. Then the send is looked up.
+      // Find the send of the polled value. The record normally has it. But if two values have one offset, the record
+      // belongs to the other value, so the send is looked up by value.
       const send = record === null || record.value === value ? record?.send : log.sends.get(value);
       if (name === logTransaction && send !== undefined && this.overlaps(send.index, operationIndex))
         this.overlapping.push({ from: send.index, to: operationIndex, log, value });

@@ -100,7 +100,7 @@ export function validateLogOperation(operation: Operation): string | null {
   const hasNoAnswer = operation.outcome !== "ok";
   switch (name) {
     case "send":
-      // Kafka's clients answer -1 if they do not know the offset. That is refused, because it is no offset.
+      // Kafka's clients answer -1 if they do not know the offset. Such an answer counts as malformed here.
       return hasNoAnswer || (isOffset(output) && output >= 0) ? null : "send answers its offset, a whole number from 0";
     case "poll":
       if (isOffset(input)) return hasNoAnswer || isLogPairs(output) ? null : "poll answers a list of [offset, value]";

@@ -11,7 +11,7 @@ import { batchesOf, sendsOf, type Pair } from "./operations.js";
 /** A picture shows this many records on each side of a marked one. */
 const recordsAround = 2;
 
-/** All that an operation polled from one log, as a single batch. */
+/** All that an operation polled from one log, as one "batch": the offset asked for, and the [offset, value] pairs. */
 export function batchIn({ key }: Log, operation: Operation): LogBatch {
   const batches = batchesOf(operation).filter((batch) => canonical(batch.key) === canonical(key));
   return { key, from: batches[0]?.from ?? null, pairs: batches.flatMap(({ pairs }) => pairs) };
@@ -39,6 +39,7 @@ export function drawByOffset(log: Log, operations: readonly Operation[], marked:
   const answers = operations.map((operation) => {
     const { from, pairs } = batchIn(log, operation);
     const sent = sentTo(log, operation);
+    // The answer spans the offsets from `firstOffset` to `lastOffset`. Only within them can a message be "missing".
     const covered = pairs.length > 0 ? pairs : sent;
     const firstOffset = from ?? covered[0]?.[0] ?? Infinity;
     const lastOffset = covered.at(-1)?.[0] ?? Infinity;

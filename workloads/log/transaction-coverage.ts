@@ -22,9 +22,10 @@ import { lacksSeeks, type Remarks } from "./transactions.js";
 const longPatienceNs = 120e9;
 
 /**
- * Judges the committed messages whose offset no answer gives. In its log, such a message must lie after each message
- * whose send had returned before its own send began. It must also lie before each message whose send began after its
- * own had returned. If polls show all records between two such messages, and this one is not among them, it is lost.
+ * Judges the committed messages whose offset no answer gives. Real time still bounds where such a message M lies in its
+ * log: after each message whose send had returned before the send of M began, and before each message whose send began
+ * after the send of M had returned. If polls show all records between two such bounds, and M is not among them, M is
+ * lost.
  */
 export function judgeUnplaced(logs: Logs): void {
   for (const log of logs.all.filter(({ unplaced }) => unplaced.length > 0)) {
@@ -49,8 +50,8 @@ interface PolledSpan {
 /** Finds the longest such period for a log. */
 function longestPolledSpan(logs: Logs, log: Log): PolledSpan {
   let longest: PolledSpan = { sinceNs: 0, untilNs: 0, pollIndex: -1 };
-  // The loop goes through stretches of records that polls have shown without a gap. This is the earliest return of a
-  // send in the current stretch.
+  // The loop goes through stretches of records that polls have shown without a gap. `sinceNs` is the earliest return of
+  // a send in the current stretch. The first stretch begins at the start of the log, so no time limits it.
   let sinceNs = -Infinity;
   let nextOffset = 0;
 
@@ -59,6 +60,7 @@ function longestPolledSpan(logs: Logs, log: Log): PolledSpan {
     if (mayFollowUnknownRecord) sinceNs = Infinity;
     nextOffset = record.offset + 1;
 
+    // The period from `sinceNs` to the call of this record's send is a candidate for the longest.
     const { callNs, index } = record.send;
     if (callNs - sinceNs >= longest.untilNs - longest.sinceNs && callNs > longest.untilNs)
       longest = { sinceNs, untilNs: callNs, pollIndex: record.gapPollIndex };
@@ -118,8 +120,9 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   for (const log of logs.all) {
     const reached = end.consumers.reduce((max, consumer) => Math.max(max, consumer.reached.get(log) ?? -1), -1);
     const tail = log.records.slice(log.positionOf(reached + 1));
-    // For the warning, count the messages that the final polls missed, and that are only known to be committed because
-    // another poll showed them or a message of the same transaction.
+    // The warning counts the missed messages that only another poll proves to be committed. These are the records that
+    // an earlier poll showed (if the final polls went back to the beginning, and so should show them again), and the
+    // messages of indeterminate transactions of which a poll showed some other message.
     unjudgedCount += tail.filter((record) => (isPolled(record) ? hasSeek : !record.isAcknowledged)).length;
     unjudgedCount += log.unplaced.filter(({ send }) => send.outcome !== "ok").length;
 
@@ -172,7 +175,9 @@ function judgeTail(end: EndOfTest, log: Log, tail: readonly LogRecord[], reached
   const neededNs = (consumer: Consumer): number => neededWaitNs(end, consumer, reached, mayBeHidden);
   const surplusNs = (consumer: Consumer): number => waitedNs(end, consumer) - neededNs(consumer);
 
-  // The best witness of the loss is the consumer that has waited the longest beyond what it had to.
+  // Among the consumers that seem to be at the end of the log, the best evidence of a loss comes from the one whose
+  // wait exceeds its required wait by the most. That one is the `witness`. `storedNs` matters only for a message
+  // without an offset, and is the time by which that message was in the log.
   const storedNs = record === undefined ? (unplaced?.doneNs ?? 0) : 0;
   const candidates = consumersAtEnd(end, log, reached, storedNs);
   const [witness] = candidates.toSorted((one, other) => surplusNs(other) - surplusNs(one));
@@ -215,6 +220,7 @@ function mayBeHiddenByOpenTransaction(
  * says that an open transaction may hide the later messages.
  */
 function neededWaitNs(end: EndOfTest, consumer: Consumer, reached: number, mayBeHidden: boolean): number {
+  // After faults, a log from which the final polls got nothing may just have no leader yet.
   const mayLackLeader = end.hasFaults && reached < 0;
   if ((mayBeHidden && end.logs.maxSteps > 1) || mayLackLeader) return longPatienceNs;
 

@@ -83,6 +83,7 @@ function jumpsOf(logs: Logs): readonly Jump[] {
 function recordCommittedSends(logs: Logs, transaction: Operation): void {
   const { outcome, returnNs, process } = transaction;
   const messages = sendsOf(transaction).map(({ key, value, offset }) => ({ value, offset, log: logs.logOf(key) }));
+  // An answer that gave one of the messages an offset. For an indeterminate transaction, that proves the commit.
   const proof = messages.map(({ log, value }) => log.sends.get(value)?.seen).find((seen) => seen !== null);
   if (outcome === "fail" || (outcome === "info" && proof === undefined)) return;
 
@@ -117,6 +118,7 @@ interface Takeover {
  * A consumer outside of a group may begin anywhere.
  */
 function judgeConsumerGroup(logs: Logs): void {
+  /** By log: the lowest offset that a member of the group has read so far. */
   const lowestReadByGroup = new Map<Log, number>();
   /**
    * The takeovers, by the first record that their poll showed. The value is null if a poll was allowed to begin at that
@@ -134,6 +136,8 @@ function judgeConsumerGroup(logs: Logs): void {
       const record = log.recordFrom(firstOffset);
       const groupOffset = lowestReadByGroup.get(log) ?? Infinity;
       if (isMember && poll.outcome === "ok") lowestReadByGroup.set(log, Math.min(groupOffset, firstOffset));
+      // Only a poll without a known start (`from`) can be a takeover. Of the members' polls that begin at one record,
+      // the first counts.
       if (record === undefined || from !== null || (isMember && takeovers.has(record))) continue;
 
       const mustContinue = isMember && groupOffset < firstOffset && (poll.returnNs ?? Infinity) <= judgedUntilNs;

@@ -39,6 +39,7 @@ function noteOffset(known: KnownLog, offset: number): void {
 
 function sourceOf(logs: readonly KnownLog[], { options }: LoadContext, random: Random): TaskSource {
   const pick = pickerOf(options);
+  /** How many sends have been created so far. This also makes their values unique. */
   let sent = 0;
 
   const write = (): Task => {
@@ -61,6 +62,7 @@ function sourceOf(logs: readonly KnownLog[], { options }: LoadContext, random: R
     return random.chance(atNewestShare) ? highest : null;
   };
 
+  /** Creates a poll. `written` is the key of a log that was just used and is to be polled, or null for any log. */
   const read = (written: JsonValue, thread: number): Task => {
     const known = logs.find(({ key }) => key === written) ?? pick(random, logs);
     const node = thread % options.nodes.length;

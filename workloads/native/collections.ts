@@ -42,6 +42,7 @@ export const nativeSet = nativeForm({
           finalKeys.add(key);
           const size = (sizes.get(key) ?? 0) + 1;
           sizes.set(key, size);
+          // A full set gets no more operations: a new key takes its place.
           if (size === numberOption("max_elements")) inUse[inUse.indexOf(key)] = successorOf(key);
           return null;
         },

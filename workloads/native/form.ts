@@ -28,9 +28,9 @@ export function formOf(
 }
 
 /**
- * Wraps a checker so that the verdict has `message`, which says which form has run. The message is added as a result of
- * its own. A verdict with a violation does not show such messages, so it is also appended to the first violation of
- * each result.
+ * Wraps a checker so that the verdict has `message`, which says which form has run. The message is added as an extra,
+ * valid result. A verdict with a violation does not show the messages of valid results, so `message` is also appended
+ * to the first violation of each result.
  */
 export function withFormMessage(checker: Checker, message: string): Checker {
   return {

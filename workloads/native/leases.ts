@@ -42,7 +42,7 @@ const frees: Effect = {
   enoughCalls: 3,
 };
 
-/** A lease that is kept alive lasts this many times its length. */
+/** A lease that is kept alive by renewals is renewed for this many times its time to live (`ttl_ms`). */
 const renewedLifetimeInTtls = 3;
 
 export const nativeMutex = nativeForm({
@@ -109,6 +109,7 @@ export const nativeMutex = nativeForm({
         };
       }
 
+      /** The requests that this holder has yet to send. Undefined until the acquire is answered. */
       let steps: ClientRequest[] | undefined;
       return {
         first: { function: "lease-acquire", key, input: { ttl_ms: numberOption("ttl_ms") } },

@@ -21,6 +21,7 @@ interface Context extends LoadContext {
   readonly finalKeys: Set<string>;
 }
 
+/** What sets one native workload apart from the others. */
 interface Specification extends Pick<
   Workload,
   "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys" | "needsIsolation"

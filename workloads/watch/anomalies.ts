@@ -1,12 +1,15 @@
 // The anomalies that the checker of watches can find, as data. change-log.ts and previous-state.ts find them, and
 // explain.ts turns them into violations. All refer to operations by their index in the history.
+//
+// As in etcd, a key of this workload holds named "entries", and each change to them gets a rising "revision". A watcher
+// receives an event for each change.
 import type { EntryBefore } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 
 /** A progress notification, which says that the watcher has got all events up to this revision. */
 export interface Progress {
   readonly revision: number;
-  /** The operation whose answer contained this. */
+  /** The index of the operation whose answer showed the revision. */
   readonly operationIndex: number;
 }
 
@@ -37,7 +40,8 @@ export interface MissedEvent extends OfWatcher {
 }
 
 /**
- * A watcher received a revision that it had already passed, one before its start, or an entry that it does not watch.
+ * A watcher received a revision that it had already passed ("watch goes back"), a revision before its start ("early
+ * event"), or an event for an entry that it does not watch ("unwatched event").
  */
 interface UnexpectedEvent extends OfWatcher {
   readonly kind: "watch goes back" | "early event" | "unwatched event";

@@ -1,4 +1,5 @@
-// The form of the inputs and answers of the workload `watch`. docs/models.md describes the functions:
+// The form of the inputs and answers of the workload `watch`. There a key holds named entries, and each change to them
+// gets a rising revision, as in etcd. docs/models.md describes the functions:
 //
 // - `put-entry` and `delete-entry` change one entry of a key, and answer the revision of that change.
 // - `change-entries` is a transaction, which changes several entries in one revision.

@@ -50,6 +50,7 @@ export class ChangeLog {
     const changes = changesOf(operation);
     if (changes.length === 0) return;
 
+    // The newest change that was known before this call. The write must get a higher revision than that.
     const after = this.changes.findLast(({ firstSeenNs }) => firstSeenNs < callNs)?.firstSeen ?? null;
     const write = { index, callNs, changes, after, seen: null, hasFailed: false };
     this.uncertainWrites.set(index, write);
@@ -68,8 +69,8 @@ export class ChangeLog {
 
   /**
    * Checks, at the end of the history, the deletes that only events have shown. A put is identified by its value, but a
-   * delete has none. So each such delete must be matched with a call of its own: an indeterminate write that asked to
-   * delete the entry, and was called before the delete's revision was known.
+   * delete has none. So each such delete needs a call that explains it, and no call may explain two. That call is an
+   * indeterminate write that asked to delete the entry, and was called before the delete's revision was known.
    */
   finish(): void {
     // Reversed so that `pop` gives the earliest call.
@@ -114,6 +115,7 @@ export class ChangeLog {
     const revision = !write.hasFailed && typeof output === "number" ? output : null;
     if (revision === null || changesAllEntries(write)) this.uncertainWrites.delete(index);
 
+    // Without a revision the write has changed nothing, so no event may have shown it.
     if (revision === null)
       return write.seen === null ? null : { kind: "read of a failed write", event: write.seen, write: index };
     return this.#recordChange({ revision, name, value: value ?? null, operationIndex: index }, returnNs, write, true);
@@ -158,6 +160,7 @@ export class ChangeLog {
       this.#resume(watcher, firstRevision);
     }
 
+    // This answer covers the revisions from `from` up to where the watcher stands at the end of this method.
     const from = watcher.nextRevision;
     /** The names of the entries for which this answer has shown an event in its newest revision so far. */
     let shownNames: string[] = [];
@@ -241,8 +244,8 @@ export class ChangeLog {
 
   /**
    * Sets the position of a watcher that was opened without a start, or that has lost an answer. The watcher may go on
-   * at `revision`, the first that it shows. But one without a start must get each write that was called after it was
-   * open, so it goes on no later than at the first such write.
+   * at `revision`, the first that it shows. But a watcher without a start must get each write that was called after it
+   * was open. If the first such write has a lower revision, the position is set to that one.
    */
   #resume(watcher: Watcher, revision: number): void {
     const openNs = watcher.opened.returnNs ?? Infinity;
@@ -364,7 +367,8 @@ export class ChangeLog {
     if (guess >= changes.length) return changes.length;
     if (guess >= 0 && changes[guess]?.revision === revision) return guess;
 
-    // Holes can only move the index towards the end, so the search begins at the guess.
+    // With holes, fewer changes lie above the revision than the guess assumes. So the true index is not below the
+    // guess, and the search begins there.
     const min = Math.max(0, guess);
     return min + countWhile(changes.length - min, (offset) => (changes[min + offset]?.revision ?? revision) < revision);
   }
@@ -384,7 +388,7 @@ const isSameClaim = (one: EntryBefore, other: EntryBefore): boolean =>
 
 /**
  * Gives a write the revision that `second` shows. Returns an anomaly if the write already has another revision, or if
- * this one is not above all that were known before its call.
+ * the new revision is not above all revisions that were known before the write's call.
  */
 function assignRevision(write: Write, second: Observation): Anomaly | null {
   const { after, seen } = write;

@@ -1,4 +1,5 @@
-// The data that the change log of a key (change-log.ts) keeps about its writes, its revisions and its watchers.
+// The data that the change log of a key (change-log.ts) keeps about its writes, its revisions and its watchers. A key
+// holds named entries. A watcher has "covered" a revision when it has received that revision or gone past it.
 import type { EntryBefore } from "../../cluster/index.js";
 import type { Operation } from "../../history/index.js";
 import type { EntryChange, WatcherInput } from "./calls.js";
@@ -67,7 +68,10 @@ export interface Watcher {
    * The watcher has covered all revisions from this one to before `nextRevision`. Infinity until its start is known.
    */
   unbrokenFrom: number;
-  /** If true, the next event may have any later revision, because an answer was lost or told of a compaction. */
+  /**
+   * If true, the next event may have any later revision. That is so after an answer was lost, or after one said that a
+   * compaction has removed the revisions that the watcher was to get next.
+   */
   isBroken: boolean;
   /** When the last successful `watch` or `events` of this watcher was called. */
   askedNs: number;

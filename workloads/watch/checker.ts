@@ -45,7 +45,7 @@ class HistoryReader {
 
   constructor(readonly operations: Sequence<Operation>) {}
 
-  /** Reads what has happened since the last call. */
+  /** Reads the calls and answers that the history has gained since the previous `catchUp`. */
   catchUp(): this {
     const stillOpen: number[] = [];
     // The operations whose answer is yet to be read, sorted so that `pop` gives the earliest answer.
@@ -126,6 +126,7 @@ function unknownReasonOf(key: JsonValue, changeLog: ChangeLog, run: Recorded): U
   const isRunOfMinos = finalReadsNs !== Infinity || (run.nodes ?? []).length > 0;
   const ofKey = key === null ? "" : ` of key ${show(key)}`;
 
+  // The acknowledged changes of the load, that is, from before the final reads.
   const underLoad = changes.filter((change) => change.isAcknowledged && change.firstSeenNs < finalReadsNs);
   const newest = underLoad.at(-1)?.revision;
   if (newest === undefined) return unknownReason("no-observation", `no change${ofKey} was acknowledged`, "vacuous");
@@ -178,8 +179,6 @@ function summaryOf(keys: readonly LogOfKey[]): string {
     `which show ${deliveredCount} of ${plural(changeCount, "change")}; ` +
     `a compaction ended ${plural(compactedCount, "watcher")}.`
   );
-
-  // A history from another tool can be valid although some changes reached no watcher. The user is warned of that.
 }
 
 function check(run: Recorded): Result {
@@ -200,6 +199,7 @@ function check(run: Recorded): Result {
 
   const message = summaryOf(keys);
 
+  // A history from another tool can be valid although some changes reached no watcher. The user is warned of that.
   const unseen = sumOver(
     keys,
     ({ changes }) => changes.filter((change) => change.isAcknowledged && !isDelivered(change)).length,

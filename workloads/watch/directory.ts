@@ -3,10 +3,11 @@
 import type { ClientReply, ClientRequest, EntryInput } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 
+/** The load changes this many entries of a directory at a time. */
 const entriesInUse = 8;
 /**
  * After this many changes, a new entry takes the place of an old one. A system may keep only the last changes of an
- * entry, and drop others without an error. NATS keeps 64.
+ * entry, and drop older ones without an error, which would look like missed events. NATS keeps 64, so this stays below.
  */
 export const maxChangesOfEntry = 32;
 /** How far from the newest revision a watcher may start, in revisions. */
@@ -21,8 +22,9 @@ export const reach = {
   final: 20_000,
 } as const;
 /**
- * A system removes compacted revisions in the background, and may wrongly remove too many. A watcher that starts at the
- * oldest remaining revision can show that, but only after the removal. So the load first waits for this long.
+ * How long after a compaction the load waits before it lets a watcher start at the oldest remaining revision. A system
+ * removes compacted revisions in the background, and may wrongly remove too many. Such a watcher can show that, but
+ * only after the removal.
  */
 const compactionMs = 5_000;
 

@@ -60,6 +60,7 @@ class Describer {
 
     // The remaining anomalies are contradictions between two observations.
     const { first, second, kind } = anomaly;
+    // In the picture, two writes with one revision stand in the same column. Otherwise the second stands to the right.
     const though = write === null ? "" : `, though that write began later (${seconds(this.at(write).callNs)})`;
     const secondColumn = kind === "revision conflict" ? 0 : 1;
     return {

@@ -1,8 +1,8 @@
 // The final reads of the workload `watch`. A missing event shows only when a later one arrives, so the run ends like
 // this:
 //
-// - Each node takes one more put. If the node has lost a write, the put gets too low a revision. The put's event also
-//   reveals whether a watcher has missed earlier events.
+// - One more put goes through each node. If the node has lost a write, the put gets too low a revision. The put's event
+//   also reveals whether a watcher has missed earlier events.
 // - A new watcher on each node then replays the changes.
 // - The watchers that are still open from the load catch up.
 import type { ClientRequest } from "../../cluster/index.js";
@@ -36,6 +36,7 @@ function* replay(thread: number, watchers: Watchers, directories: readonly Direc
       isWritten = yield put;
     }
 
+    // A watcher that gets an error is removed from `byThread`. So the loop ends with the first that is still open.
     do {
       yield watchers.open(thread, directory, directory.oldestWithin("final"), Infinity);
       yield* catchUp(thread, watchers);

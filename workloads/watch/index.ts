@@ -21,8 +21,8 @@ import { WatchLoad } from "./load.js";
 import { Watchers } from "./watchers.js";
 
 /**
- * The effect (effects.ts) of `delete-entry`. A delete may rightly find nothing. So it only should have had an effect if
- * the last change of its entry was an acknowledged put.
+ * The effect (effects.ts) of `delete-entry`. A delete may rightly find nothing. So it is expected to delete something
+ * only if the last change of its entry was an acknowledged put.
  */
 const deletes: Effect = {
   ...unlessAnswer(null, "deleted an entry"),
@@ -85,7 +85,8 @@ const generated = generatedWorkload(
     return {
       load: new WatchLoad(loadContext, directories, watchers),
       finalReads: (boundMs, without) => finalWatches(loadContext.options, { directories, watchers }, boundMs, without),
-      // The list of final reads is empty because they depend on the answers. The checker itself requires them instead.
+      // The list of final reads is empty, because the final reads depend on the answers and cannot be listed here.
+      // checker.ts requires instead that the final watchers reach the last change.
       // The reads are `passive`, which means that their success does not show a working system: a client answers
       // `events` from its own buffer, and a node needs no majority to accept a watcher.
       declared: { functions, reads, passive: reads, finalReads: [] },

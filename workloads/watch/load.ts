@@ -12,6 +12,7 @@ import { arrivalsOf, pickerOf } from "../load-shape.js";
 import type { Directory } from "./directory.js";
 import { askEveryMs, eventsOf, type OpenWatcher, type Watchers } from "./watchers.js";
 
+/** Half of a node's threads watch, but no more than this many. */
 const maxWatchersOfNode = 3;
 /** If a node has several watchers, its first one lives this many times as long as the others. */
 const longLifeFactor = 30;
@@ -25,11 +26,12 @@ export class WatchLoad implements Generator {
   readonly #dueMs: number[];
   /** The watchers that ended most recently, each with the index of its node. */
   readonly #ended: { readonly watcher: OpenWatcher; readonly node: number }[] = [];
+  /** How many writes wait for their answer. */
   #openWrites = 0;
   /**
    * Null unless a fault asks for a pause of all writes (`writesRest`). Then this has the writes that are still to be
-   * sent before the pause, one at a time: a put and a delete. That leaves the newest revision with a delete. No stored
-   * entry carries that revision, which tests whether the system remembers it in another way.
+   * sent before the pause, one at a time: a put and a delete. During the pause, the newest revision is thus that of a
+   * delete, and no stored entry carries it. That tests whether the system remembers its revision in another way.
    */
   #lastWrites: ClientRequest[] | null = null;
 
@@ -65,8 +67,8 @@ export class WatchLoad implements Generator {
     );
     if (step.type !== "wait" || freeThreads.length === context.freeThreads.length) return step;
 
-    // Some free threads were held back, and an arrival may be waiting for one of them. So the run loop must ask again
-    // soon.
+    // Some free threads were left out above because they are not due yet, and an arrival may be waiting for one of
+    // them. No completion announces that such a thread is due, so the run loop must ask again soon.
     const untilMs = step.untilMs !== null && step.untilMs > nowMs ? step.untilMs : Infinity;
     return { type: "wait", untilMs: Math.min(untilMs, nowMs + askEveryMs) };
   }
@@ -99,7 +101,7 @@ export class WatchLoad implements Generator {
     const { numberOption, options } = this.loadContext;
     const nodeCount = options.nodes.length;
     const isLongLived = thread < nodeCount && this.#dueMs.length > nodeCount;
-    const answers = random.integer(1, numberOption("watcher_answers")) * (isLongLived ? longLifeFactor : 1);
+    const lifetimeInAnswers = random.integer(1, numberOption("watcher_answers")) * (isLongLived ? longLifeFactor : 1);
 
     const resumableIndex = this.#ended.findLastIndex(({ node }) => node !== thread % nodeCount || nodeCount === 1);
     const resumes = resumableIndex >= 0 && random.chance(numberOption("resume_share"));
@@ -111,7 +113,7 @@ export class WatchLoad implements Generator {
     const ahead = thread >= 2 * nodeCount ? "far" : "future";
     const from =
       resumed?.watcher.nextRevision ?? directory.drawStart(random, numberOption("future_share"), nowMs, ahead);
-    return this.watchers.open(thread, directory, from, answers);
+    return this.watchers.open(thread, directory, from, lifetimeInAnswers);
   }
 
   update(update: GeneratorUpdate): void {

@@ -1,4 +1,5 @@
-// Judges what follows from the state of an entry before a change:
+// Judges the events of the workload `watch` by the state that their entry had before the change. (A key of that
+// workload holds named entries, and each change gets a rising revision.)
 //
 // - An event may claim that it created its entry, or name the value and the revision that it replaced. That must agree
 //   with the last change of the entry.
@@ -80,7 +81,10 @@ function isPossible(
   return hasExplainingWrite && mayHideChange(changeLog, name, lastRevision, revision);
 }
 
-/** Whether an unseen change of an entry may lie between two revisions, because no watcher covered all in between. */
+/**
+ * Whether an unseen change of an entry may lie between the revisions `after` and `before`. That is ruled out if some
+ * watcher of the entry went through all revisions in between, because it would have received the change.
+ */
 function mayHideChange(changeLog: ChangeLog, name: string, after: number, before: number): boolean {
   if (after + 1 >= before) return false;
 

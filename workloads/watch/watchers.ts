@@ -13,7 +13,8 @@ export interface OpenWatcher {
   nextRevision: number;
   /**
    * The watcher ends after this many more answers. Only answers with events count, so a watcher whose node delivers
-   * nothing during a fault stays open. One that is stuck for good stays until the end of the run, where that shows.
+   * nothing during a fault stays open. A watcher that is stuck for good stays open until the final reads, where the
+   * checker notices that it does not catch up.
    */
   answersLeft: number;
 }
@@ -39,7 +40,10 @@ export class Watchers {
     return { function: "watch", key: directory.key, input: { watcher: number, from } };
   }
 
-  /** Takes an answer to `watch` or `events`. Returns the watcher if it has ended, and can resume elsewhere. */
+  /**
+   * Takes an answer to `watch` or `events`. Returns the watcher if it has ended in such a way that a new watcher can go
+   * on where it stopped, and otherwise null.
+   */
   answered({ operation, reply, nowMs }: GeneratorUpdate): OpenWatcher | null {
     const watcher = this.byThread.get(operation.thread);
     if (watcher === undefined) throw new Error(`thread ${operation.thread} answered without a watcher`);

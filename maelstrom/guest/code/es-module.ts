@@ -1,6 +1,6 @@
-// Rewrites an ES module into the body of a plain function, because Node.js can run an ES module in another realm only
-// with an experimental flag. The function returns a generator, whose first step hands over the exports, and whose
-// second step runs the module's code:
+// Rewrites an ES module into the body of a plain function. A simulated program runs in a realm (a global object) of its
+// own, and Node.js can run an ES module there only with an experimental flag. The function returns a generator, whose
+// first step hands over the exports, and whose second step runs the module's code:
 //
 //   import { a } from "./a.js";        with ($mport.scope) return function* () { yield $mport.export([["b", () => b]]); ;
 //   export const b = a + 1;            ;      const b = a + 1;

@@ -196,14 +196,15 @@ export class Modules {
     const { filename, path, exports } = module;
     const { compiled, global } = this.realm;
     const isModule = source.format === "module";
-    // tsx and ts-node let a TypeScript file mix both kinds of modules, so it also gets `require`, `module` and the
-    // rest.
+    // tsx and ts-node let a TypeScript file mix ES modules and CommonJS. So such a file also gets the parameters of
+    // CommonJS, such as `require` and `module`.
     const names = isModule && !isTypeScript(filename) ? [hook] : parameters;
     const options = { filename, parsingContext: global, columnOffset: isModule ? -source.prefixLength : 0 };
 
     const run = compiled.get(source) ?? compileFunction(source.body, names, options);
     compiled.set(source, run);
 
+    // This is the program's `import()`. It loads the module in a later task of the program's event loop.
     const importLater = (name: unknown): Promise<unknown> =>
       new global.Promise((resolve) => running().loop.request(0, () => resolve(this.#import(String(name), filename))));
     module.require = this.requireFrom(filename);

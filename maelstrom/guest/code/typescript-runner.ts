@@ -1,5 +1,5 @@
 // Builds the command that runs a TypeScript program as a real process. The command uses tsx, which translates with
-// esbuild. A simulated program is translated with esbuild too, so the same code runs on both clocks.
+// esbuild. A simulated program is translated with esbuild too, so the same code runs in real and in virtual time.
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";

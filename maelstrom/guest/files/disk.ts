@@ -37,7 +37,7 @@ export class GuestDisk {
   readonly filesRead = new Set<string>();
   /** The simulated files and folders, by absolute path. */
   readonly #entries = new Map<string, Entry>();
-  /** For each path that has changed since the last sync: what it named then. A power cut restores these. */
+  /** For each path that has changed since the last sync: what it named at that sync. A power cut restores these. */
   readonly #syncedEntries = new Map<string, Entry | undefined>();
   /** The paths of the machine's real files that the program has read. */
   readonly #realFilesRead = new Set<string>();
@@ -63,8 +63,8 @@ export class GuestDisk {
   }
 
   /**
-   * Creates a disk outside of the run, with the same files or with none. A program on it gets the pid that this one has
-   * now.
+   * Creates a disk for a trial outside of the run, with the same files or with none. A program on the copy gets the
+   * same pid as the program that now runs on this disk.
    */
   copy({ isEmpty }: { readonly isEmpty: boolean }): GuestDisk {
     const all: GuestDisk[] = [];
@@ -132,8 +132,9 @@ export class GuestDisk {
   }
 
   /**
-   * What a program finds if it changes this path. A real file counts as missing, because it was left by another run,
-   * such as one in real time. If the program has already read that real file, the run ends as "not simulated".
+   * What a program finds if it changes this path. A real file of that name counts as missing: it was probably left by
+   * another run, such as one in real time, and must not affect this one. If the program has already read that real
+   * file, it has been affected, and the run ends as "not simulated".
    */
   findForChange(path: string): Entry | undefined {
     if (this.#realFilesRead.has(path)) refuse(`it reads and changes ${path}, which is left from before the run`);

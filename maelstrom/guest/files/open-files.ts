@@ -74,7 +74,7 @@ export class OpenFiles {
     return path === "" ? undefined : this.disk.read(this.absolute(path));
   }
 
-  /** Notes that the program asks for a file, as one does that recovers its state from it. Returns the path. */
+  /** Notes that the program asks for a file, as it would to recover its state from that file. Returns the path. */
   noteSought(path: string): string {
     this.disk.sought.add(this.absolute(path));
     return path;
@@ -228,8 +228,8 @@ export class OpenFiles {
   #openForWriting(path: string, flags: number): Content {
     const call = ["open", path] as const;
     this.#beginStep();
-    // With these flags, the result depends on whether the file exists, and a real file of that name may. `find` notes
-    // such a file as read, so that `#findForChange` then ends the run as "not simulated".
+    // With these flags, the result depends on whether the file exists, and the machine may have a real file of that
+    // name. `find` notes such a file as read, so that `#findForChange` then ends the run as "not simulated".
     if (flags & (O_RDWR | O_EXCL)) this.find(path);
 
     let entry = this.#findForChange(path);

@@ -55,8 +55,9 @@ const systemCallNs = 10_000;
 /** A guest whose own time is further ahead of the clock than this is busy. */
 const maxAheadNs = 20_000;
 /**
- * The time until the next "round", in which all waiting immediates run. It grows with each round whose immediates plan
- * further ones. Otherwise a program that polls with `setImmediate` would nearly stop the clock.
+ * The time until the next "round", in which all waiting immediates run. It begins at `first`, and grows by `growth`
+ * with each round whose immediates plan further ones. Otherwise a program that polls with `setImmediate` would need so
+ * many rounds that virtual time would hardly advance.
  */
 const roundNs = { first: 2_000, growth: 50, max: 1_000_000 };
 
@@ -78,9 +79,8 @@ export class EventLoop {
   /** The guest's own time as of its last reading of a clock. */
   #ownNs = 0;
   /**
-   * When a real process would have finished the guest's start and system calls so far. That time does not delay the
-   * guest by itself. But the next reading of a clock returns at least this time, so that the work seems to have taken
-   * it.
+   * When a real process would have finished the guest's start and system calls so far. The guest is not held up for
+   * this work. But its next reading of a clock returns at least this time, so that the work seems to have taken time.
    */
   #workedUntilNs = 0;
   /** When a real process would have reached its first line. */
@@ -253,6 +253,7 @@ export class EventLoop {
   #runHeld(): void {
     drain();
     const held = this.#held;
+    /** How many of the held tasks have run. */
     let done = 0;
     for (const task of held) {
       if (this.#mustWait) break;
@@ -273,6 +274,7 @@ export class EventLoop {
     this.turn(task.run);
     if (this.references === 0 && !this.isOver) this.owner.onIdle();
 
+    // If the guest's own time has run too far ahead, it is busy until the simulation has caught up.
     if (this.#ownNs - this.clock.nowNs <= maxAheadNs) return;
     this.#busyUntilNs = this.#ownNs + 1;
     this.clock.at(this.#busyUntilNs, () => this.#runHeld());

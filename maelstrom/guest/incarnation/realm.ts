@@ -2,8 +2,8 @@
 // simulated program (a "guest"), runs in a realm of its own. So nodes share no globals with each other, or with Minos
 // (the "host").
 //
-// A new realm is costly, and V8 must optimize a program again in each. So a later incarnation gets the realm of an
-// ended one, unless the program has changed one of the language's own objects, such as `Array.prototype`.
+// A new realm is costly, and V8 must optimize a program again in each. So a later incarnation reuses the realm of one
+// that has ended, unless the program has changed one of the language's own objects, such as `Array.prototype`.
 import { types } from "node:util";
 import vm from "node:vm";
 
@@ -38,6 +38,7 @@ export class Realm {
   readonly #prototypes = new Map<unknown, object>();
   /** The globals that a new realm has. */
   readonly #globalKeys: ReadonlySet<PropertyKey>;
+  /** Each of these tests says whether one of the language's own objects is still as it was in the new realm. */
   readonly #unchangedTests: (() => boolean)[];
 
   /**

@@ -1,6 +1,6 @@
 // Formats the stack traces of a simulated program (a "guest") so that they show only its own files. Programs put stack
-// traces into their messages, and the frames of Minos differ between a hunt and its replay. With those frames, the
-// replay would not be the same run.
+// traces into their messages. The frames of Minos differ between the hunt that finds a bug and the later replay of that
+// run. With those frames, the replay would send other messages, and would not be the same run.
 import type { SourceMap } from "node:module";
 
 /** Each file that a guest has loaded, with its source map if it was translated. */

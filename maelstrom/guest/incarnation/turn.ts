@@ -14,7 +14,7 @@ import { guestStack } from "./stack.js";
 import type { EventLoop } from "./event-loop.js";
 import type { Realm } from "./realm.js";
 
-/** All that a guest owns from its start to its end. */
+/** One life of a guest, from its start to its exit or kill, and all that the guest owns during that life. */
 export interface Incarnation {
   readonly loop: EventLoop;
   readonly realm: Realm;
@@ -73,6 +73,7 @@ export function nextTick(callback: unknown, ...values: unknown[]): void {
   hostNextTick(callGuestCode, callback, values);
 }
 
+/** Replaces `process.emit` during a turn, so that events such as "unhandledRejection" go to the guest's `process`. */
 function emit(event: string, ...values: unknown[]): boolean {
   callGuestCode(() => running().process.receiveHostEvent(event, values));
   return true;

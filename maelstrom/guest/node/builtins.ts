@@ -22,6 +22,7 @@ const realModules =
 const unloadable = /^(domain|repl|trace_events)$/;
 
 const loadReal = (name: string): object => process.getBuiltinModule(`node:${name}`) ?? {};
+/** Returns the real module with the simulated `members`. Its other functions refuse, unless `harmless` matches. */
 const partOf = (name: string, members?: object, harmless?: RegExp): object =>
   partlySimulated(name, loadReal(name), members, harmless);
 
@@ -73,7 +74,7 @@ const simulated: Readonly<Record<string, () => object>> = {
   }),
 };
 
-/** The modules that this thread has created, by name. */
+/** The modules that this thread has created, by name. An incarnation gets a copy of each one that is simulated. */
 const templates: Record<string, object> = {};
 
 /** Creates a module for the running incarnation. `name` is without the prefix `node:`. */

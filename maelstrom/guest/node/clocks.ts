@@ -35,6 +35,7 @@ export function hrtime([seconds, nanoseconds]: readonly [number, number] = [0, 0
 }
 hrtime.bigint = (): bigint => BigInt(machineNs());
 
+/** Stand-ins for the functions of `performance` that are not simulated. A call of one ends the program. */
 const missingOfPerformance = Object.fromEntries(
   "mark measure clearMarks clearMeasures getEntries getEntriesByName getEntriesByType timerify eventLoopUtilization"
     .split(" ")

@@ -53,7 +53,7 @@ const withoutCollector = () => ({
 function installGlobals(global: Global): void {
   replaceClocks(global);
   // All realms share the real `EventEmitter`, which calls its listeners with `apply`. If each realm had its own
-  // `apply`, V8 would optimize `emit` again and again. So all realms get that of the host.
+  // `apply`, V8 would optimize `emit` again and again. So all realms get the `apply` of the host.
   global.Function.prototype.apply = Function.prototype.apply;
   global.Math.random = mathRandom;
   // Node.js 20 defines these two symbols only in its main realm, so they are copied.

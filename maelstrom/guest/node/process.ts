@@ -17,6 +17,7 @@ const exitCodes = { uncaught: 1, handlerFailed: 7, unsettledAwait: 13 };
 /** The members of the real `process` that a guest gets as they are. */
 const realMembers =
   /^(arch|platform|versions?|release|config|features|execPath|emitWarning|allowedNodeEnvironmentFlags|gete?[ug]id)$/;
+/** What `process.memoryUsage` reports. The numbers are made up, and fixed so that runs repeat. */
 const memory = { rss: 50e6, heapTotal: 10e6, heapUsed: 5e6, external: 1e6, arrayBuffers: 1e4 };
 
 /** What the processes of all guests have in common. */
@@ -24,9 +25,9 @@ class Process extends EventEmitter {
   exitCode: number | string | undefined;
 }
 
-// Each other function of the real `process` gets a stand-in that ends the guest as "not simulated", unless it is
-// simulated below. `send` and `disconnect` get none, because programs test for them to learn whether they have a
-// parent.
+// Copy the `realMembers`, and give each other function of the real `process` a stand-in that ends the guest as "not
+// simulated". The next statement replaces some of these stand-ins with simulated functions. `send` and `disconnect` get
+// no stand-in, because programs test for them to learn whether they have a parent.
 for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(process))) {
   const isIpcMember = name === "send" || name === "disconnect";
   if (realMembers.test(name)) Reflect.set(Process.prototype, name, Reflect.get(process, name));
@@ -73,7 +74,8 @@ export class GuestProcess {
       loop.enterKernel();
       loop.emitOutput(onOutput, text);
     });
-    // Writing to standard error takes no time, so that a run still replays exactly after a user has added a log line.
+    // Unlike a write to standard output, one to standard error takes no virtual time. So a run still replays exactly
+    // after a user has added a log line.
     this.stderr = new Output(2, (text) => loop.emitOutput(onError, text));
 
     this.object = Object.assign(new Process(), {

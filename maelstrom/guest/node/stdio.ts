@@ -9,6 +9,7 @@ import { uptimeMs } from "./clocks.js";
 
 export class Input extends Readable {
   readonly fd = 0;
+  /** False after `unref`, with which a program says that waiting for input is not to keep it alive. */
   #hasRef = true;
   /** Caches whether the only listener of "data" is that of `readline`. */
   #reader = { listener: undefined as unknown, isReadline: false };
@@ -20,8 +21,8 @@ export class Input extends Readable {
   }
 
   /**
-   * Takes new input. Most programs read with `readline`, which would only decode the bytes again, so it gets the text
-   * itself.
+   * Takes new input. The ordinary path encodes the text as bytes. Most programs read with `readline`, which would only
+   * decode those bytes again, so `readline` gets the text directly.
    */
   arrive(text: string): void {
     const isFlowing = this.readableFlowing === true && this.readableLength === 0 && !this.destroyed;
@@ -94,8 +95,8 @@ export class Output extends Writable {
   }
 
   /**
-   * In Node.js, `pipe` and `pipeline` never close standard output. They do not recognize this stream as such, and close
-   * it. So it opens itself again after each close.
+   * In Node.js, `pipe` and `pipeline` never close standard output. But they do not recognize this stream as standard
+   * output, and do close it. So the stream opens itself again after each close.
    */
   override end(...values: unknown[]): this {
     this.once("close", () => (this as unknown as { _undestroy(): void })._undestroy());

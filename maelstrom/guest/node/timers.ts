@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import type { Task } from "../incarnation/event-loop.js";
 import { checkCallback, running, type Callback } from "../incarnation/turn.js";
 
-/** As in Node.js, a longer delay counts as 1 ms. */
+/** The longest delay of a timer. As in Node.js, a longer delay counts as 1 ms. */
 const maxDelayMs = 2 ** 31 - 1;
 
 /**
@@ -163,7 +163,9 @@ const immediatePromise = (value?: unknown, options?: WaitOptions) =>
   wait((done) => new Immediate(done, []), value, options);
 
 async function* intervalIterator(delay: unknown, value?: unknown, options?: WaitOptions): AsyncGenerator {
+  /** How often the interval has fired without the iterator having yielded for it. */
   let pendingTicks = 0;
+  /** Ends the iterator's current wait. */
   let wake: Callback | undefined;
   const onTick = (): void => {
     pendingTicks += 1;

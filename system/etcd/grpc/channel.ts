@@ -26,13 +26,14 @@ const maxPayloadBytes = 16_384;
 const initialWindow = 65_535;
 /** The window that this client grants, so large that the server never waits. */
 const largeWindow = 2 ** 30;
-/** Also the mask for the 31 bits of a stream's id or of a window's increment. */
+/** The highest id of a stream. It also serves as the mask for the 31 bits of such an id, or of a window's increment. */
 const maxStreamId = 2 ** 31 - 1;
 /** A limit far above any real answer: etcd stores no value above 1.5 MiB, and Minos reads only a few keys at once. */
 const maxAnswerBytes = 16 * 2 ** 20;
 /**
- * A ping is answered with a later call, and usually only once in this time. The server sends a ping after each request
- * unless its last ping is still unanswered, so prompt answers would double the number of frames.
+ * The client delays its answer to a ping until a later call, and usually answers only one ping in this time. The server
+ * sends a ping after each request unless its last ping is still unanswered, so prompt answers would double the number
+ * of frames.
  */
 const pingsEveryMs = 1_000;
 
@@ -267,7 +268,7 @@ export class Channel {
     }
   }
 
-  /** The stream 0 stands for the whole connection. */
+  /** Widens the window of a stream, or for the stream 0 that of the whole connection, and sends what now fits. */
   #onWindowUpdate(call: Call | undefined, stream: number, increment: number): void {
     if (stream === 0) this.#connectionWindow += increment;
     else if (call !== undefined) call.used -= increment;

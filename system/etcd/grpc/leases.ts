@@ -32,7 +32,9 @@ interface LeasedChannel {
   clients: number;
 }
 
+/** If a member has more clients than this, they share a channel. */
 const maxUnsharedChannels = 12;
+/** The members that have clients, by address. */
 const members = new Map<string, Member>();
 
 /** Gets a channel to the member at this address, new or shared. Rejects as `Channel.open` does. */
