@@ -13,7 +13,10 @@ import { nameOf, verdictNames } from "./verdict-labels.js";
 
 export type { ReportInput, StreamedReport } from "./encode-payload.js";
 
-/** Where the viewer lies when this file runs from the built package, and when it runs from the sources. */
+/**
+ * The paths of the built viewer, relative to this file. The first holds if this file runs from the built package, and
+ * the second if it runs from the sources.
+ */
 const viewerPaths = ["../reports/viewer.html", "../dist/reports/viewer.html"];
 
 /** The viewer's HTML, once it has been read. */

@@ -32,6 +32,7 @@ export type RunState = keyof typeof stateStyles;
 export interface CampaignPageRun {
   /** The number of the run in the campaign, from 1. */
   readonly run: number;
+  /** A line that says what the run tested. */
   readonly title: string;
   /** The run's row in the matrix, which names its workload. */
   readonly row: string;
@@ -39,14 +40,17 @@ export interface CampaignPageRun {
   readonly column: string;
   readonly state: RunState;
   readonly seed: number | null;
-  /** The system's settings, such as a mutant (a deliberate bug in Minos' own store), or null if it had none. */
+  /**
+   * The settings with which the system under test ran, as text, or null if it had none. A mutant (a deliberate bug in
+   * Minos' own store) counts as a setting.
+   */
   readonly settings: string | null;
   readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "message" | "known">[];
   /** The share of operations that were not answered, or null without operations. */
   readonly unknownShare: number | null;
   /** A sentence that says why the run is not valid. It is empty for a valid run. */
   readonly detail: string;
-  /** The command that makes the run again, if it has no report. */
+  /** The command line that repeats the run. It is set for a run that has no report. */
   readonly again?: string;
   /** How often the run was started. */
   readonly attempts: number;
@@ -62,7 +66,7 @@ export interface CampaignPageRun {
   readonly starvedBefore: Pick<CampaignPageRun, "detail" | "durationMs" | "link" | "machine"> | null;
 }
 
-/** The machine of a run, and its load meanwhile. */
+/** The machine on which a run took place, and how busy that machine was during the run. */
 export interface MachineLoad {
   readonly name: string;
   readonly processors: number;
@@ -79,17 +83,21 @@ interface Combination extends Pick<CampaignPageRun, "row" | "column"> {
 
 export interface CampaignPage {
   readonly name: string;
+  /** The verdict of the whole campaign. */
   readonly valid: boolean | "unknown";
   /** If this is set, the page shows it as its heading in place of the verdict's name. */
   readonly heading?: string | null;
   /** The result in one sentence. */
   readonly headline: string;
   readonly runs: readonly CampaignPageRun[];
-  /** The number of all runs. It is set only if there were too many to list, and `runs` has a selection. */
+  /** The number of all runs. It is set only if there were too many to list, so that `runs` holds only some of them. */
   readonly allRuns?: number;
   /** If `allRuns` is set, a table of these counts replaces the matrix. */
   readonly combinations?: readonly Combination[];
-  /** The lines about coverage and the bound on the violation rate, as a terminal shows them. */
+  /**
+   * Sentences about what the runs have covered, and about how rare a violation must be to have escaped them. They are
+   * the lines that the terminal shows too.
+   */
   readonly lines: readonly string[];
   /** The results of the canaries: runs in which Minos falsifies answers to show that the test can fail. */
   readonly canary: readonly CanaryRow[] | null;
@@ -147,6 +155,7 @@ function noteOnVariants(runs: readonly CampaignPageRun[]): string {
 
 const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
 
+/** The table of workloads by nemeses. Each cell has the colour of its worst run, and a mark for each of its runs. */
 function matrix(runs: readonly CampaignPageRun[]): Html {
   const columns = distinct(runs.map(({ column }) => column));
   const rows = distinct(runs.map(({ row }) => row)).map((row) => {
@@ -167,6 +176,7 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
   );
 }
 
+/** The table that replaces the matrix if there are too many runs: for each workload and nemesis, the runs by state. */
 function countsSection(combinations: readonly Combination[]): Content {
   const states = statesWorstFirst.filter((state) => combinations.some(({ counts }) => state in counts));
   const rows = combinations.map(({ row, column, counts }) => [

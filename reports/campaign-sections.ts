@@ -12,6 +12,7 @@ export interface CanaryRow {
   readonly canary: string;
   /** `caught` means that the checkers noticed the false answers, and `missed` that they did not. */
   readonly outcome: "caught" | "missed" | "not injected" | "not finished" | "not applicable";
+  /** The text that explains the outcome. */
   readonly detail: string;
 }
 
@@ -26,7 +27,7 @@ export function mark({ run, title, state, detail, link }: CampaignPageRun, seed 
     : markup`<a ${attributes} href="${link}">${text}</a>`;
 }
 
-/** Longer seeds do not fit into a mark. */
+/** A mark shows a seed only if it has at most this many digits, because a longer one would not fit. */
 const maxSeedDigits = 6;
 
 /** Like `mark`, but the sign also shows the run's seed if that is short enough. */
@@ -35,7 +36,7 @@ export function seedMark(run: CampaignPageRun): Html {
   return mark(run, digits.length > maxSeedDigits ? "" : digits);
 }
 
-/** The lists of the slowest and of the least available runs each have at most this many. */
+/** The list of the slowest runs, and the list of the least available runs, each have at most this many entries. */
 const maxExtremeRuns = 5;
 /** The most marks in one table cell, and the most kinds of violation in the table. */
 const maxListed = 30;
@@ -43,7 +44,10 @@ const maxListed = 30;
 const marks = (runs: readonly CampaignPageRun[]): Html =>
   markup`<div class="marks">${runs.slice(0, maxListed).map(seedMark)}</div>`;
 
-/** Groups violations by known bug, or else by fingerprint: a short text that violations of one kind share. */
+/**
+ * The table of violations, with one row for each known bug. The violations that match no known bug get one row for each
+ * fingerprint, a short text that violations of one kind share. `allRuns` is the number of runs in the whole campaign.
+ */
 export function fingerprintsSection(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
   const violations = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
   const groups = [...groupBy(violations, (violation) => violation.known?.title ?? violation.fingerprint)].map(
@@ -80,7 +84,10 @@ const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
   "not applicable": "not run",
 };
 
-/** Shows which settings, such as mutants, and which canaries led to violations. */
+/**
+ * Two tables. The first says, for each setting of the system (such as a mutant), how many of its runs found a
+ * violation. The second says which canaries the checkers caught.
+ */
 export function scoresSection(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
   const runsWithSettings = runs.filter(({ settings }) => settings !== null);
   const runsBySettings = groupBy(runsWithSettings, ({ settings }) => settings ?? "");
@@ -121,6 +128,7 @@ export function extremesSection(runs: readonly CampaignPageRun[]): Content {
   const ran = runs.filter(({ state }) => state !== "not run");
   if (ran.length < 2) return null;
 
+  // A table of the runs for which `figureOf` gives the highest numbers.
   const topRuns = (title: string, unit: string, figureOf: (run: CampaignPageRun) => number): Content => {
     const highest = ran
       .filter((run) => figureOf(run) > 0)

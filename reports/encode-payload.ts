@@ -1,6 +1,7 @@
-// Encodes the payload of a report (`payload.ts`) in one pass over the events. Calls and ends become compressed columns.
-// Faults, phases and other events become small JSON records. The events may come from a generator, so that millions of
-// them are never in memory at once.
+// Encodes the payload of a report, which is all the data about its run (`payload.ts`), in one pass over the events. The
+// calls of operations and their ends (`ok`, `fail` or `info`) become compressed columns. Faults, phases and other
+// events become small JSON records. The events may come from a generator, so that millions of them are never in memory
+// at once.
 import { maskedValue, type HistoryEvent, type JsonValue, type Sequence } from "../history/index.js";
 import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
@@ -16,18 +17,19 @@ import { buildDiagram } from "./trace/diagram.js";
 
 /** Everything that a report shows. */
 export interface ReportInput<Events = Sequence<HistoryEvent>> {
+  /** The plan of the run, or a description of the file if the history was read from one. */
   readonly plan: ReportPlan | RecordedFile;
   readonly subject?: ReportSubject | undefined;
   /** The content of the run's `environment.json`: versions, hashes and options. */
   readonly environment: unknown;
   readonly events: Events;
   readonly verdict: Verdict;
-  /** The statuses that Minos polled from the nodes. They tell who led which group, and who gave no answer. */
+  /** The statuses that Minos polled from the nodes. They tell who led which replica group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
   readonly logs?: readonly LogExcerpt[];
   /**
-   * The messages and state changes of the nodes. Only simulated runs have a trace, and runs of programs that speak the
-   * protocol of Jepsen's Maelstrom, because there Minos carries the messages itself.
+   * The messages and state changes of the nodes. A run has a trace only if Minos itself carries the nodes' messages,
+   * which it does in a simulation, and for programs that speak the protocol of Jepsen's Maelstrom.
    */
   readonly trace?: TraceDocument;
   /** The command line that repeats this run. */
@@ -37,14 +39,15 @@ export interface ReportInput<Events = Sequence<HistoryEvent>> {
 /** A report's input whose events may be a generator, or have been compressed during the run (`PackedHistory`). */
 export type StreamedReport = Omit<ReportInput, "events"> & { readonly events: Iterable<HistoryEvent> | PackedHistory };
 
-// The indices of the first two sections of the payload. The columns of the operations follow them.
+// The payload is a list of sections, each a string of bytes that is compressed separately. These are the indices of the
+// first two sections. The columns of the operations follow them.
 const jsonSection = 0;
 const linearizationsSection = 1;
 
 interface PackedRun extends PackedEvents {
   /** The exact times of the operations that a violation names. */
   readonly exact: readonly ExactTimes[];
-  /** All operations if the run has a trace, because its diagram needs them. Otherwise the list is empty. */
+  /** All operations if the run has a trace, because the diagram of messages needs them. Otherwise the list is empty. */
   readonly operations: readonly OperationEvents[];
 }
 
@@ -60,6 +63,7 @@ function packEvents({ events, verdict, trace }: StreamedReport): PackedRun {
   const exact = new Map<number, ExactTimes>();
   const tracedEvents: HistoryEvent[] = [];
   for (const event of events) {
+    // `operation` is the index of the operation to which the event belongs, or null for an event such as a fault.
     const operation = packer.add(event);
     if (operation === null || event.type === "header") continue;
     if (trace !== undefined) tracedEvents.push(event);

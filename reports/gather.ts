@@ -13,7 +13,7 @@ import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
 import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } from "./payload.js";
 
-/** A report holds at most this many marks, and then a note that says where the others are. */
+/** A report holds at most this many marks. If there are more, one last mark says that the rest are in the history. */
 const maxMarks = 2000;
 /** A report holds at most this many changes of role for one node in one group. */
 const maxRoleRecords = 20_000;
@@ -40,7 +40,8 @@ export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultReco
     const timeOfStage = (stage: FaultEvent["stage"]): TimeNs | null =>
       stageEvents.find((event) => event.stage === stage)?.time ?? null;
     const { kind = "", spec = null } = stageEvents.at(-1) ?? {};
-    // Minos describes each of its faults in `words`. The histories of other tools have only the kind.
+    // `words` holds the title of a fault and the clauses for its start and its end. Only Minos' own histories have that
+    // field. For the history of another tool, the fault's kind is used instead.
     const words = stageEvents.findLast((event) => event.words !== undefined)?.words;
     const { title = kind, begins = kind, ends = `The ${kind} ends` } = words ?? {};
 
@@ -72,8 +73,8 @@ export function gatherPhases(events: readonly HistoryEvent[], endNs: TimeNs): re
 }
 
 /**
- * One mark for each event of a node or of the runner (the part of Minos that performs a run). Broken connections get
- * no mark, and neither do those of the system's assertions that are expected.
+ * One mark for each event of a node or of the runner (the part of Minos that performs a run). Two kinds of event get no
+ * mark: a broken connection, and a report from an assertion inside the system under test that shows no problem.
  */
 export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecord[] {
   const marks: MarkRecord[] = [];
@@ -130,8 +131,9 @@ export function gatherGroups(samples: readonly ReportStatusSample[]): readonly G
     }
 
     for (const { group, leader = null, ballot = "", members } of status.groups) {
-      // Skip only the groups to which the node has never belonged. A node that has left a group still gets records,
-      // because the page would otherwise show its last role for ever.
+      // A status may list groups of which the node is no member. Such a group is skipped only if the node has never
+      // belonged to it. A node that has left a group still gets records, because the page would otherwise show its last
+      // role for ever.
       if (!members.includes(node) && groupsOfNode.get(node)?.has(group) !== true) continue;
       getOrCreate(groupsOfNode, node, () => new Set<number>()).add(group);
       addIfChanged(group, node, { timeNs, role: leader === node ? "leader" : "follower", leader, ballot });

@@ -34,7 +34,7 @@ export function markup(parts: TemplateStringsArray, ...contents: readonly Conten
 export const section = (title: string, body: Content): Html =>
   markup`<section>${title !== "" && markup`<h2>${title}</h2>`}${body}</section>`;
 
-/** The CSS class (`kind`) and the sign of each state of a run. */
+/** The CSS class (`kind`) and the sign for each way in which a run can end: with a verdict, or without one. */
 export const stateStyles = {
   valid: { kind: "good", sign: "✓" },
   violation: { kind: "bad", sign: "✗" },

@@ -20,11 +20,11 @@ type LogReader = (node: string, atNs: number) => LogExcerpt | null;
 
 /** The issue lists at most this many operations, faults and dependencies. */
 const maxListed = 12;
-/** GitHub allows 65,536 characters in an issue, and logs may take about half of them. */
+/** The logs may take about this many characters, which is about half of the 65,536 that GitHub allows in an issue. */
 const maxLogCharacters = 30_000;
 
 const maxLogLineCharacters = 400;
-/** A log excerpt continues for this many lines after the moment of interest. */
+/** A log excerpt continues for this many lines after the moment that it is about, such as that of the violation. */
 const logLinesAfter = 10;
 
 /** The parts of a fault's description that only users of Minos need. */
@@ -66,11 +66,12 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: L
 
   const { documented, known } = violation;
   const outage = outageOf(run, violation);
-  // `rows` holds the indices of the operations to list: those that contradict each other (the "core"), or for an
-  // outage the first few that got no answer.
+  // `rows` holds the indices of the operations to list. Usually those are the violation's "core", the operations that
+  // contradict each other. If the violation is an outage, they are the first few operations that got no answer.
   const rows = outage === null ? coreOf(violation).slice(-maxListed) : violation.operations.slice(0, 5);
   const operations = rows.map((row) => operationOf(run, row));
   const callsNs = operations.map(({ callNs }) => callNs);
+  // `toNs` is when the violation became certain.
   const { toNs } = spanOf(run, violation);
 
   // The report's excerpt of a busy node's log may begin only after a listed operation was called on that node. In that
@@ -102,7 +103,10 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: L
   ].filter(Boolean);
 }
 
-/** The faults that came closest to these moments, and what each kind does. */
+/**
+ * Lists the faults that came closest to `momentsNs`, the times of the violation and of its operations, and says what
+ * each kind of fault does.
+ */
 function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKinds): readonly string[] {
   const distance = ({ fromNs, toNs }: Span) => Math.min(...momentsNs.map((ns) => Math.max(0, fromNs - ns, ns - toNs)));
   const earlierFaults = faultsDuring(run.faults, -Infinity, Math.max(...momentsNs));
@@ -126,7 +130,7 @@ function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKind
   return [`${lead} Times count from the start of the load.`, markdownList(steps, true), markdownList(meanings)];
 }
 
-/** A table of the operations in `rows`, how to read it, and the dependencies between transactions. */
+/** A table of the operations with the indices in `rows`, how to read it, and the dependencies between transactions. */
 function describeOperations(run: Run, violation: Violation, rows: readonly number[]): readonly string[] {
   const lines = rows.map((row, index) => {
     const operation = operationOf(run, row);
@@ -156,7 +160,8 @@ function formatLog({ node, lines, timesNs = [] }: LogExcerpt, atNs: number, maxC
   const timedLines = lines.map(
     (line, index) => `\n    ${times[index] ?? ""} ${oneLine(line).slice(0, maxLogLineCharacters)}`,
   );
-  // Keep a line if the line `logLinesAfter` above it was written by `atNs`. Then cut whole lines off the start.
+  // A line is kept if the line that stands `logLinesAfter` lines above it was written by `atNs`, so the excerpt goes on
+  // for that many lines after `atNs`. Then whole lines are cut off its start until it fits.
   const shown = timedLines.filter((_, index) => (timesNs[index - logLinesAfter] ?? -Infinity) <= atNs).join("");
   const text = shown.slice(shown.indexOf("\n", shown.length - maxCharacters));
   return `<details><summary>The log of ${escapeMarkdown(node)} until about ${seconds(atNs)}</summary>\n${text}\n\n</details>`;

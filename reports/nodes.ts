@@ -31,8 +31,9 @@ export interface NodeSeries {
 const targetSampleCount = 400;
 
 /**
- * Drops the samples from before the load began. The run's clock starts again from zero at that moment, so a node's
- * earlier samples are recognised by the step back in time that follows them.
+ * Drops the samples from before the load began, that is, before the clients started. The run's clock starts again from
+ * zero at that moment. So wherever a node's sample has an earlier time than the one before it, all previous samples of
+ * that node are dropped.
  */
 export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>(
   samples: readonly Sample[],
@@ -64,7 +65,10 @@ function silencesOf(samples: readonly ReportStatusSample[]): NodeSeries["silence
   return tally.rows;
 }
 
-/** Keeps every nth sample, and those at which a node falls silent or answers again. */
+/**
+ * Keeps about `targetSampleCount` evenly spaced samples, the last sample, and those at which a node falls silent or
+ * answers again.
+ */
 function downsample(samples: readonly ReportStatusSample[]): readonly ReportStatusSample[] {
   const step = Math.ceil(samples.length / targetSampleCount);
   return samples.filter((sample, index) => {

@@ -15,9 +15,9 @@ export const payloadElement = "minos-data";
 /** The part of a plan that the report needs. */
 export type ReportPlan = Omit<Plan, "version" | "requirements" | "checker">;
 
-/** What the report must know about the system under test beyond the plan. `plan/sources/` provides it. */
+/** What the report must know about the system under test beyond the plan. The code in `plan/sources/` provides it. */
 export interface ReportSubject {
-  /** The name of the system, if the plan's own is not enough. */
+  /** A name for the system under test. If it is set, the page shows it in place of the name in the plan. */
   readonly title?: string | undefined;
   /**
    * False if Minos cannot ask the nodes for their status, as with programs written for Jepsen's Maelstrom.
@@ -39,9 +39,10 @@ export interface PageClock {
 
 /** Replaces the plan for a history that was read from a file. */
 export interface RecordedFile {
-  /** A plan names its backend in `on`. The value `file` says that nothing ran, and the history was read from a file. */
+  /** In a plan, `on` names the backend on which the nodes run. `file` says that the history was read from a file. */
   readonly on: "file";
   readonly name: string;
+  /** In a plan, `build` identifies the build that ran. A file has none. */
   readonly build: null;
   /** The assumptions behind the verdict, a few words each. */
   readonly assumed: readonly string[];
@@ -75,8 +76,12 @@ export interface FaultRecord {
   readonly confirmedOnNs: TimeNs | null;
   readonly healRequestedNs: TimeNs | null;
   readonly confirmedOffNs: TimeNs | null;
-  /** `confirmed`: Minos saw the fault begin and end at its target. `still on`: it saw only the beginning. */
+  /**
+   * `confirmed`: Minos saw the fault begin and end at its target. `still on`: it saw only the beginning.
+   * `unconfirmed`: it could not confirm that the fault began or ended. `skipped`: the fault was never carried out.
+   */
   readonly state: "confirmed" | "still on" | "unconfirmed" | "skipped";
+  /** One entry for each event of the fault, with what Minos observed at that stage. */
   readonly evidence: readonly { readonly stage: string; readonly timeNs: TimeNs; readonly evidence: JsonValue }[];
 }
 
@@ -109,10 +114,16 @@ export interface GroupRecord {
   readonly nodes: readonly NodeLane[];
 }
 
-/** A small event that the timeline shows as a sign: a start, an exit, a change of leader, or a problem of Minos. */
+/**
+ * A mark is a small event that the timeline shows as a sign: the start or the exit of a node, a change of leader, or a
+ * problem of Minos itself.
+ */
 export type MarkRecord = MarkOf<NodeEvent | RunnerEvent>;
 
-/** The mark for each type of event. The condition distributes over the union, so `what` still narrows `detail`. */
+/**
+ * The mark for each type of event. The conditional type is applied to each member of the union separately, so that a
+ * test of a mark's `what` still tells TypeScript the type of its `detail`.
+ */
 type MarkOf<Event> = Event extends NodeEvent | RunnerEvent
   ? Pick<Event, "what" | "detail"> & {
       readonly timeNs: TimeNs;
@@ -132,6 +143,7 @@ export interface ExactTimes {
 
 export interface LogExcerpt {
   readonly node: string;
+  /** Says which part of the node's log the excerpt is. */
   readonly title: string;
   readonly lines: readonly string[];
   /** When each line was written, on the run's clock; absent if unknown. */
@@ -153,6 +165,7 @@ export interface Payload {
   readonly version: typeof payloadVersion;
   readonly plan: ReportPlan | RecordedFile;
   readonly subject?: ReportSubject | undefined;
+  /** The content of the run's `environment.json`: versions, hashes and options. */
   readonly environment: JsonValue;
   readonly verdict: PayloadVerdict;
   /** The command line that repeats the run. */
@@ -161,12 +174,15 @@ export interface Payload {
   readonly run: {
     readonly id: string;
     readonly startedAt: string;
+    /** The name of the model against which the history is checked. */
     readonly model: string;
+    /** The model's initial value. */
     readonly initial: JsonValue;
     /** Whether operations carry keys that are judged independently. */
     readonly keyed: boolean;
     readonly build: string | null;
   };
+  /** The time of the history's latest event. */
   readonly endNs: TimeNs;
   readonly phases: readonly PhaseRecord[];
   readonly faults: readonly FaultRecord[];

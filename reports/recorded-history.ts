@@ -52,8 +52,9 @@ function clockOf(unit: Reading["clock"], events: Sequence<HistoryEvent>): PageCl
   const needsScaling = unit !== "times" || length < stretchedUnitNs;
   // If more time lies before the history than within it, as with Unix times, the page begins at its first event.
   const needsShift = first > length && first < Infinity;
-  // A scaled history begins one unit after the page's zero. Any other is shifted by whole microseconds, so that its
-  // times round to the same microseconds as without the shift.
+  // `start` is the time of the file that becomes the page's zero if the history is shifted. For a scaled history, it
+  // lies one unit before the first event. For any other, it is a whole number of microseconds, so that the times round
+  // to the same microseconds as without the shift.
   const start = needsScaling ? first - 1 : first - (first % 1000);
   return { unit, scale: needsScaling ? stretchedUnitNs : 1, origin: needsShift ? start : 0 };
 }

@@ -1,5 +1,6 @@
-// The pages of `minos serve`, which browses a results folder: the list of runs, one run, the campaigns, and the
-// violations. Each function turns data into HTML; `campaign/browse/` reads the folder and serves the pages.
+// The pages of `minos serve`, which browses a results folder: the list of runs, one run, the campaigns (series of runs
+// with one summary), and the violations. Each function turns data into HTML; `campaign/browse/` reads the folder and
+// serves the pages.
 // The pages have no scripts, so filtering and paging work through forms and links.
 import { htmlPage, stateStyles, markup, section, table, type Content, type Html } from "./html.js";
 import { verdictNames } from "./verdict-labels.js";
@@ -23,9 +24,10 @@ export interface ListedRun {
   readonly on: string;
   /** The settings with which the system ran, or null if it had none. */
   readonly settings: string | null;
-  /** The run's canary, which is a way in which Minos falsifies answers to show that the test can fail, or null. */
+  /** The name of the run's canary, or null. In a canary, Minos falsifies answers to show that the test can fail. */
   readonly canary: string | null;
   readonly seed: number | null;
+  /** The number of faults. */
   readonly faults: number | null;
   /** The number of operations that were answered. */
   readonly answered: number | null;
@@ -38,6 +40,7 @@ export const filterNames = ["verdict", "workload", "nemesis", "on", "settings", 
 export type RunFilter = Readonly<Record<(typeof filterNames)[number], string>>;
 const runsPerPage = 100;
 
+/** The label, the CSS class and the sign of a verdict. */
 function styleOf(valid: ListedVerdict) {
   if (valid === null) return { label: "no verdict", ...stateStyles["not run"] };
   if (valid === "damaged") return { label: valid, ...stateStyles["bad usage"] };
@@ -172,6 +175,7 @@ export interface ListedCampaign {
   readonly name: string;
   readonly startedMs: number | null;
   readonly valid: ListedVerdict;
+  /** The number of the campaign's runs. */
   readonly runs: number;
   /** Whether the campaign's `summary.html` exists. */
   readonly hasPage: boolean;
@@ -179,7 +183,7 @@ export interface ListedCampaign {
   readonly message?: string;
   /** How many runs or seeds have a result (`done`), and how many were asked for (`of`). */
   readonly progress?: { readonly done: number; readonly of: number };
-  /** Which file is damaged. */
+  /** Says which file of the campaign cannot be read, if there is one. */
   readonly damage?: string;
 }
 
@@ -213,7 +217,10 @@ export interface ListedViolation {
   readonly fingerprint: string;
   /** What was tested: the system, with its settings or its mutant (a deliberate bug). */
   readonly subject: string;
-  /** `new`, `ongoing`, `rare` or `resolved`; see `campaign/browse/triage.ts`. */
+  /**
+   * How the current runs compare with earlier ones (`campaign/browse/triage.ts`). If a current run shows the violation,
+   * it is `new` or `ongoing`. Otherwise it is `rare` if the runs may have missed it by chance, and else `resolved`.
+   */
   readonly state: string;
   readonly count: number;
   /** The timestamps of the first and of the last run that showed the violation. */

@@ -18,7 +18,7 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
   "node-ended": "A node ended by itself, and Minos cannot tell whether that is its design or a crash.",
 };
 
-/** The result of the checker of transactions, if it ran. */
+/** The result of the checker of transactions, if it ran. Only that checker's result has an isolation `level`. */
 export function isolationOf({ checkers }: Pick<Verdict, "checkers">): CheckerResult | undefined {
   return checkers.find(({ level }) => level !== undefined);
 }
@@ -79,7 +79,10 @@ export const stillHolding = ({ checkers }: Pick<Verdict, "checkers">): readonly 
 /** The numbers that checkers want shown beside the verdict, such as messages per operation. */
 export const figuresOf = ({ checkers }: Verdict) => checkers.flatMap(({ figures = [] }) => figures);
 
-/** The SVG paths of the verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */
+/**
+ * The SVG paths of the verdicts' signs, 48 units wide. `shape` is a circle, an octagon or a triangle, and `mark` is the
+ * tick, the cross or the question mark on it.
+ */
 export const signPaths = {
   true: { shape: "M2 24 a22 22 0 1 0 44 0 a22 22 0 1 0 -44 0 z", mark: "M14 25 l7 7 l14 -15" },
   false: { shape: "M15 2 h18 l13 13 v18 l-13 13 h-18 l-13 -13 v-18 z", mark: "M16 16 l16 16 M32 16 l-16 16" },
@@ -97,7 +100,10 @@ export function kindsOf({ valid, violations, unknown }: Verdict): readonly strin
   return valid === "unknown" ? [...new Set(unknown.map(({ code }) => code))] : [];
 }
 
-/** What was tested, such as `etcd 3.5.9 (reads=serializable)`. `client` is the command of the user's own client. */
+/**
+ * What was tested, such as `etcd 3.5.9 (reads=serializable)`. If the user has supplied a client program, `client` is
+ * the command line of that program.
+ */
 export function systemOfPlan(plan: ReportPlan, client?: string): string {
   const { system, system_version: version, upgrade_to: upgrade, settings } = plan;
   const words = [system];

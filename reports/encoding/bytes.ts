@@ -1,9 +1,10 @@
 // Writes and reads integers in LEB128: seven bits in each byte, the lowest first, and the top bit set if more bytes
 // follow. Small numbers thus take one byte. Signed integers are first mapped to unsigned ones ("zigzag", as in Protocol
-// Buffers). Every safe integer fits, which times in nanoseconds need. Node.js and the browser both run this file.
+// Buffers). The format holds every safe integer, because times in nanoseconds need far more than 32 bits. Node.js and
+// the browser both run this file.
 
 const initialCapacity = 1024;
-/** A safe integer has 53 bits, which take eight bytes of seven bits. */
+/** The most bytes that one integer takes: a safe integer has 53 bits, which need eight bytes of seven bits each. */
 const maxIntegerBytes = 8;
 
 /** The largest magnitude that `ByteWriter.signed` accepts. Zigzag doubles it, and the result must be a safe integer. */

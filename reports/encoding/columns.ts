@@ -17,7 +17,8 @@ export const outcomeOpen = 3;
 
 /** The columns of bytes or of variable-length integers (`bytes.ts`), in the order in which they are written. */
 export const byteColumns = [
-  // How many ends lie between a call and the previous call. The decoder needs that to interleave calls and ends.
+  // For each call, how many ends lie between the previous call and this one. One last entry counts the ends after the
+  // last call. With these counts, the decoder restores the order of calls and ends.
   "endsBeforeCall",
   // One entry for each call.
   "thread",
@@ -27,7 +28,8 @@ export const byteColumns = [
   "key",
   "phase",
   "input",
-  // One entry for each end. `pendingIndex` says which of the pending operations ends.
+  // One entry for each end. `pendingIndex` says which operation ends, as an index into the operations that have been
+  // called and have not ended yet.
   "pendingIndex",
   "outcome",
   "output",
@@ -39,7 +41,10 @@ export const byteColumns = [
 ] as const;
 export type ByteColumn = (typeof byteColumns)[number];
 
-/** The columns whose numbers differ widely in size. Each takes two sections, symbols and bits (`numbers.ts`). */
+/**
+ * The columns whose numbers differ widely in size. Each is stored in two sections of the payload: one for the
+ * magnitudes of its numbers, and one for their low bits (`numbers.ts`).
+ */
 export const numberColumns = [
   // The microseconds since the previous event. The four kinds of gap have different typical sizes, so they compress
   // better in separate columns.
@@ -69,7 +74,10 @@ export function byColumn<Name extends string, Value>(
 /** How many sections of the payload (`pack-sections.ts`) the columns take. */
 export const sectionCount = byteColumns.length + 2 * numberColumns.length;
 
-/** A lag (`OperationColumns.lagUs`) keeps this many bits below its highest set bit, which is accurate to 3 %. */
+/**
+ * The precision with which a lag (`OperationColumns.lagUs`) is stored: it keeps this many bits below its highest set
+ * bit, so its error is at most about 3 %.
+ */
 export const lagPrecision = 4;
 
 /** The strings and sizes that the columns refer to. The payload stores them as JSON. */
@@ -87,6 +95,7 @@ export interface Dictionaries {
   readonly phases: readonly string[];
   /** The JSON texts of inputs and outputs, with a placeholder for each number. */
   readonly templates: readonly string[];
+  /** Like `templates`, for the texts of errors. */
   readonly errorTemplates: readonly string[];
 }
 
@@ -136,7 +145,7 @@ export interface OperationColumns {
   readonly outcome: Uint8Array;
   /** How much later the operation was called than Minos had scheduled, within 3 %. 0 if that was not recorded. */
   readonly lagUs: Float64Array;
-  /** An index into `phases`, or -1 if the call has no phase. */
+  /** The phase of the run in which the operation was called, as an index into `phases`, or -1 if none was recorded. */
   readonly phase: Int8Array;
   /** The position of the call among all calls and ends. It keeps the exact order, which the rounded times lose. */
   readonly callPosition: Uint32Array;

@@ -19,13 +19,14 @@ const visibleNul = "\u2400";
 export const textLimit = 2000;
 /** A text with more numbers than this is stored whole, as its own template. */
 const maxPlaceholders = 16;
-/** A number with more digits may not be a safe integer. */
+/** Only numbers with at most this many digits are taken out of a text, because longer ones may not be safe integers. */
 const maxDigits = 15;
 const zeroCode = "0".charCodeAt(0);
 
 /** Replaces each number by a placeholder, and adds it to `numbers`. A text with too many numbers stays whole. */
 function extractNumbers(text: string, numbers: number[]): string {
   let template = "";
+  // The text before this index has already been copied into `template`.
   let copiedUntil = 0;
   for (let index = 0; index < text.length; index++) {
     const start = index;
@@ -52,7 +53,7 @@ function extractNumbers(text: string, numbers: number[]): string {
 
 /** How many recent numbers each key keeps. */
 const recentCapacity = 24;
-/** This index lies outside every list of recent numbers, and announces a new number. */
+/** This value is stored in place of an index for a number that is not among the recent ones. No list is that long. */
 const newNumberIndex = recentCapacity;
 
 /** The recent numbers of each key, and the last new number. Writer and reader each keep a copy. */
@@ -86,7 +87,10 @@ export class TextWriter {
   /** The numbers that were not recent, each as its difference from the previous one. */
   readonly newNumbers = new NumberWriter();
 
-  /** Appends a text of an operation on `key`. Null means that the field is absent; JSON's null is the text "null". */
+  /**
+   * Appends a text to `column`. `key` is the index of the key of the text's operation. A null `text` means that the
+   * field is absent; JSON's null is the text "null".
+   */
   write(column: ByteWriter, text: string | null, key: number): void {
     if (text === null) return column.unsigned(0);
 
@@ -119,7 +123,7 @@ export class TextWriter {
 export interface TextColumn {
   /** For each row, the index of its template plus one, or 0 if the row has no text. */
   readonly template: Uint32Array;
-  /** Where each row's numbers start among all numbers of the reader. */
+  /** For each row, the index of its first number in the array in which `TextReader` keeps all numbers. */
   readonly start: Uint32Array;
 }
 

@@ -1,5 +1,6 @@
-// Decodes the columns of `columns.ts` into typed arrays. The decoder goes through the calls and ends in their original
-// order, and makes the same predictions as `encode-operations.ts`, which explains how each field is stored.
+// Decodes the columns of `columns.ts` into typed arrays. The decoder goes through the calls and ends (`ok`, `fail` or
+// `info`) in their original order. Most fields are stored relative to a prediction, such as that a thread keeps its
+// node. So the decoder makes the same predictions as `encode-operations.ts`, which explains them.
 import { ByteReader } from "./bytes.js";
 import {
   byColumn,
@@ -32,8 +33,9 @@ class OperationsDecoder {
   readonly #lastNodeOfThread = new Map<number, number>();
   /** All threads, the most recently answered first. Threads that wait for an answer come last. */
   readonly #threads = new MoveToFrontList(Number.POSITIVE_INFINITY);
-  /** The rows of the operations that were called and have not ended, in order of call. */
+  /** The rows (indices) of the operations that were called and have not ended, in order of call. */
   readonly #pendingRows: number[] = [];
+  /** The time of the event that was read last. Each event is stored with the time since the one before it. */
   #timeUs = 0;
   #eventCount = 0;
   #lastWasCall = false;
@@ -47,7 +49,7 @@ class OperationsDecoder {
     };
     this.#bytes = byColumn(byteColumns, (_, index) => new ByteReader(section(index)));
     this.#numbers = byColumn(numberColumns, (name, index) => {
-      // Each column of numbers takes two sections, its symbols and its low bits.
+      // Each column of numbers takes two sections: one for the magnitudes, and one for the low bits (`numbers.ts`).
       const first = byteColumns.length + 2 * index;
       return new NumberReader(section(first), section(first + 1), name === "lag" ? lagPrecision : undefined);
     });

@@ -1,5 +1,6 @@
-// Encodes calls and ends into the columns that `columns.ts` describes. Events are added one at a time, so the history
-// need not fit in memory.
+// Encodes the calls of operations and their ends (`ok`, `fail` or `info`) into the columns that `columns.ts` describes.
+// Events are added one at a time, so the history need not fit in memory. An operation's "row" is its index in order of
+// call.
 //
 // Most fields are stored relative to a prediction: a thread usually keeps its process and its node, and the thread
 // that was answered last usually calls next. A correct prediction is stored as 0, which deflates to almost nothing.
@@ -35,8 +36,8 @@ function integerOr(value: number | undefined, fallback: number): number {
 const nonNegative = (value: number | undefined): number => Math.max(0, integerOr(value, 0));
 
 /**
- * Rounds down to microseconds. Nanoseconds are incompressible noise and would double the file.
- * Events keep their order, and the operations of a violation keep their exact times separately.
+ * Rounds down to microseconds, because the last three digits of a time cannot be compressed and would double the file.
+ * Events still keep their order, and the exact times of a violation's operations are stored in the payload's JSON.
  */
 const microseconds = (ns: TimeNs): number => Math.floor(ns / 1000);
 
@@ -87,7 +88,8 @@ export class OperationsEncoder {
   lastKey = 0;
 
   constructor() {
-    // The two text writers own the columns of their numbers, and `lag` is rounded. All other columns get plain writers.
+    // The columns for the numbers inside texts are written by the two `TextWriter`s, so their writers are used here.
+    // The column `lag` gets a writer that rounds. All other columns get plain writers.
     const bytes: Partial<Record<ByteColumn, ByteWriter>> = {
       recentIndices: this.#values.recentIndices,
       errorRecentIndices: this.#errors.recentIndices,
@@ -195,7 +197,10 @@ export class OperationsEncoder {
     return pending.row;
   }
 
-  /** One writer for each section of the columns. Until `end` is called, bits that do not fill a byte are missing. */
+  /**
+   * The writers that hold the bytes of the columns, in the order of the payload's sections. A column of numbers has two
+   * writers. The last few bits of such a column, which do not fill a byte, reach its writer only when `end` is called.
+   */
   columns(): readonly ByteWriter[] {
     return [
       ...byteColumns.map((name) => this.#bytes[name]),

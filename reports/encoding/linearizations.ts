@@ -1,9 +1,9 @@
 // Compresses linearizations, the orders of operations that the checker found for valid keys. The operations of a key
 // take effect almost in order of call. So each operation is replaced by its position among the operations of its key,
-// and only the difference from the expected next position is stored, which is mostly 0.
+// and only its difference from the previous position plus one is stored, which is mostly 0.
 //
 // A linearization is written as its length (-1 if there is none), the index of its key plus one, and the differences.
-// If it spans several keys, the key is 0, and the positions count all operations.
+// If its operations have several keys, 0 is written for the key, and a position is an index among all operations.
 import { ByteReader, ByteWriter } from "./bytes.js";
 
 /** Finds an operation among the operations of its key. */
@@ -31,7 +31,7 @@ export function writeLinearization(writer: ByteWriter, order: readonly number[] 
   }
 }
 
-/** Lists the rows of each key in order of call. `keyColumn` has the index of each row's key. */
+/** Lists the rows (the indices of the operations) of each key, in order of call. `keyColumn` has each row's key. */
 export function operationsByKey(keyColumn: Int32Array, keyCount: number): readonly Int32Array[] {
   const counts = new Int32Array(keyCount);
   for (const key of keyColumn) counts[key] = (counts[key] ?? 0) + 1;

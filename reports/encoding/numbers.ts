@@ -6,11 +6,14 @@
 // A symbol is one byte, and each exponent has four of them. Symbols and low bits go into separate streams.
 import { ByteReader, ByteWriter, unzigzag, zigzag } from "./bytes.js";
 
-/** A number below this is its own symbol. From 8 = 2³ on, symbols stand for exponents, beginning with 3. */
+/**
+ * A number below this value is stored directly as its symbol. The symbols from this value on stand for exponents,
+ * beginning with the exponent 3, because 8 = 2³.
+ */
 const firstExponentSymbol = 8;
 /** This symbol announces a negative number n, which follows as -n - 1. */
 const negativeSymbol = 255;
-/** How many bits are written or read at once, so that shifts stay within 32. */
+/** At most this many bits are written or read at once, because JavaScript's shifts work on 32 bits only. */
 const bitsAtOnce = 16;
 
 /** Packs values of any number of bits into bytes, the lowest bit first. */
@@ -90,6 +93,7 @@ export class NumberWriter {
 
     // The highest bit is always 1, so the symbol holds only the exponent and the two bits after the highest one.
     const exponent = exponentOf(value);
+    // `lowBits` counts the bits after the top three. Rounding removes the last `droppedBits` of them.
     const droppedBits = Math.max(0, exponent - this.precision);
     const lowBits = exponent - 2;
     const topThreeBits = Math.floor(value / 2 ** lowBits);
@@ -98,7 +102,7 @@ export class NumberWriter {
     this.bits.write(Math.floor(low / 2 ** droppedBits), lowBits - droppedBits);
   }
 
-  /** Writes in zigzag form, for columns in which negative numbers are common. */
+  /** Writes in zigzag form (`bytes.ts`), which saves the extra byte in columns in which negative numbers are common. */
   signed(value: number): void {
     this.write(zigzag(value));
   }
@@ -131,7 +135,8 @@ export class NumberReader {
     if (symbol < firstExponentSymbol) return symbol;
     if (symbol === negativeSymbol) return -this.read() - 1;
 
-    // Four symbols share an exponent. The symbol's last two bits follow the number's leading 1, which is the 4 below.
+    // This reverses `NumberWriter.write`. Four symbols share an exponent, and a symbol's last two bits are the two bits
+    // after the number's leading 1. Adding 4 (binary 100) to them puts that leading 1 back.
     const exponent = ((symbol - firstExponentSymbol) >> 2) + 3;
     const droppedBits = exponent > this.#precision ? exponent - this.#precision : 0;
     const lowBits = exponent - 2;

@@ -1,5 +1,6 @@
-// Turns the events of a history into the compressed sections of a report, one event at a time. Calls and ends go into
-// columns, which are deflated whenever they are long enough. The few other events, such as faults, are only collected.
+// Turns the events of a history into the compressed sections of a report, one event at a time. The calls of operations
+// and their ends (`ok`, `fail` or `info`) go into columns (`columns.ts`), which are deflated whenever they are long
+// enough. The few other events, such as faults, are only collected.
 import { IntList, type History, type HistoryEvent } from "../../history/index.js";
 import type { Dictionaries } from "./columns.js";
 import { OperationsEncoder } from "./encode-operations.js";
@@ -9,11 +10,11 @@ import type { ExactTimes } from "../payload.js";
 
 /** Sections 0 and 1 hold the JSON and the linearizations (`encode-payload.ts`). The columns follow them. */
 const firstColumnSection = 2;
-/** After this many events, the columns that are long enough are deflated. */
+/** Each time that this many events have been added, the columns that are long enough are deflated. */
 const eventsBetweenDrains = 1 << 10;
 
 export interface PackedEvents {
-  /** Holds the deflated columns. The caller still adds the first two sections. */
+  /** Holds the deflated columns. The caller must still add sections 0 and 1, the JSON and the linearizations. */
   readonly packer: SectionPacker;
   readonly dictionaries: Dictionaries;
   /** The events that are neither calls nor ends. */

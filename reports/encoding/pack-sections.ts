@@ -6,7 +6,10 @@ import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { ByteWriter } from "./bytes.js";
 import { checkLength, readSections } from "./sections.js";
 
-/** How many bytes are deflated at a time. Deflating blocks the event loop and a run's clients, so a chunk is small. */
+/**
+ * How many bytes are deflated at a time. A history may be packed while its run is under way, and deflating blocks the
+ * event loop on which the run's clients work. So the chunks are small.
+ */
 const chunkBytes = 1 << 17;
 
 /** The empty final block, which ends a deflate stream. */
@@ -39,7 +42,7 @@ export class SectionPacker {
 
   /**
    * Moves the bytes of each writer into its section; the first writer belongs to `firstSection`.
-   * Unless `isFinal` is set, a writer that holds less than a chunk keeps its bytes.
+   * Unless `isFinal` is set, a writer that holds fewer than `chunkBytes` keeps its bytes for a later call.
    */
   drain(writers: readonly ByteWriter[], firstSection: number, isFinal: boolean): void {
     for (const [index, writer] of writers.entries()) {

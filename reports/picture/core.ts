@@ -22,7 +22,10 @@ export interface Drawn {
   readonly height: number;
 }
 
-/** Draws the first violation. Returns null if it names no operations, as after a node's crash. */
+/**
+ * Draws the core of the first violation, beginning at the y `top`. Returns null if there is no violation, or if it
+ * names no operations, as after a node's crash.
+ */
 export function drawCore(input: ReportInput, top: number, width: number): Drawn | null {
   const [violation] = input.verdict.violations;
   if (violation === undefined || violation.operations.length === 0) return null;

@@ -17,9 +17,13 @@ import { box, colours, fitted, coordinate, text, textWidth } from "./shapes.js";
 
 /** The histograms begin at this x. The names of the nodes stand to its left. */
 const histogramLeftX = 96;
-/** The widths that a column may have. The narrowest one that holds `operationsPerColumn` on average is chosen. */
+/**
+ * The widths in pixels that a column of a histogram may have. The narrowest width is chosen at which a column holds
+ * `operationsPerColumn` operations on average.
+ */
 const columnWidths = [4, 6, 8, 12, 16];
 const operationsPerColumn = 3;
+/** The height of one histogram. */
 const rowHeight = 24;
 /** The height of a lane, which is one line of faults above the histograms. */
 const laneHeight = 18;
@@ -33,7 +37,7 @@ export interface DensityInput {
   readonly operations: readonly OperationEvents[];
   readonly faults: readonly FaultRecord[];
   readonly endNs: number;
-  /** When the violation became certain. */
+  /** When the violation became certain, or null if there is none or it has no time. */
   readonly causeNs: number | null;
 }
 
@@ -46,6 +50,7 @@ interface Row {
   readonly notOk: Uint32Array;
 }
 
+/** Draws the faults, the histograms and the time axis, beginning at the y `top`. `width` is that of the picture. */
 export function drawDensity(input: DensityInput, top: number, width: number): Drawn {
   const right = width - 40;
   const columnPx = columnWidth(input.operations, right - histogramLeftX);
@@ -61,6 +66,7 @@ export function drawDensity(input: DensityInput, top: number, width: number): Dr
   const histogramsTop = top + (Math.min(lanes.length, maxLanes) + (note === "" ? 0 : 1)) * laneHeight + 6;
   const bottom = histogramsTop + rows.length * rowHeight;
 
+  // The tint behind the times of faults comes first, so that everything else is drawn on top of it.
   const parts = mergedSpans(spans).map(({ fromNs, toNs }) =>
     box(
       x(fromNs),
@@ -104,7 +110,10 @@ function rowsOf(operations: readonly OperationEvents[], endNs: number, columns: 
   return rows;
 }
 
-/** The count that fills a histogram's height: the 98th percentile. With the maximum, a burst would flatten the rest. */
+/**
+ * The count at which a column fills a histogram's height. It is the 98th percentile of the columns and not their
+ * maximum, because one burst of operations would otherwise make all other columns tiny.
+ */
 function typicalMax(rows: readonly Row[]): number {
   const values = rows
     .flatMap(({ ok, notOk }) => Array.from(ok, (value, column) => value + (notOk[column] ?? 0)))
@@ -122,10 +131,12 @@ function columnWidth(operations: readonly OperationEvents[], widthPx: number): n
 /** Shortens a long node name in its middle, because the names of services often differ only at their end. */
 const fittedName = (name: string): string => (name.length <= 12 ? name : `${name.slice(0, 5)}…${name.slice(-5)}`);
 
+/** Draws the histogram of one node. A column with `max` operations fills its height. */
 function drawRow({ name, ok, notOk }: Row, top: number, max: number, columnPx: number, right: number): string {
   const maxHeight = rowHeight - 5;
   const base = top + rowHeight - 2;
   const scale = (value: number): number => (value === 0 ? 0 : Math.max(2, Math.min(1, value / max) * maxHeight));
+  // The SVG path of one bar for each column. With `stackedOn`, each bar stands on top of the bar for that count.
   const barsPath = (counts: Uint32Array, stackedOn: Uint32Array | null): string => {
     let path = "";
     for (const [column, value] of counts.entries()) {

@@ -25,6 +25,7 @@ export interface Picture {
 }
 
 const width = 1200;
+/** The picture lists at most this many reasons for an unknown verdict. */
 const maxReasons = 3;
 
 /** The name of each verdict's colour in `colours`. */
@@ -79,6 +80,7 @@ function draw(input: ReportInput): Picture {
   const [violation] = verdict.violations;
 
   const parts: string[] = [];
+  // The parts are stacked from top to bottom, and `y` is where the next one begins.
   let y = header.height + 20;
   const append = (drawn: Drawn | null): void => {
     if (drawn === null) return;
@@ -86,6 +88,8 @@ function draw(input: ReportInput): Picture {
     y += drawn.height + 18;
   };
 
+  // A violation may come with sequences that should agree, such as two reads of one log, or with a cycle of
+  // transactions (`counterexample`). Without a cycle, the operations that contradict each other are drawn.
   const sequences = violation?.sideBySide;
   if (sequences !== undefined)
     append({ svg: svgOf(sideBySideShapes(sequences, width - 80), y), height: sideBySideHeight(sequences) });

@@ -35,7 +35,7 @@ export class NoPictureError extends Error {
   override readonly name = "NoPictureError";
 }
 
-/** Writes the picture as a PNG file, atomically. `temporary` is the folder that takes the browser's files meanwhile. */
+/** Writes the picture as a PNG file, atomically. The browser's temporary files go into the folder `temporary`. */
 export async function writePng(path: string, drawn: Picture, temporary = tmpdir()): Promise<void> {
   const chromium = findChromium();
   if (chromium === null)
@@ -58,7 +58,8 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
       "--disable-sync",
       "--disable-dev-shm-usage",
       "--hide-scrollbars",
-      // Chromium refuses to run as root with a sandbox. Going without is safe, as it opens only the escaped SVG file.
+      // Chromium refuses to run as root with its sandbox. Turning the sandbox off is safe here, because the browser
+      // opens only this SVG file, in which all text is escaped.
       ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
       `--user-data-dir=${join(directory, "profile")}`,
       `--window-size=${drawn.width},${drawn.height}`,

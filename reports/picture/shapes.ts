@@ -5,7 +5,7 @@
 // Without a browser, text cannot be measured, so all widths of text are generous estimates.
 import { escapeHtml } from "../html.js";
 
-/** The light colours of the page, by their names in its style sheet. */
+/** The colours of the report's light theme, by their names in its style sheet. `get` and `put` are two blues. */
 export const colours = {
   page: "#fafaf8",
   panel: "#ffffff",
@@ -113,7 +113,7 @@ export function textWidth(value: string, { size, mono: isMonospaced = false }: T
   return Array.from(value).reduce((sum, letter) => sum + emWidthOf(letter), 0) * size;
 }
 
-/** No line is wide enough for more characters than this, so longer texts are cut before they are measured. */
+/** Texts are cut to this many characters before they are measured, because no line is wide enough for more. */
 const maxLetters = 400;
 
 /** Cuts a text to a width, with an ellipsis. */

@@ -1,8 +1,9 @@
-// Collects breaches for `breaches.ts`. A breach is a moment in a trace at which a node broke a rule of consensus.
+// Collects breaches for `breaches.ts`. A breach is a moment at which a node broke a rule of consensus. Breaches are
+// found in a run's trace, the record of its messages, disk writes and changes of state.
 import type { TracedCommand } from "../../cluster/index.js";
 import type { Breach, Rule, Step } from "./steps.js";
 
-/** One bug usually breaks its rule again and again, so only the first breaches of each rule are kept. */
+/** Only this many breaches of each rule are kept, because one bug usually breaks its rule again and again. */
 const maxBreachesPerRule = 3;
 
 /** What a check passes to `BreachList.add` when it finds a breach. */
@@ -10,6 +11,7 @@ export interface BreachReport {
   readonly rule: Rule;
   /** When and on which node the rule was broken. Any trace event has this shape. */
   readonly event: { readonly time_ns: number; readonly node: string | null };
+  /** The clients' commands that are involved in the breach. */
   readonly commands: readonly TracedCommand[];
   /** A sentence that says what was wrong. */
   readonly text: string;
@@ -17,7 +19,7 @@ export interface BreachReport {
   readonly earlierSteps?: readonly Step[];
   /** The ids of the messages that broke the rule. */
   readonly messages?: readonly number[];
-  /** The log entry, counted from 1, whose decision broke the rule. */
+  /** If the node broke the rule by deciding (committing) a log entry: the number of that entry, counted from 1. */
   readonly decides?: number;
 }
 

@@ -1,6 +1,7 @@
 // Finds the breaches of a trace: the moments at which a node broke a rule of consensus. A checker sees only the symptom
 // of a bug, such as a stale read. The trace of a simulated run has every message and disk write, so it also shows the
-// cause. This file replays the trace, and checks these rules, which hold for any leader-based log with ballots:
+// cause. This file replays the trace, and checks these rules, which hold for any leader-based log. A ballot is Paxos'
+// name for Raft's term, and a node that has promised a ballot must ignore all smaller ones.
 //
 // - A follower appends no command from a leader whose ballot is below the one that it has promised.
 // - A leader decides (commits) an entry only when a majority has it on disk.
@@ -19,7 +20,8 @@ import { step, quoted, onDisk, mayHold, type Breach, type TraceEventOf, type Ste
 
 type SendEvent = TraceEventOf<"send">;
 
-// A long trace has very many messages, and only the latest ones can explain a breach.
+// A long trace has very many messages, and only the latest ones can explain a breach. So the search remembers only this
+// many arrivals at each node (`#deliveriesByNode`), and this many acknowledgements on each link (`#acceptClaims`).
 const maxDeliveriesPerNode = 200;
 const maxClaimsPerLink = 50;
 
@@ -63,6 +65,7 @@ class BreachSearch {
   readonly #sends = new Map<number, SendEvent>();
   /** The arrival time of each message, by its id. */
   readonly #arrivalNs = new Map<number, number>();
+  /** For each node, the latest messages that have brought it commands. */
   readonly #deliveriesByNode = new Map<string, Delivery[]>();
   /** When a node first promised a ballot, by "node ballot". */
   readonly #promisedAtNs = new Map<string, number>();
@@ -98,7 +101,7 @@ class BreachSearch {
       case "send":
         this.#sends.set(event.id, event);
         if (event.message.accepted !== undefined) this.#recordAcceptClaim(event);
-        // `RoutedReply` carries the answers to requests that another node has forwarded.
+        // A node may forward a client's request to another node. The answer comes back in a `RoutedReply` message.
         if (event.message.kind === "RoutedReply") this.#checkAnswers(event, event.message.commands ?? [], [event.id]);
         if (event.message.ballot !== undefined) this.#checkNewLeader(event);
         return;
@@ -135,8 +138,8 @@ class BreachSearch {
   }
 
   /**
-   * Runs and removes a node's deferred checks once the trace shows its current log. That is so when the node writes,
-   * and when it sends a message with no write pending, because then it had nothing to write.
+   * Runs and removes a node's deferred checks if this event shows the node's current log. A `write` event does so. A
+   * `send` event does so only if no write is pending: the node would already have written any change of its log.
    */
   #runDeferredChecks({ node, what }: TraceEvent): void {
     if (node === null || (what === "send" && this.#replicas.of(node).pending !== null)) return;
@@ -177,6 +180,8 @@ class BreachSearch {
       // A command without an id came from no client, and is not checked.
       for (const command of change.commands.filter(({ id }) => id !== null)) {
         const deliveries = this.#deliveriesOf(event.node, command);
+        // `last` is the latest message that brought the command. `isAlwaysStale` says that each of those messages had a
+        // smaller ballot than the node had promised when it arrived.
         const last = deliveries.at(-1);
         const isAlwaysStale = deliveries.every(
           ({ event: { id }, promised }) => compareBallots(this.#message(id)?.ballot ?? "none", promised) < 0,
@@ -194,6 +199,7 @@ class BreachSearch {
     );
   }
 
+  /** Reports that `node` took a command from a leader that had been replaced. `promised` is the node's newer ballot. */
   #reportDeposedLeader(node: string, command: TracedCommand, arrival: TraceEventOf<"receive">, promised: string): void {
     const send = this.#sends.get(arrival.id);
     if (send === undefined) return;
@@ -215,6 +221,7 @@ class BreachSearch {
     });
   }
 
+  /** A step for the moment at which `node` first promised `ballot`, if the trace shows that moment. */
   #promiseStep(node: string, ballot: string): readonly Step[] {
     const timeNs = this.#promisedAtNs.get(`${node} ${ballot}`);
     if (timeNs === undefined) return [];
@@ -233,7 +240,8 @@ class BreachSearch {
     this.#decidedLength.set(node, state.decided);
     if (state.decided <= previousLength) return;
 
-    // The check runs later, but must judge the disks as they are at the moment of the decision. So they are read here.
+    // The check below is deferred, but must judge the disks as they are at the moment of the decision. So each member's
+    // entry is read here.
     const replica = this.#replicas.of(node);
     const members = this.#members(node);
     const disks = members.map((name) => ({ name, entry: this.#replicas.of(name).disk[state.decided - 1] }));
@@ -318,6 +326,7 @@ class BreachSearch {
     const arrival = this.#deliveriesOf(node, command).at(-1)?.event;
     if (arrival === undefined) return [];
 
+    // `missed` is the last message in which the same sender had already sent the agreed command to this node.
     const missed = [...this.#sends.values()].findLast(
       (send) =>
         send.to === node &&
@@ -363,8 +372,8 @@ class BreachSearch {
   }
 
   /**
-   * Checks the first answer to each request. `client` is null if the answers travel in a message to another node,
-   * which had forwarded the requests.
+   * Checks the first answer to each request. `messages` holds the ids of the messages that carry the answers. `client`
+   * is the connection on which the answer goes back, or null if it goes to another node that had forwarded the request.
    */
   #checkAnswers(
     event: { readonly node: string | null; readonly time_ns: number },

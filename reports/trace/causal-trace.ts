@@ -35,7 +35,7 @@ const maxSteps = 16;
 /** If there are too many steps, the kinds at the end of this list are dropped first. */
 const kindsByImportance: readonly Step["kind"][] = ["wrong", "client", "step", "fault", "log"];
 const maxFaults = 3;
-/** A run with an opaque trace and at most so many operations and faults is told from its beginning. */
+/** A run with an opaque trace and at most this many operations and faults gets steps from its very beginning. */
 const smallRun = { operations: 12, faults: 8 };
 /** The diagram adds a margin of time before and after the steps. The margin lies between these two limits. */
 const maxMarginNs = 20e6;
@@ -57,7 +57,7 @@ export interface CausalTraceInput {
 export interface CausalTrace {
   /** The steps in order of time. */
   readonly steps: readonly Step[];
-  /** The sentence of the first breach, or null if no rule was seen broken. */
+  /** The sentence that names the cause: that of the first breach, or of a stuck node. Null if there is neither. */
   readonly cause: string | null;
   /** The span of time that the diagram shows at first. */
   readonly fromNs: number;
@@ -72,6 +72,7 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
   const violation = mainViolation(input.violations);
   if (violation === undefined) return null;
 
+  // `traced` holds the violation's operations, each with its attempts in the trace.
   const traced = traceOperations(violation.operations, input);
   // The culprit is the operation whose answer is impossible.
   const culprit = violation.culprit === undefined ? [] : traceOperations([violation.culprit], input);
@@ -92,6 +93,7 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
     // One unanswered request is enough to show an outage.
     ...(outageSteps.length === 0 ? stepsOfClients : stepsOfClients.slice(0, 1)),
   ];
+  // If there is nothing to tell, the diagram shows the time around the violation without any steps.
   if (mainSteps.length === 0) {
     const atNs = violation.timeNs ?? input.events.at(-1)?.time_ns ?? 0;
     return { steps: [], cause: null, fromNs: atNs - 10 * maxMarginNs, toNs: atNs + maxMarginNs, threads: [] };
@@ -100,12 +102,14 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
   const times = mainSteps.map(({ timeNs }) => timeNs);
   const fromNs = Math.min(...times);
   const toNs = Math.max(...times);
+  // Add the context. If there are then too many steps, `nearest` keeps those of the most important kinds.
   const candidates = sortedWithoutDuplicates([...contextSteps(input, mainSteps, fromNs, toNs), ...mainSteps]);
   const steps = nearest(candidates, maxSteps, ({ kind }) => kindsByImportance.indexOf(kind));
 
   const beginNs = Math.min(fromNs, ...steps.map(({ timeNs }) => timeNs));
   const marginNs = Math.min(Math.max((toNs - beginNs) * 0.04, minMarginNs), maxMarginNs);
   const threads = [...new Set(traced.filter(({ asks }) => asks.length > 0).map(({ pair }) => pair.call.thread))];
+  // The first two steps of an outage include the sentence about the node that has waited longest, if a node waits.
   const causeSteps = breaches[0]?.steps ?? outageSteps.slice(0, 2);
   const cause = causeSteps.findLast(({ kind }) => kind === "wrong")?.text ?? null;
   return { steps, cause, fromNs: beginNs - marginNs, toNs: toNs + marginNs, threads };
@@ -138,21 +142,22 @@ function contextSteps(input: CausalTraceInput, mainSteps: readonly Step[], fromN
 }
 
 /**
- * Tells a small run with an opaque trace from its start until the violation at `toNs`. No operation or fault is
- * filtered out as irrelevant, except for final reads, because in so small a run each of them may matter.
+ * Builds the causal trace of a small run with an opaque trace, from its start until the violation at `toNs`. In so
+ * small a run, any operation or fault may matter, so all of them get steps. Only the final reads, which Minos makes
+ * after the load, are left out unless they belong to the violation.
  */
 function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTraceInput): CausalTrace {
   const { operations: violationOperations, culprit, message } = violation;
   const events = input.events.filter(({ time_ns: ns }) => ns <= toNs);
   const faults = faultSteps(input.faults, 0, toNs, smallRun.faults);
 
-  // The messages before the first request or fault only start the nodes, and are not worth telling.
+  // The messages before the first request or fault only belong to the start of the nodes, so they get no steps.
   const beganNs = Math.min(input.operations[0]?.call.time ?? 0, faults[0]?.timeNs ?? toNs);
   const rareMessages = rareMessageSteps(events, beganNs);
   const shownMessages = new Set(rareMessages.flatMap(({ messages }) => messages));
 
-  // An operation is told as its request and its answer, with the nodes that took part. An operation of the violation
-  // also gets a step for the message that led to its answer.
+  // Each operation gets a step for its request, and one for its answer that names the nodes which took part. An
+  // operation of the violation also gets a step for the message that led to its answer.
   const stepsOfOperation = ({ call }: OperationEvents, index: number): readonly Step[] => {
     const isInViolation = violationOperations.includes(index);
     if (call.phase === "final-read" && !isInViolation) return [];
@@ -164,6 +169,7 @@ function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTrace
     const eventsUntilAnswer = events.filter(({ time_ns: ns }) => ns >= ask.timeNs && ns <= answer.timeNs);
     const reply = eventsUntilAnswer.findLast((event) => event.what === "answer" && event.thread === call.thread);
     const answerer = reply?.node ?? ask.node;
+    // `chain` holds the messages that led straight to the answer, the last one first.
     const chain = chainTo({ ...answer, node: answerer }, eventsUntilAnswer);
     const participants =
       answerer === ask.node
@@ -177,7 +183,8 @@ function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTrace
       text: `${answer.text} ${participants}`,
       messages: chain.map(({ id }) => id),
     };
-    // The last message before an answer usually shows what the node has relied on.
+    // The last message before an answer usually shows what the node has relied on. So the last message of the chain
+    // that no other step shows yet gets a step of its own.
     const lastNewMessage = isInViolation ? chain.find(({ id }) => !shownMessages.has(id)) : undefined;
     return lastNewMessage === undefined ? [ask, answered] : [ask, messageStep([lastNewMessage]), answered];
   };
@@ -236,6 +243,8 @@ function relevantBreaches(
   const chosen: Breach[] = [];
   for (const rule of new Set(breaches.map((breach) => breach.rule))) {
     const breachesOfRule = breaches.filter((breach) => breach.rule === rule);
+    // Without a related breach, the rule's first breach is taken. That is not done for a rule about single answers if
+    // another breach already involves the violation.
     const fallback = breachesOfViolation.length > 0 && singleAnswerRules.includes(rule) ? undefined : breachesOfRule[0];
     const best =
       breachesOfRule.find((breach) => involves(breach, culpritCommands)) ??
@@ -259,13 +268,15 @@ function relevantBreaches(
   return chosen.slice(0, lastIndex + 1);
 }
 
-/** A message that is lost within this time after a request may have carried that request's write. */
+/** A message that is lost within this time after a request may have been meant to replicate that request's write. */
 const replicationWindowNs = 1e9;
+/** At most this many lost messages get a step. */
 const maxLosses = 2;
 
 /**
- * Steps for the first messages that were lost or held back after the violation's first request. If some of them were
- * meant for the node that got the violation's last request, only those count, because they explain what it missed.
+ * Steps for the first messages that were lost or held back after the violation's first request. The violation's last
+ * request is usually the one with the wrong answer. So if some of these messages were meant for the node that got the
+ * last request, only they get steps, because they explain what that node missed.
  */
 function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
   const first = traced[0]?.pair.call;
@@ -283,7 +294,10 @@ function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEve
     );
 }
 
-/** A step for each election within a span of time. A leader has won once it enters the phase `accept`. */
+/**
+ * A step for each election within a span of time. A node has won once it is a leader in the phase `accept`, the phase
+ * of Paxos that begins when a majority has promised the node's ballot.
+ */
 function leaderSteps(events: readonly TraceEvent[], fromNs: number, toNs: number): readonly Step[] {
   const lastBallotLed = new Map<string, string>();
   const steps: Step[] = [];
@@ -318,7 +332,10 @@ function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number
   return steps;
 }
 
-/** Sorts steps by time and removes duplicates. A breach replaces the plain step about the same decision. */
+/**
+ * Sorts steps by time and removes duplicates. If a `wrong` step and a plain one both say that a node decided the same
+ * log entry at the same time, only the `wrong` step is kept.
+ */
 function sortedWithoutDuplicates(steps: readonly Step[]): readonly Step[] {
   const breachSteps = steps.filter(({ kind }) => kind === "wrong");
   const isReplaced = ({ kind, timeNs, node, decides }: Step): boolean =>

@@ -1,6 +1,7 @@
 // Connects the operations of a history to a trace. A history knows only when an operation was called and answered.
 // The trace has an `ask` event for each attempt of the client, with the command that then travels through messages and
-// logs. This file finds those attempts, and turns them into the clients' steps of a causal trace (`causal-trace.ts`).
+// logs. This file finds those attempts, and turns them into steps: the numbered sentences with which a report explains
+// a violation (`causal-trace.ts`).
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { OperationEvents } from "../encoding/columns.js";
 import { Replicas, sameRequest } from "./replicas.js";
@@ -63,12 +64,13 @@ function attemptsOf(
   return asks;
 }
 
-/** Up to three steps for each operation: the client asks, the leader decides the command, and the answer arrives. */
+/** Up to three steps for each operation: the client asks, the leader decides (commits) it, and the answer arrives. */
 export function clientSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
   const steps: Step[] = [];
   const replicas = new Replicas();
   /** The operation that waits for an answer, by client, node and attempt id. */
   const operationByAttempt = new Map<string, TracedOperation | undefined>();
+  /** The commands whose decision already has a step, so that none gets a second one. */
   const commandsWithDecisionStep = new Set<TracedCommand>();
 
   // Adds a step for each operation whose command lies within the first `decidedLength` entries of the leader's log.

@@ -1,6 +1,6 @@
-// Prepares the data for the report's diagram of messages. A whole trace is too large for a report, so this file finds
-// the causal trace of the violation (`causal-trace.ts`), and keeps the events that are nearest to it in time.
-// `viewer/src/messages/` draws them.
+// Prepares the data for the report's diagram of messages. A whole trace, with every message and disk write of a run, is
+// too large for a report. So this file finds the causal trace, the few numbered steps that explain the violation
+// (`causal-trace.ts`), and keeps the events that are nearest to those steps in time. `viewer/src/messages/` draws them.
 import type { Rule } from "./steps.js";
 import type { TraceDocument, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
@@ -15,7 +15,7 @@ import { requestsOf, causalTraceOf, type CausalTrace } from "./causal-trace.js";
 const maxEvents = 12_000;
 /** At most this many of the kept events are heartbeats. */
 const maxHeartbeats = 3_000;
-/** The limit for a run without a violation, whose diagram only shows a sample of what the nodes do. */
+/** Replaces `maxEvents` for a run without a violation, whose diagram only shows a sample of what the nodes do. */
 const maxEventsOfValidRun = 3_000;
 
 export interface Diagram {
@@ -38,7 +38,7 @@ export interface DiagramInput {
   readonly groups: readonly GroupRecord[];
 }
 
-/** Whether an event is a message of the failure detector or of the election, which nodes exchange all the time. */
+/** Whether an event is a "heartbeat": one of the constant messages of the failure detector or of the election. */
 export function isHeartbeat(event: TraceEvent): boolean {
   if (event.what !== "send" && event.what !== "receive") return false;
   return event.message.topic === "liveness" || event.message.topic === "election";
@@ -54,6 +54,7 @@ export function buildDiagram(input: DiagramInput): Diagram | null {
   const events = isOpaque && violations.length > 0 ? withHeartbeats(withoutInFlight(trace.events)) : trace.events;
   if (events.length === 0) return null;
 
+  // `members` gives, for each node, all members of its replica group. A breach is a broken rule of consensus.
   const members = new Map(
     groups.flatMap(({ nodes }) => nodes.map(({ node }) => [node, nodes.map((member) => member.node)] as const)),
   );
@@ -62,7 +63,7 @@ export function buildDiagram(input: DiagramInput): Diagram | null {
   // the rules about quorums are dropped.
   const changesMembers = input.faults.some(({ kind }) => kind.startsWith("member-"));
   const breaches = allBreaches.filter(({ rule }) => {
-    // The other rules need the states and writes of the nodes, which an opaque trace lacks.
+    // All rules except the invariants are checked against the states and writes of nodes, which an opaque trace lacks.
     if (isOpaque) return rule === "an invariant";
     return !changesMembers || !quorumRules.includes(rule);
   });
@@ -81,7 +82,7 @@ export function buildDiagram(input: DiagramInput): Diagram | null {
 
 /**
  * The span that the diagram shows at first if there is no violation: around the first fault, or else the first
- * operation. The early events of a long trace were dropped, so the span never begins before the first kept event.
+ * operation. A long trace may have lost its early events to save space, so the span never begins before the trace does.
  */
 function defaultWindow({ faults, operations, trace }: DiagramInput): Pick<Diagram, "fromNs" | "toNs"> {
   const beginNs = trace.events[0]?.time_ns ?? 0;

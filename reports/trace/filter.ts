@@ -8,7 +8,7 @@ export interface TraceFilter {
   readonly toNs?: number;
   /** Keeps only the events of these nodes, and their messages. An empty list keeps all nodes. */
   readonly nodes?: readonly string[];
-  /** Keeps only events with a command on this key, and faults of nodes and links. */
+  /** Keeps only the events about commands on this key. Faults, log lines and broken invariants are kept too. */
   readonly key?: string;
   /** Also keeps the heartbeats of the failure detector and the election. */
   readonly all?: boolean;
@@ -36,15 +36,19 @@ function nodesOf(event: TraceEvent): readonly string[] {
 }
 
 /**
- * Returns a predicate for the events that concern a key. Only requests name their key. So a first pass follows the ids
- * of those requests into answers, messages and disk writes.
+ * Returns a predicate for the events that concern a key. An answer does not name its key, and neither does the arrival
+ * of a message or the end of a disk write. So a first pass collects the ids by which they can be recognised.
  */
 function concernsKey(events: readonly TraceEvent[], key: string): (event: TraceEvent) => boolean {
+  /** The ids of the clients' attempts on the key. */
   const attemptIds = new Set<string>();
+  /** The ids of the messages that carry a command on the key. */
   const messageIds = new Set<number>();
+  /** The disk writes that append a command on the key, as "node write". */
   const writesOnKey = new Set<string>();
   /** The clients' events on the key. Two clients may use the same id, so this set holds events and not ids. */
   const clientEvents = new Set<TraceEvent>();
+  /** Whether a client's attempt was on the key, by "thread node id". The later events of the attempt look that up. */
   const attemptIsOnKey = new Map<string, boolean>();
 
   const namesKey = (command: TracedCommand): boolean => (command.keys ?? [command.key]).includes(key);

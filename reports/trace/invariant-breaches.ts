@@ -1,6 +1,6 @@
 // The simulation checks invariants of consensus while it runs (`cluster/simulation/invariants.ts`), and writes a
-// `violation` event into the trace when one fails. This file turns those events into breaches (see `steps.ts`), and
-// adds to each the message or the election that led to it.
+// `violation` event into the trace when one fails. This file turns each such event into a breach: a broken rule with
+// the sentences, or steps, that explain it (`steps.ts`). It adds a step for the message or the election that led to it.
 import { getOrCreate } from "../../checker/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
 import { electionStep, step, type Breach, type TraceEventOf, type Step } from "./steps.js";
@@ -13,7 +13,7 @@ const maxReplyDelayNs = 100e6;
 interface NodeActivity {
   /** The latest consensus message that the node received. */
   lastReceived?: TraceEventOf<"receive">;
-  /** The start of the node's latest term as leader. */
+  /** When the node last became leader, and under which ballot (Paxos' name for Raft's term). */
   lastTerm?: { readonly timeNs: number; readonly ballot: string };
   /** The number of the node's write whose fsync has not returned. */
   pendingWrite?: number | undefined;
@@ -22,7 +22,7 @@ interface NodeActivity {
 export class InvariantBreaches {
   readonly found: Breach[] = [];
   readonly #activity = new Map<string, NodeActivity>();
-  /** The index in `found` of each breach whose message has not appeared in the trace yet, by "time node". */
+  /** The breaches that still wait for the `send` event of the message that caused them: indices, by "time node". */
   readonly #awaitingMessage = new Map<string, number>();
 
   /** Processes the next event of the trace. */
@@ -44,6 +44,8 @@ export class InvariantBreaches {
   #report({ time_ns: timeNs, node, invariant, text }: TraceEventOf<"violation">, activity: NodeActivity): void {
     if (this.found.length >= maxBreaches) return;
 
+    // A node breaks these two invariants by sending a message: one that claims something which is not on its disk yet,
+    // or one that goes against a ballot which it has promised.
     const isBrokenByMessage = invariant === "claims are durable" || invariant === "promises are kept";
     const received = isBrokenByMessage ? lastReceivedStep(activity, timeNs) : [];
     // A node can lead the same ballot twice if it crashed in between. Its earlier election gets a step here. The crash

@@ -35,7 +35,7 @@ function occurrenceCounter<T>(items: readonly T[], keyOf: (item: T) => string): 
 export const spaceJson = (text: string): string =>
   text.replaceAll(/(,?)"(\w+)":/g, (_, comma: string, name: string) => `${comma && ", "}${name}: `);
 
-/** Commas that the removal of a field has left after a brace or another comma, or before a closing brace. */
+/** Matches the commas that removing a field leaves behind: after `{`, after another comma, or before `}`. */
 const strayCommas = /(?<=[{,]),+|,+(?=\})/g;
 
 /** A message in short, such as `vote {term: 2}`. The diagram's arrows show what answers what, so ids are left out. */
@@ -47,7 +47,10 @@ function briefOf({ message: { kind, text } }: Send): string {
   return fields === "{}" ? kind : `${kind} ${spaceJson(fields)}`;
 }
 
-/** Marks the repetitions of a frequent message as heartbeats (topic `liveness`), which the diagram hides at first. */
+/**
+ * Marks messages as heartbeats (topic `liveness`), which the diagram hides at first. If the same message is sent often
+ * on one link, all copies except the first are marked.
+ */
 export function withHeartbeats(events: readonly TraceEvent[]): readonly TraceEvent[] {
   const idsByContent = new Map<string, number[]>();
   for (const event of events) {
@@ -66,7 +69,7 @@ export function withHeartbeats(events: readonly TraceEvent[]): readonly TraceEve
   );
 }
 
-/** Leaves out the messages that were under way at the end of the run. The diagram would show them as lost. */
+/** Leaves out the messages that were still under way at the end of the run, as the diagram would show them as lost. */
 export function withoutInFlight(events: readonly TraceEvent[]): readonly TraceEvent[] {
   const arrived = new Set(events.flatMap((event) => (event.what === "receive" ? event.id : [])));
   return events.filter((event) => event.what !== "send" || event.fate !== "sent" || arrived.has(event.id));
@@ -80,6 +83,7 @@ export function logSteps(events: readonly TraceEvent[]): readonly Step[] {
   const logEvents = events.filter((event) => event.what === "log");
   // Of a stack trace, only the first frame is kept.
   const isStackFrame = (index: number): boolean => /^\s+at /.test(logEvents[index]?.text ?? "");
+  // The lines are reversed, the latest first, because `nearest` below prefers the earlier item in a tie.
   const lines = logEvents.filter((_, index) => !(isStackFrame(index) && isStackFrame(index - 1))).toReversed();
 
   // Lines have the same form if they differ only in numbers or in trailing JSON.
@@ -102,6 +106,7 @@ export function rareMessageSteps(events: readonly TraceEvent[], fromNs: number):
   const arriving = sends.filter((send) => !isLost(send));
   const countOfKind = occurrenceCounter(arriving, ({ message }) => message.kind);
   const highestCount = sends.reduce((count, send) => Math.max(count, countOfKind(send)), 0);
+  // If the run has only a few messages, all of them count as rare.
   const isRare = (send: Send): boolean =>
     sends.length <= 2 * maxRareMessages || countOfKind(send) < highestCount * rareShare;
 
@@ -113,7 +118,8 @@ export function rareMessageSteps(events: readonly TraceEvent[], fromNs: number):
     else groups.push([send]);
   }
 
-  // A node that is cut off may ask in vain again and again, so groups that were lost entirely are dropped first.
+  // If there are too many groups, those whose messages were all lost are dropped first, because a node that is cut off
+  // may ask in vain again and again. Among the others, the latest are kept.
   const shown = nearest(groups.toReversed(), maxRareMessages, (group) => Number(group.every(isLost))).toReversed();
   // Each group becomes one step, which says "again" if an earlier step has the same message on the same link.
   return shown.map((group, index) => {
@@ -141,6 +147,7 @@ const isLost = ({ fate }: Send): boolean => fate !== "sent" && fate !== "held by
  */
 export function lateSteps(events: readonly TraceEvent[], shownMessages: ReadonlySet<number>): readonly Step[] {
   const sends = new Map(events.filter((event) => event.what === "send").map((send) => [send.id, send]));
+  // One trip for each message that arrived, in order of arrival.
   const trips = events.flatMap((event) => {
     const send = event.what === "receive" ? sends.get(event.id) : undefined;
     return send === undefined ? [] : { send, arrivedNs: event.time_ns, tookNs: event.time_ns - send.time_ns };
@@ -148,6 +155,7 @@ export function lateSteps(events: readonly TraceEvent[], shownMessages: Readonly
   const timesNs = Float64Array.from(trips, ({ tookNs }) => tookNs);
   const medianNs = quantile(timesNs, 0.5) ?? 0;
 
+  // A message was overtaken if one that was sent later on its link comes before it in `trips`.
   const isOvertaken = ({ node, to, time_ns: sentNs }: Send, index: number): boolean =>
     trips.slice(0, index).some(({ send }) => send.node === node && send.to === to && send.time_ns > sentNs);
   return trips.flatMap(({ send, arrivedNs, tookNs }, index) => {
@@ -174,12 +182,14 @@ export function messageStep(sends: readonly [Send, ...Send[]], isAgain = false):
 }
 
 /**
- * The nodes that can have taken part in the answer of the node `asked`: a chain of messages led to them from the
- * request, and back again (Lamport's happened-before, 1978). `between` holds the events from request to answer.
+ * The nodes that can have taken part in the answer of the node `asked`, which is the node that got the request. Such a
+ * node was reached from `asked` by a chain of messages, and another chain led back (Lamport's happened-before, 1978).
+ * `between` holds the events from the request to the answer.
  */
 function roundTripsOf(asked: string, between: readonly TraceEvent[]): readonly string[] {
   /** For each node that news of the request has reached, the nodes through which that news has passed. */
   const reachedBy = new Map<string | null, ReadonlySet<string>>([[asked, new Set([asked])]]);
+  /** For each message's id, its sender's entry in `reachedBy` at the time of sending. */
   const reachedByMessage = new Map<number, ReadonlySet<string> | undefined>();
   for (const event of between) {
     if (event.what === "send") reachedByMessage.set(event.id, reachedBy.get(event.node));
@@ -200,7 +210,8 @@ function soleDelegateOf(asked: string, between: readonly TraceEvent[], last: Sen
     .filter((event) => event.what === "send")
     .filter(({ node, time_ns: ns }) => node === asked && ns < untilNs);
   if (first === undefined || first.to !== last.node || otherSends.length > 0) return null;
-  // Maelstrom's services, such as `lin-kv`, always answer alone, which is not worth telling.
+  // Nodes are named n1, n2 and so on. Any other receiver is one of Maelstrom's services, such as `lin-kv`. A service
+  // always answers without consulting others, so that is not worth a sentence.
   const isNode = /^n\d/.test(first.to);
   if (!isNode) return null;
 
@@ -209,7 +220,10 @@ function soleDelegateOf(asked: string, between: readonly TraceEvent[], last: Sen
   return delegateEvents.length > 0 && roundTripsOf(first.to, delegateEvents).length === 0 ? first.to : null;
 }
 
-/** A sentence on which nodes can have taken part in an answer. `last` is the message that led straight to it. */
+/**
+ * A sentence on which nodes can have taken part in an answer. `asked` is the node that got the request, `between` holds
+ * the events from the request to the answer, and `last` is the message that led straight to the answer.
+ */
 export function describeParticipants(asked: string, between: readonly TraceEvent[], last?: Send): string {
   const delegate = last === undefined ? null : soleDelegateOf(asked, between, last);
   if (delegate !== null)
@@ -226,6 +240,8 @@ export function describeParticipants(asked: string, between: readonly TraceEvent
  */
 export function chainTo(answer: Pick<Step, "node" | "timeNs">, between: readonly TraceEvent[]): readonly Send[] {
   const chain: Send[] = [];
+  // The events are read backwards. `node` and `timeNs` are where the chain begins so far, and `messageId` is the
+  // message that arrived there just before, whose `send` event is looked for next.
   let { node, timeNs } = answer;
   let messageId: number | null = null;
   for (const event of between.toReversed()) {

@@ -1,6 +1,6 @@
-// Decides who must agree in a traced run. Usually that is a majority of a group's members, for every request. There are
-// two exceptions: the members may change during the run, and a leader may serve a read without a log entry, after
-// a round of `Confirm` messages has shown that it still leads.
+// Tells `breaches.ts` which nodes must have a request on their disks before it may be answered. Usually that is a
+// majority of the members of a replica group. There are two exceptions: the members may change during the run, and a
+// leader may serve a read without a log entry, after a round of `Confirm` messages has shown that it still leads.
 import type { TracedCommand, TracedState, TraceEvent } from "../../cluster/index.js";
 
 /** For each node, all members of its group. */
@@ -11,8 +11,8 @@ export class Quorums {
   readonly haveChanged: boolean;
   readonly #groupOf = new Map<string, number>();
   /**
-   * The highest number of entries that any node has decided, by group. Each change makes a new map, so that the maps
-   * in `#decidedAtAsk` keep their old values.
+   * The highest number of log entries that any node has decided (committed), by group. Each change makes a new map, so
+   * that the maps in `#decidedAtAsk` keep their old values.
    */
   #decidedByGroup: ReadonlyMap<number, number> = new Map();
   /** For each read, the value of `#decidedByGroup` when a client first asked for it. */
@@ -24,6 +24,7 @@ export class Quorums {
     private readonly groups: Membership,
     events: readonly TraceEvent[],
   ) {
+    // A node's state has an `epoch` only after the members of its group have changed.
     this.haveChanged = events.some((event) => event.what === "state" && event.state.epoch !== undefined);
     for (const event of events)
       if (event.what === "state" && event.node !== null) this.#groupOf.set(event.node, event.state.group);

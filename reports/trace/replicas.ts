@@ -1,5 +1,5 @@
-// Replays a trace and tracks each node's state, and its log in memory and on disk. It does not
-// guess: anything that the trace omits is null.
+// Replays a trace, the record of a run's messages, disk writes and states, and keeps a `Replica` for each node: its
+// state, its log as written, and its log as it is durable. Nothing is guessed: anything that the trace omits is null.
 import { getOrCreate } from "../../checker/index.js";
 import type { TracedChange, TracedCommand, TracedState, TraceEvent } from "../../cluster/index.js";
 
@@ -28,7 +28,10 @@ const nameOf = ({ node, thread }: ClientConnection): string => `${thread} ${node
 
 export class Replicas {
   readonly #byName = new Map<string, Replica>();
-  /** Requests by attempt id, then by client and node. Ids may repeat across connections. */
+  /**
+   * The requests that clients have sent, by the id of the attempt (one try of a client to send a request), and then by
+   * client and node. The second level is needed because different connections may use the same id.
+   */
   readonly #requests = new Map<string, Map<string, TracedCommand>>();
 
   get all(): readonly Replica[] {
@@ -100,7 +103,7 @@ function apply(log: TracedLog, changes: readonly TracedChange[]): void {
     if (change.type === "truncate") log.length = Math.min(log.length, change.length);
     if (change.type !== "append") continue;
     log.length = Math.min(log.length, change.index);
-    // The trace may name only the last commands of a long append.
+    // The trace may name only the last commands of a long append. The entries before them are filled with null.
     while (log.length < change.index + change.count - change.commands.length) log.push(null);
     log.push(...change.commands);
   }
@@ -118,7 +121,10 @@ export function sameRequest(a: TracedCommand, b: TracedCommand): boolean {
   return (a.id !== null && a.id === b.id) || (a.request !== null && a.request === b.request);
 }
 
-/** Compares two ballots, written as `3.n2` (number, node), `3.1.n2` (with a priority) or `none`, the smallest. */
+/**
+ * Compares two ballots (Paxos' name for Raft's terms) like a sort function. A ballot is written as `3.n2` (number and
+ * node), as `3.1.n2` (number, priority and node), or as `none`, which is the smallest.
+ */
 export function compareBallots(left: string, right: string): number {
   const parseBallot = (text: string): readonly number[] => {
     const parts = text === "none" ? [] : text.split(".").map((part) => Number(part.replace(/^n/, "")));

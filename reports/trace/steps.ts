@@ -21,13 +21,16 @@ export interface Step {
   readonly text: string;
   /** The ids of the messages that the step is about. The diagram draws them bold. */
   readonly messages: readonly number[];
-  /** The log entry, counted from 1, that the node decides in this step. */
+  /** The log entry, counted from 1, that the node decides (commits) in this step. */
   readonly decides?: number;
   /** The client's thread, for the kind `client`. */
   readonly thread?: number;
 }
 
-/** The ways in which a node can break a rule. `an invariant` is any rule that the simulation itself checks. */
+/**
+ * The ways in which a node can break a rule; `breaches.ts` lists the rules. A deposed leader is one that a newer leader
+ * has replaced. `an invariant` is any rule that the simulation itself checks.
+ */
 export type Rule =
   | "obeyed a deposed leader"
   | "decided without a quorum"
@@ -59,7 +62,7 @@ export const step = (timeNs: number, node: string | null, text: string, messages
 export const electionStep = (timeNs: number, node: string | null, ballot: string): Step =>
   step(timeNs, node, `${node ?? ""} becomes leader: a majority has promised its ballot ${ballot}.`);
 
-/** A command in quotation marks. A command that belongs to no named request gets its id, to tell it from others. */
+/** A command in quotation marks. If the command has no request id, its attempt id is added, to tell it from others. */
 export function quoted({ text, request, id }: TracedCommand): string {
   const idNote = request === null && id !== null ? ` (${id})` : "";
   return `“${text}${idNote}”`;

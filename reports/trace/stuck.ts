@@ -16,7 +16,7 @@ const maxReactionNs = 1e6;
 /** The last state of a node that is up at the end of the trace. */
 interface FinalState {
   readonly event: TraceEventOf<"state">;
-  /** The time of the latest change of role, phase, promise or leader. */
+  /** When the node's role, phase, promised ballot or leader last changed. */
   readonly sinceNs: number;
 }
 
@@ -26,10 +26,12 @@ interface FinalState {
  */
 export function stuckSteps(events: readonly TraceEvent[], groups: Membership, quietSinceNs: number): readonly Step[] {
   const finalStates = lastStates(events);
-  // A follower that is in sync with its leader is in the phase `accept`. A follower in any other phase is waiting.
+  // The phases are those of Paxos. A follower that is in sync with its leader is in the phase `accept`. A follower in
+  // any other phase is waiting.
   const waiting = [...finalStates.values()].filter(
     ({ event: { state } }) => state.role !== "leader" && state.phase !== "accept",
   );
+  // The node that has waited longest also gets a step for the message after which it began to wait.
   const steps = waiting
     .toSorted((a, b) => a.sinceNs - b.sinceNs)
     .slice(0, maxNodes)
@@ -91,6 +93,7 @@ function waitingStep(events: readonly TraceEvent[], { event, sinceNs }: FinalSta
     .filter((send) => send.node === node && send.message.topic === "agreement")
     .filter((send) => send.time_ns >= Math.max(quietSinceNs, sinceNs));
   const byReceiverAndKind = groupBy(sent, ({ to, message }) => `${to} ${message.kind}`);
+  // `repeated` holds the sends of the message that the node repeated most often, if it did so often enough.
   const [repeated] = [...byReceiverAndKind.values()]
     .filter((sends) => sends.length >= minRepeats)
     .toSorted((a, b) => b.length - a.length);
@@ -107,7 +110,7 @@ function waitingStep(events: readonly TraceEvent[], { event, sinceNs }: FinalSta
   return { ...step(sinceNs, node, text, first === undefined ? [] : [first.id]), kind: "wrong" };
 }
 
-/** A step for a leader whose log ends with entries that were never decided. */
+/** A step for a leader whose log ends with entries that were never decided (committed). */
 function stalledLeaderStep({ event }: FinalState, events: readonly TraceEvent[], groups: Membership): readonly Step[] {
   const { node, state } = event;
   if (node === null || state.decided >= state.length) return [];

@@ -1,5 +1,6 @@
-// Builds the viewer into one self-contained file, dist/reports/viewer.html. Its script is deflated,
-// which halves the fixed size of a report. src/boot.ts inflates it.
+// Builds the viewer, the page of a report without any data, into one self-contained file: dist/reports/viewer.html.
+// Every report contains a copy of the viewer. So its script is stored deflated, which halves the size of that copy, and
+// a small boot script (src/boot.ts) inflates it when the page opens.
 import { fileURLToPath } from "node:url";
 import { deflateRawSync } from "node:zlib";
 import { buildSync } from "esbuild";

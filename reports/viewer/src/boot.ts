@@ -1,5 +1,6 @@
-// The only script that a report holds as plain text. The viewer's code is most of a small report, so `vite.config.ts`
-// stores it deflated in the element `#minos-viewer`. This script inflates that code and runs it.
+// Starts the viewer, the code that shows a report in the browser. That code makes up most of a small report's size, so
+// `vite.config.ts` stores it deflated in the element `#minos-viewer`. This script inflates the code and runs it. It is
+// the only script that a report holds as plain text.
 import { fromBase64, inflated, showUnreadable } from "./unpack.js";
 
 async function start(): Promise<void> {

@@ -87,7 +87,7 @@ export function drawViolationLines({ context, scale, run, colours, height }: Cha
   context.globalAlpha = 1;
 }
 
-/** Draws the name of a strip (the horizontal band of one node or group), and the line below it. */
+/** Draws the name of a strip (the horizontal band of one node or replica group), and the line below the strip. */
 export function nameStrip(chart: Chart, name: string, x: number, top: number, height: number, fontWeight = ""): void {
   const { context, colours, width } = chart;
   context.fillStyle = colours.line;
@@ -98,12 +98,13 @@ export function nameStrip(chart: Chart, name: string, x: number, top: number, he
   drawName(context, name, x, top + height / 2, chart.scale.left - x - 4);
 }
 
-/** A name may be this much wider than its room, because letters stay readable if they are squeezed a little. */
+/** A name is cut only if it is wider than its room by this factor. Up to that, its letters are squeezed together. */
 const maxSqueeze = 1.2;
 
 /** Draws a name within `roomPx`. A long name is cut in its middle, because names often differ only at their end. */
 export function drawName(context: CanvasRenderingContext2D, name: string, x: number, y: number, roomPx: number): void {
   let shown = name;
+  // `kept` is the number of the name's letters that stay, half from its start and half from its end.
   for (let kept = Math.min(name.length - 1, 40); kept >= 2; kept--) {
     if (context.measureText(shown).width <= roomPx * maxSqueeze) break;
     shown = `${name.slice(0, Math.floor(kept / 2))}…${name.slice(-Math.ceil(kept / 2))}`;
@@ -136,7 +137,8 @@ export function oncePerFrame(draw: () => void): () => void {
 export function keepDrawn(element: HTMLElement, draw: () => void): () => void {
   const redraw = oncePerFrame(draw);
   new ResizeObserver(redraw).observe(element);
-  // The colours also change just before printing, which does not wait for the next frame. So this draws at once.
+  // The colours also change just before printing, and the browser prints without waiting for the next frame. So a
+  // change of colours calls `draw` directly, and not `redraw`.
   onPaletteChange(draw);
   redraw();
   return redraw;

@@ -35,7 +35,7 @@ interface Frame {
   readonly isNarrow: boolean;
   readonly left: number;
   readonly right: number;
-  /** The operations lie between these heights. */
+  /** The rows of the operations lie between the y `top` and the y `bottom`. */
   readonly top: number;
   readonly bottom: number;
 }
@@ -76,6 +76,7 @@ const centreY = ({ core, top }: Frame, operation: CoreOperation): number =>
 const line = (d: string, stroke: Ink): Shape => ({ tag: "path", attributes: { d }, stroke });
 
 function drawFaults({ run, core, axis, left, right, bottom }: Frame): Shape[] {
+  // `whole` is the span of time that the axis covers.
   const whole = coreSpan(core);
   const bands = shownFaultsOf(run, core);
 
@@ -108,6 +109,7 @@ function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
       label(x, bottom + 30, duration(gapNs)),
     );
 
+  // Label the stops of the axis, its calls and answers, with their times. `lastX` is where the previous label stands.
   let lastX = Number.NEGATIVE_INFINITY;
   for (const { ns, x } of axis.stops) {
     if (x - lastX < minLabelGapPx) continue;
@@ -132,6 +134,8 @@ function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
     ];
   };
 
+  // A solid arrow starts at the end of the earlier bar. A dashed arrow starts at (`x1`, `y1`), on the edge of the
+  // write's bar that faces the reading operation.
   if (kind === "precedes")
     return arrow(`M${x(from.endNs)},${fromY} C${x(from.endNs) + 26},${fromY}`, endX - 24, toY, "muted", "none");
   const x1 = x(from.callNs) + 5;

@@ -15,7 +15,7 @@ import { coreOf, type Run } from "./run.js";
 export interface CoreOperation {
   /** The operation's row, which is its index in order of call. */
   readonly operation: number;
-  /** The number that the pictures give it, from 1. */
+  /** The number with which the pictures label the operation, from 1. */
   readonly number: number;
   readonly callNs: number;
   /** Infinity if the outcome is indeterminate. */
@@ -82,8 +82,9 @@ export function observed({ operations }: Run, operation: number): string | null 
 const maxSearchedOperations = 2000;
 
 /**
- * Whether `writer` succeeded, and no other operation on the key that was called up to `reader` may have written
- * `value`. If there are too many operations to search, the answer is false.
+ * Whether `writer` is the only operation from which `reader` can have got `value`. That is so if `writer` succeeded,
+ * and no other operation on the key that was called no later than `reader` may have written `value`. If there are too
+ * many operations to search, the answer is false.
  */
 function isOnlyWriter(run: Run, writer: number, reader: number, value: string): boolean {
   const { operations } = run;
@@ -98,7 +99,7 @@ function isOnlyWriter(run: Run, writer: number, reader: number, value: string): 
   return true;
 }
 
-/** The edges of real-time order, without transitive ones, and the edges of reads-from. */
+/** The edges between the operations of a core. A `precedes` edge is left out if it follows from two others. */
 export function edgesOf(run: Run, core: readonly CoreOperation[]): readonly Edge[] {
   const precedes = (a: CoreOperation, b: CoreOperation): boolean => a.endNs < b.callNs;
   const edges: Edge[] = [];

@@ -5,7 +5,10 @@ import type { Run } from "./run.js";
 import { debounced, laneKindsOf, defaultChoices, type View, type ViewModel } from "./view.js";
 
 const nsPerSecond = 1e9;
-/** The URL is updated once the view has rested this long, because browsers limit how often a page may change it. */
+/**
+ * The URL is updated only after the view has not changed for this long, because browsers limit how often a page may
+ * change its URL.
+ */
 const writeDelayMs = 300;
 const maxQueryLength = 500;
 
@@ -56,6 +59,7 @@ export function viewOfLink(text: string, run: Run): Partial<LinkedView> {
 
 /** Applies the URL to the view and keeps both in sync. */
 export function followAddress(run: Run, viewModel: ViewModel): void {
+  // The parameters that were last read from the URL or written to it.
   let currentParams = "";
   const applyAddress = (): void => {
     const [section = "", params] = location.hash.slice(1).split("?", 2);

@@ -19,7 +19,7 @@ export interface Description {
   readonly isDone: boolean;
 }
 
-/** One field of a JSON object. Both are JSON text. Returns null if the field is missing. */
+/** The field `name` of the JSON object in `text`, as JSON text. Returns null if there is no such object or field. */
 export function jsonField(text: string | null, name: string): string | null {
   if (text?.startsWith("{") !== true) return null;
   try {
@@ -69,6 +69,7 @@ function describeAnswer(operations: Operations, row: number, name: string): Answ
   return shownAnswer(output);
 }
 
+/** Describes the operation with the index `row`. */
 export function describeOperation(run: Run, row: number): Description {
   const name = operationOf(run, row).function;
   const { operations } = run;

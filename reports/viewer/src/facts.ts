@@ -11,15 +11,15 @@ import { count, duration, plural, seconds } from "./format.js";
 import { operationOf, type Run } from "./run.js";
 import { levelMeanings } from "./transactions/levels.js";
 
-/** The plan in short phrases. For a history file, the assumptions about it. */
+/** The plan of a run in short phrases. For a history that was read from a file, the assumptions behind its verdict. */
 export function planPhrases({ plan, subject }: Pick<Payload, "plan" | "subject">): readonly string[] {
   if (isRecorded(plan)) return plan.assumed;
 
   const groups = plan.replication > 0 ? Math.floor(plan.nodes / plan.replication) : 0;
   const inGroups = groups > 1 ? ` in ${groups} groups of ${plan.replication}` : "";
   const rate = plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`;
-  // Some runs get their faults only while they run, as in a hunt or a replay. Their plans list none, so the phrase
-  // must not say "0 faults planned".
+  // Some runs get their faults only while they run, as when Minos tries many random short runs or replays one. Their
+  // plans list no faults although they had some, so the phrase must not say "0 faults planned".
   const faultCount = plan.nemesis.faults.length;
   const plannedFaults = faultCount === 0 ? "" : `, ${plural(faultCount, "fault")} planned`;
 
@@ -40,6 +40,7 @@ const restOfHash = /(?<=:\w{12})\w+/g;
 
 /** The versions, container images and settings that the run has recorded, a short phrase each. */
 export function versionsOf({ payload: { plan, environment } }: Run): readonly string[] {
+  // Finds a nested field of the run's `environment.json`, or gives null.
   const lookUp = (...path: string[]) => path.reduce((part, name) => fieldOf(part, name) ?? null, environment);
   const distinctNames = (list: unknown) => [...new Set(String(list).match(lastWords))].join(", ");
   const images = lookUp("cluster", "node_image");
@@ -47,6 +48,7 @@ export function versionsOf({ payload: { plan, environment } }: Run): readonly st
 
   const versions = {
     version: lookUp("system", "version"),
+    // Thresholds are settings of the system, such as how often it takes a snapshot, whose values the run has drawn.
     thresholds: isRecorded(plan) ? null : plan.thresholds,
     images: images && distinctNames(images),
     "image ids": imageIds && distinctNames(imageIds).replaceAll(restOfHash, ""),
@@ -95,8 +97,8 @@ export function spanOf(run: Run, violation: Violation): Span {
   const culpritOperation =
     culprit === undefined || violation.class === "unavailable" ? null : operationOf(run, culprit);
 
-  // The checker `acknowledged` finds lost writes, and gives the time of the write. The fault that lost the write came
-  // later, so the span lasts until the end of the run.
+  // The checker `acknowledged` finds lost writes, and the time of its violation is that of the write. The fault that
+  // lost the write came later, so the span is extended to the end of the run in order to include that fault.
   if (violation.checker === "acknowledged") return { fromNs: culpritOperation?.callNs ?? 0, toNs: run.endNs };
 
   const toNs = timeNs ?? culpritOperation?.endNs ?? run.endNs;
@@ -133,12 +135,14 @@ export function outageOf(run: Run, violation: Violation): { fromNs: number; mess
   const { operations, payload } = run;
   const atNs = spanOf(run, violation).toNs;
 
-  // Only successes that resemble the violation's operations end the outage. Some functions succeed without the system,
-  // so the function must match. If there are several replica groups, the others may still serve, so a key must match.
+  // Only a successful operation that resembles the violation's operations ends the outage. It must have the same
+  // function, because some functions succeed without reaching the system. If there are several replica groups, it must
+  // also be on one of the same keys, because the other groups may still have served theirs.
   const hasGroups = !isRecorded(payload.plan) && payload.plan.replication < payload.plan.nodes;
   const keys = new Set(violation.operations.flatMap((row) => keysOf(operations, row)));
   const functions = new Set(violation.operations.map((row) => operationOf(run, row).function));
 
+  // The outage lasts from the last such success before `atNs` until the first one after it.
   let fromNs = 0;
   let toNs = run.endNs;
   for (const [row, endNs] of operations.endNs.entries()) {

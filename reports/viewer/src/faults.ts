@@ -10,7 +10,7 @@ export interface Span {
 /** A fault as it is drawn: when it acted and on whom. */
 export interface FaultSpan extends Span {
   readonly record: FaultRecord;
-  /** The nodes whose lanes are tinted for this fault; see `singledOut`. */
+  /** The nodes that the fault was aimed at (see `singledOut`). The charts tint the fault's time behind these nodes. */
   readonly nodes: ReadonlySet<string>;
 }
 

@@ -5,9 +5,10 @@ import { runClock, type PageClock } from "../../payload.js";
 
 const thinSpace = "\u2009";
 
+/** Converts the page's nanoseconds back into the times of the history, which may be line numbers. */
 let clock = runClock;
 
-/** Sets the clock for all printed times. A page shows only one history. */
+/** Sets the clock for all printed times. One clock for the whole module is enough, as a page shows only one history. */
 export function setPageClock(newClock: PageClock = runClock): void {
   clock = newClock;
 }
@@ -59,7 +60,7 @@ export function plural(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
-/** Steps of 1, 2 or 5 that give about `wanted` ticks over a span. */
+/** The distance between ticks that gives about `wanted` ticks over a span. It is 1, 2 or 5 times a power of ten. */
 function niceStep(span: number, wanted: number): number {
   const raw = span / Math.max(1, wanted);
   const power = 10 ** Math.floor(Math.log10(raw));
@@ -69,6 +70,7 @@ function niceStep(span: number, wanted: number): number {
 
 /** The ticks of a time axis. Labels have enough digits to differ from their neighbours. */
 export function timeTicks(fromNs: number, toNs: number, wanted: number): readonly { ns: number; text: string }[] {
+  // `clock.scale` is one unit of the history's clock, such as one line. Ticks are never closer than that.
   const step = Math.max(niceStep(toNs - fromNs, wanted), clock.scale);
   // A step of 0.01 s needs two decimals. The 1e-9 guards against rounding errors of `log10`.
   const digits = Math.max(0, Math.min(9, -Math.floor(Math.log10(step / 1e9) + 1e-9)));

@@ -25,6 +25,7 @@ function pivot(measures: readonly PayloadMeasure[], rowOf: (measure: PayloadMeas
   return { columns: [...columns.values()], rows: [...rows].sort(([a], [b]) => byName(a, b)) };
 }
 
+/** Splits the measures into a list of those about the whole run, a table by fault, and a table by node. */
 export function groupMeasures(strength: readonly PayloadMeasure[]) {
   return {
     ofRun: strength.filter(({ subject }) => subject === null),

@@ -32,6 +32,7 @@ export function watchScrollers(root: HTMLElement): void {
     for (const { target } of entries) if (target instanceof HTMLElement) updateFocusability(target);
   });
 
+  // The elements that `resizeObserver` already watches. It reports each new element once, even if it is never resized.
   const seen = new WeakSet<Element>();
   const scan = (): void => {
     for (const element of root.querySelectorAll<HTMLElement>(scrollableSelector)) {

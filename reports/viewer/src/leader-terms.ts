@@ -1,5 +1,5 @@
-// Finds the terms of the leaders: the spans of time in which a node claimed to lead its group. The claims come from
-// samples of each node's status, so two terms overlap while a deposed leader has not yet heard of its successor.
+// Finds the terms of the leaders: the spans of time in which a node claimed to lead its replica group. The claims come
+// from samples of each node's status, so two terms overlap while a replaced leader has not yet heard of its successor.
 import type { GroupRecord, NodeLane } from "../../payload.js";
 import type { Span } from "./faults.js";
 

@@ -1,6 +1,6 @@
-// The entry of the viewer, the code that runs when a report is opened. It reads the payload from the page, decodes it
-// into a `Run`, and renders the verdict and the sections. All sections share one `ViewModel`, which holds the span of
-// time in view and the selection. `reports/README.md` defines the terms that the viewer uses.
+// The entry of the viewer, the code that runs when a report is opened. It reads the payload (the run's compressed data)
+// from the page, decodes it into a `Run`, and renders the verdict and the sections. All sections share one `ViewModel`,
+// which holds the span of time in view and the selection. `reports/README.md` defines the terms that the viewer uses.
 import { render, type FunctionComponent } from "preact";
 import { useEffect } from "preact/hooks";
 import "uplot/dist/uPlot.min.css";
@@ -37,6 +37,7 @@ import { Isolation } from "./transactions/isolation.js";
 
 /** What the page offers as `window.minos`, for the benchmark and the browser tests. */
 export interface PageHandle {
+  /** The number of operations in the report. */
   readonly operations: number;
   /** The time from opening the page until its first frame. */
   readonly readyMs: number;
@@ -75,7 +76,8 @@ function sectionsOf(run: Run): readonly PageSection[] {
     sections.push({ id, title, Component });
   };
 
-  // The sections that explain the verdict come before the timeline. If they do not explain it, they come after.
+  // "Messages" and "Isolation" come before the timeline if they explain the verdict, and otherwise after it. The
+  // messages explain a violation, and the table of isolation levels explains a verdict without one.
   if (hasViolation) add("why", "Why", Why);
   if (hasViolation && diagram !== null) add("messages", "Messages", Messages);
   if (!hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);

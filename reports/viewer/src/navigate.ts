@@ -14,8 +14,8 @@ interface PointerHandlers {
 
 /** Moves of fewer pixels than this are a click. */
 const clickSlackPx = 4;
-// The wheel zooms only if the pointer has moved since the page last scrolled. Otherwise a chart that slides under the
-// pointer would stop the scrolling. These two times decide that.
+// While the reader scrolls the page with the wheel, a chart may slide under the pointer, and must not take over the
+// wheel. So the wheel zooms only if the pointer has moved since the page last scrolled, which these two times tell.
 let lastPageScrollMs = 0;
 let lastPointerMoveMs = 0;
 
@@ -109,7 +109,7 @@ export function navigate(element: HTMLElement, viewModel: ViewModel, handlers: P
     const spread = Math.max(10, Math.abs(now.x - otherFinger.x));
     const spreadBefore = Math.max(10, Math.abs(before.x - otherFinger.x));
     viewModel.zoom(spreadBefore / spread, scale().ns((now.x + otherFinger.x) / 2));
-    // The end of a pinch must not count as a click.
+    // The end of a pinch must not count as a click, so the pointer is treated as having moved too far for one.
     travelledPx = clickSlackPx * 2;
   };
   const drag = (event: PointerEvent, before: Point, now: Point): void => {

@@ -46,6 +46,7 @@ export function OperationsTable(properties: Properties) {
   const spanNs = Math.max(1000, ...described.map(({ endNs }) => (endNs ?? 0) - fromNs));
   const bar = ({ callNs, endNs, outcome, function: name, number }: DescribedRow) => {
     const left = ((callNs - fromNs) / spanNs) * 100;
+    // `info` and `open` are the last two outcomes. The bar of such an operation reaches to the end of the axis.
     const isIndeterminate = outcome >= outcomeInfo;
     const width = isIndeterminate ? 100 - left : (((endNs ?? callNs) - callNs) / spanNs) * 100;
 
@@ -113,6 +114,7 @@ export function withNeighbours(
 ): readonly number[] {
   const last = Math.max(...rows);
   const found = new Set(rows);
+  // Adds up to `max` neighbours, going forwards (1) or backwards (-1) from the latest operation.
   const collect = (direction: 1 | -1, max: number): void => {
     const targetSize = found.size + max;
     for (let row = last + direction; row >= 0 && row < operations.count && found.size < targetSize; row += direction)

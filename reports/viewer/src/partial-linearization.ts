@@ -26,7 +26,10 @@ export interface OrderRow {
   readonly open: boolean;
 }
 
-/** The value after an operation is shown only if all functions are a register's, because then it is easy to derive. */
+/**
+ * The functions of a register. The table shows the value after each operation only if the history has no other
+ * functions, because only for a register does this file know how an operation changes the value.
+ */
 const registerFunctions = new Set(["get", "read", "put", "write", "cas"]);
 
 /** The rows for the last `max` operations of the order, followed by those for the operations that cannot be placed. */
@@ -66,8 +69,10 @@ export function orderRows(run: Run, partial: PartialLinearization, max: number):
 }
 
 /**
- * Chooses a point for each interval of an order. It lies midway between the latest call up to this operation and the
- * earliest answer from this operation on, which keeps the points in order.
+ * Chooses a linearization point for each interval of an order. An operation takes effect after all earlier ones in the
+ * order, so not before the latest call among them and itself. It takes effect before all later ones, so not after the
+ * earliest answer among them and itself. The point lies midway between those two limits, which keeps the points in
+ * order.
  */
 function linearizationPoints(intervals: readonly Pick<OrderRow, "from" | "to">[]): readonly number[] {
   const earliestAnswers: number[] = [];
@@ -86,7 +91,7 @@ export interface Guarantee {
   readonly name: string;
   readonly meaning: string;
   readonly holds: true | false | "unknown";
-  /** Set if the guarantee was checked only together with others, which the note names. */
+  /** Set if the guarantee fails only in combination with other guarantees, which the note names. */
   readonly note: string | null;
   /** The indices of operations that are enough to show that the guarantee is broken. */
   readonly witness: readonly number[];
@@ -100,6 +105,7 @@ export function guaranteesOf({ weaker }: Explanation): readonly Guarantee[] {
   return [
     { name: "linearizability", meaning: meaningOf("linearizable"), holds: false, note: null, witness: [] },
     { name: "sequential consistency", meaning: meaningOf("sequential"), note: null, ...weaker.sequential },
+    // These are the session guarantees. `given` lists those that hold and that conflict with the one in question.
     ...weaker.guarantees.map(({ guarantee, holds, given, witness }) => ({
       name: guarantee,
       meaning: meaningOf(guarantee),

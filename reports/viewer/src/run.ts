@@ -1,6 +1,6 @@
-// `Run` is the decoded payload of a report, which nearly every function of the viewer takes. This file decodes it, and
-// reads single operations from it. An operation is identified by its row, its index in the columns (`columns.ts`).
-// The core of a violation is the few operations that contradict each other; all pictures number them alike.
+// `Run` is the decoded data (the "payload") of a report, which nearly every function of the viewer takes. This file
+// decodes it, and reads single operations from it. An operation is identified by its row, its index in order of call.
+// The core of a violation is the few operations that contradict each other. Each has the same number in all pictures.
 import { ByteReader } from "../../encoding/bytes.js";
 import { areTransactions, keysOf, sectionCount, type Operations } from "../../encoding/columns.js";
 import { decodeOperations } from "../../encoding/decode-operations.js";
@@ -11,7 +11,7 @@ import { faultSpans, type FaultSpan } from "./faults.js";
 import { letter, setPageClock } from "./format.js";
 import { withStepKeys } from "./transactions/steps.js";
 
-/** A key's result with the checker that gave it. */
+/** One row of the table of keys: a key's result, and the name of the checker that gave it. */
 export interface KeyRow extends Omit<KeyResult, "linearization"> {
   readonly checker: string;
   /** The rows of the key's operations in an order that explains every answer, or null if the checker gave none. */
@@ -37,6 +37,7 @@ export const hasStatus = ({ payload }: Pick<Run, "payload">): boolean => payload
 export const isVirtual = ({ payload }: Pick<Run, "payload">): boolean =>
   Reflect.get(Object(payload.environment), "virtual_time") === true;
 
+/** Joins the results of the keys with their linearizations, which `section` holds in the same order. */
 function readKeyRows({ checkers }: Verdict, section: Uint8Array, { key, keys: names }: Operations): readonly KeyRow[] {
   const reader = new ByteReader(section);
   const byKey = section.length === 0 ? [] : operationsByKey(key, names.length);
@@ -118,7 +119,7 @@ export function operationOf({ operations }: Run, row: number): NamedOperation {
   };
 }
 
-/** The client of an operation, such as `process 17 on n2`. A recorded history may name no nodes. */
+/** The client of an operation, such as `process 17 on n2`. A history that was read from a file may name no nodes. */
 export function describeClient({ process, node }: NamedOperation): string {
   return node === null ? `process ${process}` : `process ${process} on ${node}`;
 }

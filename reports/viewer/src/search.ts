@@ -5,6 +5,7 @@ import { keysOf, outcomes } from "../../encoding/columns.js";
 import type { Run } from "./run.js";
 import { plainKey } from "./timeline/rows.js";
 
+/** Says whether an operation matches. `row` is the operation's index in order of call. */
 type RowPredicate = (row: number) => boolean;
 
 /** Matches a number as a whole (17 is not in 170), and other text as a substring. */

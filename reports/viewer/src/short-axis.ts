@@ -16,9 +16,9 @@ export interface ShortAxis {
   readonly x: (ns: number) => number;
 }
 
-/** A gap counts as shortened if its scale is this much coarser than the finest one. */
+/** A gap counts as shortened if it has this many times more time per pixel than the least compressed gap. */
 const shortenedFactor = 12;
-/** A narrower gap has no room for a label. */
+/** A gap counts as shortened only if it is wider than this, because a narrower one has no room for a label. */
 const minLabelledGapPx = 50;
 
 /** Builds an axis that reaches from the x `left` to the x `right`. */
@@ -28,6 +28,7 @@ export function shortAxis(intervals: readonly Interval[], left: number, right: n
   ].sort((a, b) => a - b);
   const gaps = times.slice(1).map((time, index) => time - (times[index] ?? 0));
 
+  // Each gap gets a share of the width in proportion to its weight.
   const shortestGapNs = Math.max(1000, Math.min(...gaps, Number.POSITIVE_INFINITY));
   const weights = gaps.map((gap) => 1 + Math.log2(1 + gap / shortestGapNs));
   const total = weights.reduce((sum, weight) => sum + weight, 0) || 1;
@@ -53,7 +54,8 @@ export function shortAxis(intervals: readonly Interval[], left: number, right: n
 
 /** Evaluates the piecewise linear function through `points`, which are sorted. Outside them, it stays constant. */
 export function interpolated(points: readonly (readonly [from: number, to: number])[], value: number): number {
-  // Beyond the last point, `after` is -1. Then `at` gives the last point, and `before` is undefined.
+  // `after` is the index of the first point at or beyond `value`. If there is none, it is -1. Then `next` is the last
+  // point and `before` is undefined, so the result is the value of the last point.
   const after = points.findIndex(([from]) => from >= value);
   const next = points.at(after);
   const before = points[after - 1];

@@ -3,7 +3,7 @@ import { isOnKey } from "../../encoding/columns.js";
 import { operationOf, type Run } from "./run.js";
 import type { ViewModel } from "./view.js";
 
-/** An operation that takes a smaller share of the view is too narrow to be seen. */
+/** An operation counts as too narrow to be seen if it takes less than this share of the time in view. */
 const minVisibleShare = 0.002;
 
 /** Selects the operation with the index `row`. If it is out of view or too narrow, the view moves to it. */

@@ -126,6 +126,7 @@ function TableRow<Row>({ row, columns, cssClassOf, details }: TableProperties<Ro
   const [isOpen, setIsOpen] = useState(false);
   const detailsContent = details?.cell(row) ?? null;
   const rowClass = cssClassOf?.(row);
+  // The CSS class `current` marks the row at which a reader stands who steps through a table. Screen readers are told.
   const isCurrent = rowClass?.split(" ").includes("current") === true;
 
   return (

@@ -7,13 +7,14 @@ import { debounced, type RunViewProperties } from "./view.js";
 
 interface Properties extends RunViewProperties {
   readonly cssClass: string;
+  /** The text that a screen reader says in place of the chart. */
   readonly label: string;
   readonly height: number;
   /** Called after each render, and whenever the time span, the width or the colours change. */
   readonly draw: (chart: Chart) => void;
   /** Set this if drawing may take longer than a frame. The chart then redraws only after zooming or panning pauses. */
   readonly isSlow?: boolean;
-  /** Called once, to add listeners. */
+  /** Called once with the element that holds the canvas, so that the caller can add listeners to it. */
   readonly attach?: (holder: HTMLElement) => void;
 }
 

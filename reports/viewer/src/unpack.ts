@@ -1,5 +1,5 @@
-// A report holds both the viewer's code and the run's data deflated and in base 64. `boot.ts` and `main.tsx` unpack
-// them with these functions.
+// A report holds both its own code (the "viewer") and the run's data deflated and in base 64. `boot.ts` unpacks the
+// code with these functions, and `main.tsx` unpacks the data.
 import { messageOf } from "../../../common/message-of.js";
 
 /** Throws if the text is not in base 64. */

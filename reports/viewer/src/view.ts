@@ -22,7 +22,7 @@ export interface View extends Span {
   readonly key: number | null;
   /** The text in the search box. */
   readonly query: string;
-  /** The index of the violation whose operations are numbered. */
+  /** The index, in the verdict, of the violation whose operations the timeline marks with numbers. */
   readonly violation: number;
   /** The index of the selected operation, whose details are open, or null if none is selected. */
   readonly pinned: number | null;
@@ -145,10 +145,14 @@ export const gutterWidth = (width: number): number => (width < 640 ? 64 : 128);
 
 /** Maps time to x within a picture of a given width. */
 export interface TimeScale extends Span {
+  /** The x of `fromNs`. */
   readonly left: number;
+  /** The x of `toNs`. */
   readonly right: number;
   readonly nsPerPx: number;
+  /** The x of a time. */
   readonly x: (ns: number) => number;
+  /** The time at an x. */
   readonly ns: (x: number) => number;
 }
 

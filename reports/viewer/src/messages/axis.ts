@@ -1,6 +1,7 @@
 // The vertical time axis of the diagram of messages. A message takes microseconds, but an election may follow seconds
 // later, and both must be visible. So the axis has "stops" at the important moments. Each gap between two stops gets a
-// height by the logarithm of its length, but at least enough for the sentence beside it. Within a gap, time is linear.
+// height by the logarithm of its length, but at least enough for the explaining sentence that stands beside the stop.
+// Within a gap, time is linear.
 import { interpolated } from "../short-axis.js";
 
 export interface Stop {
@@ -20,7 +21,7 @@ export interface MessageAxis {
 
 /** The unit of the logarithm: gaps much shorter than this all get about the same height. */
 const shortGapNs = 20_000;
-/** A gap is labelled if its scale is this much coarser than the finest one. */
+/** A gap is labelled with its length if it has this many times more time per pixel than the least compressed gap. */
 const shortenedFactor = 60;
 /** A gap with a smaller height than this has no room for a label. */
 const shortenedMinPx = 16;
@@ -32,6 +33,7 @@ export function messageAxis(
   requestedStops: readonly Stop[],
   minHeight: number,
 ): MessageAxis {
+  // The pixels that must stay free below each stop, by its time. The two ends of the axis are stops too.
   const roomByTime = new Map<number, number>([
     [fromNs, 12],
     [toNs, 0],

@@ -18,8 +18,9 @@ export function coneOf(
   const boundary = new Map([[origin.lane, origin.timeNs]]);
   const arrived = [...messages, ...requests].filter(({ receivedNs }) => receivedNs !== null);
 
-  // A message arrives after it was sent. So one pass is enough: from the latest arrival backwards for causes, and from
-  // the earliest sending forwards for effects.
+  // A message is in the cone if one of its ends is, and then its other end moves the boundary of that lane. A message
+  // arrives after it was sent, so it can only bring in messages that lie further from the origin in time. One pass is
+  // therefore enough: from the latest arrival backwards for causes, and from the earliest sending forwards for effects.
   if (direction === "causes") {
     const beforeAll = Number.NEGATIVE_INFINITY;
     for (const { began, ended } of arrived.toSorted((a, b) => b.ended.timeNs - a.ended.timeNs))

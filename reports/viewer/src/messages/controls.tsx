@@ -17,7 +17,7 @@ interface TopicCheckboxesProperties {
   readonly onChange: (shown: ReadonlySet<Topic>) => void;
 }
 
-/** A checkbox for each topic, with a sample of the line in which that topic is drawn. */
+/** A checkbox for each topic (a kind of message, such as `election`), with a sample of the line that it is drawn in. */
 export function TopicCheckboxes({ choices, shown, onChange }: TopicCheckboxesProperties) {
   const toggle = (topic: Topic): void => {
     const next = new Set(shown);
@@ -40,7 +40,7 @@ export function TopicCheckboxes({ choices, shown, onChange }: TopicCheckboxesPro
 interface StepListProperties {
   readonly view: InView;
   readonly axis: MessageAxis;
-  /** In a narrow window, the steps form a plain list. Otherwise each stands beside its moment. */
+  /** In a narrow window, the steps form a plain list. Otherwise each stands beside the diagram, level with its time. */
   readonly isNarrow: boolean;
   /** The x at which the diagram ends. */
   readonly right: number;
@@ -96,6 +96,7 @@ interface ConeButtonsProperties {
   readonly onClear: () => void;
 }
 
+/** The buttons that limit the diagram to the causes or the effects of the selected event, and that undo this. */
 export function ConeButtons({ cone, hasSelection, onToggle, onClear }: ConeButtonsProperties) {
   if (!hasSelection && cone === null) return null;
   return (

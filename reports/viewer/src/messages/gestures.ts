@@ -6,9 +6,9 @@ import { listen } from "../navigate.js";
 const dragSlackPx = 3;
 
 export interface Gestures {
-  /** Zooms around the height `y`. A factor below 1 zooms in. */
+  /** Zooms around `y`, in pixels from the top of the diagram. A factor below 1 zooms in. */
   zoom(factor: number, y: number): void;
-  /** The mouse has dragged the diagram from one height to another. */
+  /** The mouse has dragged the diagram from one y to another. */
   drag(fromY: number, toY: number): void;
 }
 
@@ -25,7 +25,7 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
     const element = holder.current;
     if (element === null) return;
     const heightOf = (event: MouseEvent): number => event.clientY - element.getBoundingClientRect().top;
-    /** The height of the mouse during a drag, or null if no drag is under way. */
+    /** The y of the mouse at the previous step of a drag, or null if no drag is under way. */
     let lastY: number | null = null;
 
     listen(element, {
@@ -36,7 +36,8 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
         latest.current.zoom(delta > 0 ? 1.25 : 0.8, heightOf(event));
       },
       pointerdown(event) {
-        // The sentences beside the diagram are buttons, and a press on one must not begin a drag.
+        // The numbered sentences that explain the violation are buttons inside this element. A press on one of them
+        // must not begin a drag.
         const isOnSentence = event.target instanceof Element && event.target.closest("button") !== null;
         if (event.button === 0 && event.pointerType === "mouse" && !isOnSentence) lastY = heightOf(event);
       },

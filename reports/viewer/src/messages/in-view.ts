@@ -7,7 +7,10 @@ import type { Diagram } from "../../../trace/diagram.js";
 import { captionHeight } from "./axis.js";
 import type { Item, Shapes } from "./shapes.js";
 
-/** The purpose of a message. Disk writes and log lines count as topics too, because they also have a checkbox. */
+/**
+ * The purpose of a message: `agreement` is consensus, `requests` are forwarded requests, and `liveness` are heartbeats.
+ * Disk writes and log lines count as topics too, because they also have a checkbox.
+ */
 export type Topic = "agreement" | "requests" | "election" | "liveness" | "disk" | "log";
 
 export interface TopicChoice {
@@ -31,7 +34,8 @@ export const programTopics: readonly TopicChoice[] = [
   { topic: "log", title: "standard error" },
 ];
 
-// More shapes than these would make the diagram unreadable.
+// The most shapes of each kind that are drawn, because more would make the diagram unreadable. A mark is an event at
+// one point of a node's line, such as a crash. `maxMarks` limits the disk writes too.
 const maxMessages = 260;
 const maxMarks = 400;
 const maxRequests = 16;
@@ -43,7 +47,7 @@ export interface InView extends Shapes {
   readonly toNs: number;
   /** The steps of the causal trace that are in view, each with its number from 1. */
   readonly steps: readonly { readonly step: Step; readonly number: number }[];
-  /** For each step's number, the pixels by which its sentence moves down to clear others of the same moment. */
+  /** For each step's number, the pixels by which its sentence moves down, below other sentences with the same time. */
   readonly shift: ReadonlyMap<number, number>;
   /** The times of all drawn shapes, in order. */
   readonly times: readonly number[];
@@ -73,6 +77,7 @@ export function inView(
     ({ sentNs, receivedNs, topic, step }) =>
       (isInSpan(sentNs) || isInSpan(receivedNs)) && (step !== null || shown.has(topicOf(topic))),
   );
+  // How far a shape is in time from the nearest of `focusTimes`.
   const distance = ({ began, ended }: Item): number =>
     Math.min(
       ...focusTimes.flatMap((ns) => [Math.abs(began.timeNs - ns), Math.abs(ended.timeNs - ns)]),

@@ -26,10 +26,14 @@ const gutterPx = 118;
 const narrowGutterPx = 92;
 /** In a narrower window, the sentences have no room beside the diagram. */
 const minWideWindowPx = 940;
+/** The time axis is at least this many pixels high. */
 const minHeight = 460;
 /** A click on a sentence shows this much time before and after its step. */
 const stepMarginNs = 1.5e6;
-/** A stop is a moment with a tick on the axis (`axis.ts`). Sampled events become stops until there are this many. */
+/**
+ * A stop is a moment with a tick on the axis (`axis.ts`). If the steps and their messages give fewer stops than this,
+ * the times of other events are added.
+ */
 const targetStopCount = 26;
 
 export function Messages({ run }: { readonly run: Run }) {
@@ -70,7 +74,8 @@ function spanControls(diagram: Diagram, { fromNs, toNs }: Span, axis: MessageAxi
   const show = (from: number, to: number): void => setSpan(clampSpan(wholeTrace, from, to));
   const shift = (byNs: number): void => show(fromNs + byNs, toNs + byNs);
 
-  // The axis is not linear. Zooming in and panning therefore work on heights, so that they do what the eye expects.
+  // The axis is not linear. So zooming in and panning choose the new span in pixels, and convert those into times:
+  // zooming in by half shows what filled half of the picture, and not half of the time.
   const zoom = (factor: number, centreNs?: number): void => {
     if (factor < 1) {
       const centreY = axis.y(centreNs ?? axis.ns(axis.height / 2));
@@ -90,9 +95,11 @@ function spanControls(diagram: Diagram, { fromNs, toNs }: Span, axis: MessageAxi
 
 function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }) {
   const [showsOtherGroups, setShowsOtherGroups] = useState(false);
+  // The filter that shows only the causes or the effects of one event, or null if it is off.
   const [cone, setCone] = useState<ConeFilter | null>(null);
   const [shownTopics, setShownTopics] = useState<ReadonlySet<Topic>>(new Set(["agreement", "disk", "log"]));
   const [span, setSpan] = useState<Span>({ fromNs: diagram.fromNs, toNs: diagram.toNs });
+  // The `key` of the selected shape. It has nothing to do with the keys of the system under test.
   const [selectedKey, setSelectedKey] = useState<string | null>(null);
   // The selection follows the pointer until a click or a key pins it.
   const [isPinned, setIsPinned] = useState(false);
@@ -245,7 +252,10 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
   );
 }
 
-/** Spreads the lanes evenly: first those of the causal trace's clients, and then those of the nodes. */
+/**
+ * Spreads the lanes, the vertical lines of the diagram, evenly: first one for each client of the causal trace, and then
+ * one for each node.
+ */
 function lanesOf({ causalTrace }: Diagram, nodes: readonly string[], left: number, right: number): readonly Lane[] {
   const clientOf = (thread: number) => ({ name: clientLane(thread), shortName: `c${thread}`, client: true });
   const names = [...(causalTrace?.threads ?? []).map(clientOf), ...nodes.map((name) => ({ name, client: false }))];
@@ -265,6 +275,7 @@ function stopsOf(view: InView, isNarrow: boolean): readonly Stop[] {
     else stops[sameTimeIndex] = { ns: before.ns, room: before.room + room };
   }
 
+  // The messages that are drawn bold, those of a step or of a client, get a stop at each end.
   for (const { sentNs, receivedNs, topic, step } of [...view.messages, ...view.requests]) {
     const isBold = step !== null || topic === "clients";
     if (!isBold) continue;

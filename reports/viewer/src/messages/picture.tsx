@@ -21,10 +21,11 @@ export interface Lane {
 export interface PictureProperties extends InView {
   readonly axis: MessageAxis;
   readonly lanes: readonly Lane[];
+  /** The lanes lie between the x `left` and the x `right`. */
   readonly left: number;
   readonly right: number;
   readonly faults: readonly FaultSpan[];
-  /** The key of the selected shape. */
+  /** The `key` (the unique id) of the selected shape. */
   readonly selected: string | null;
   /** The number of the step whose sentence the reader points at. */
   readonly active: number | null;
@@ -57,6 +58,7 @@ export function Picture(properties: PictureProperties) {
   const bottom = headHeight + axis.height;
   const laneOf = new Map(lanes.map((lane) => [lane.name, lane]));
   const x = (name: string): number => laneOf.get(name)?.x ?? left;
+  // The line on which a message's label stands; see `MessageProperties.row`.
   const labelRowOf = (message: DrawnMessage): number =>
     Math.max(0, properties.requests.filter(({ sentNs }) => sentNs === message.sentNs).indexOf(message));
   const pick = (key: string) => ({
@@ -229,7 +231,8 @@ function Message({ message, x, y, pick, active, toNs, row }: MessageProperties) 
   let note = "";
   if (fate === "held by a cut" && !isLost) note = ` (held ${duration(receivedNs - sentNs)})`;
   else if (overtaken) note = " (overtaken)";
-  // If a request's name does not fit on its arrow, its JSON fields are dropped. The sentences beside still have them.
+  // The `kind` of a client's request is its whole text. If that is longer than the arrow, the JSON at its end is cut
+  // off. The numbered sentences beside the diagram still show it.
   const name = kind.length * letterPx > Math.abs(x2 - x1) ? kind.replace(/ \{".*/, "") : kind;
   const label = name + note;
   const hasLabel = topic === "clients" || ((isBold || overtaken) && (receivedNs ?? 0) <= toNs);
@@ -254,7 +257,8 @@ function Marks({ marks, x, y, pick }: PictureProperties & Projection) {
   return marks.map((mark) => {
     const laneX = x(mark.node);
     const top = y(mark.timeNs);
-    // Numbers of decided entries stand right of the lane, and promised ballots left of it.
+    // A promised ballot (Raft's term) is written to the left of the lane, and the number of decided (committed) log
+    // entries to its right. Each side has its own record of where its last label stands.
     const side = mark.what === "decided" ? "decided" : "promised";
     const laneSide = `${mark.node} ${side}`;
     const hasRoom = top - (lastLabelY.get(laneSide) ?? Number.NEGATIVE_INFINITY) >= labelGapPx;
@@ -321,7 +325,10 @@ function ShortenedGaps({ axis, left }: PictureProperties) {
   });
 }
 
-/** Labels the stops of the axis with their times in milliseconds. A label too close to the previous one is left out. */
+/**
+ * Labels the stops of the axis (its important moments; see `axis.ts`) with their times in milliseconds. A label too
+ * close to the previous one is left out.
+ */
 function Ticks({ axis, left, right, y }: PictureProperties & { y(ns: number): number }) {
   let lastLabelY = Number.NEGATIVE_INFINITY;
   return axis.stops.map(({ ns }) => {

@@ -17,6 +17,7 @@ export interface Moment {
 export interface Item {
   readonly key: string;
   readonly timeNs: number;
+  /** `title` and `text` describe the shape below the diagram while it is selected. */
   readonly title: string;
   readonly text: string;
   /** Where the shape begins. Its effects are traced from here. */
@@ -32,10 +33,11 @@ export interface DrawnMessage extends Item {
   readonly sentNs: number;
   /** Null if the trace shows no arrival. */
   readonly receivedNs: number | null;
+  /** The label of the arrow: the kind of a node's message, or the text of a client's request or answer. */
   readonly kind: string;
   /** What the message serves, or `clients` for a client's request or its answer. */
   readonly topic: string;
-  /** What the network did with the message: `sent` if nothing special, or for example `held by a cut`. */
+  /** What the network did with the message: `sent` if nothing special, or for example `held by a cut` (a partition). */
   readonly fate: string;
   /** Whether a later message on the same link arrived before this one. */
   readonly overtaken: boolean;
@@ -46,7 +48,7 @@ export interface DrawnMessage extends Item {
 /** Name of a client's lane. */
 export const clientLane = (thread: number): string => `client ${thread}`;
 
-/** A time span in which a node keeps its state and ballot. */
+/** A time span in which a node keeps the same status and the same promised ballot (Paxos' name for Raft's term). */
 export interface LaneStretch {
   readonly node: string;
   readonly fromNs: number;
@@ -59,13 +61,14 @@ export interface DrawnWrite extends Item {
   readonly node: string;
   /** When the fsync returned or the node crashed, or null if neither happened. */
   readonly toNs: number | null;
-  /** How the write ended. A crash before the fsync leaves it `kept`, `lost` or `torn`. */
+  /** How the write ended. A crash before the fsync leaves all of it (`kept`), a part (`torn`) or nothing (`lost`). */
   readonly end: "durable" | "kept" | "lost" | "torn" | "under way";
 }
 
 /** A point event on a lane. */
 export interface DrawnMark extends Item {
   readonly node: string;
+  /** The node has promised a ballot, decided (committed) entries, crashed, started, broken an invariant, or logged. */
   readonly what: "promised" | "decided" | "crash" | "start" | "wrong" | "log";
   readonly label: string;
 }
@@ -140,7 +143,7 @@ function messagesOf(
 function statusOf(state: TracedState | null): LaneStretch["status"] {
   if (state === null) return "unknown";
   if (state.role !== "leader") return "follower";
-  // A node with the role of a leader has won its election only once it enters the phase `accept`.
+  // A node has the role of a leader as soon as it tries to lead. It has won only once it enters Paxos' phase `accept`.
   return state.phase === "accept" ? "leader" : "candidate";
 }
 
@@ -206,6 +209,7 @@ const shortLog = (text: string): string => (text.length > 20 ? `${text.slice(0, 
 
 function marksOf(node: string, events: readonly TraceEvent[]): readonly DrawnMark[] {
   const marks: DrawnMark[] = [];
+  // The ballot and the number of decided entries in the node's previous state. Only a change gets a mark.
   let promised = "";
   let decided = 0;
   for (const event of events) {
@@ -256,8 +260,8 @@ function requestsOf(events: readonly TraceEvent[], threads: ReadonlySet<number>)
       if (sent?.receivedNs === null) drawn.set(directionAndId, drawnMessage({ ...sent, receivedNs: ns }));
       continue;
     }
-    // A request that is sent again has the same id, and replaces the earlier arrow. If that arrow has arrived, it is
-    // first moved to its own unique key, so that it stays.
+    // A request that is sent again has the same id, so its arrow replaces the earlier one in `drawn`. If the earlier
+    // request has arrived, its arrow must stay, and so it is first stored again under its unique `key`.
     if (sent?.receivedNs != null) drawn.set(sent.key, sent);
     const from = isRequest ? clientLane(thread) : node;
     const to = isRequest ? node : clientLane(thread);

@@ -10,7 +10,7 @@ interface Style {
 
 /**
  * The line for each topic, which is the purpose of a message. `agreement`, and any topic that is not listed, is a solid
- * line. The colours are borrowed from the operations, hence names such as `--cas`.
+ * line. The colours are CSS variables that the timeline uses for kinds of operation, hence names such as `--cas`.
  */
 const messageStyles: Readonly<Record<string, Style>> = {
   requests: { stroke: "var(--cas)", "stroke-dasharray": "5 3" },
@@ -22,6 +22,7 @@ const messageStyles: Readonly<Record<string, Style>> = {
 };
 export const messageStyle = (topic: string): Style => messageStyles[topic] ?? { stroke: "var(--put)" };
 
+/** The bar on a node's vertical line for each status of that node. A follower, or an unknown status, has no bar. */
 export const stretchStyles: Readonly<Partial<Record<LaneStretch["status"], Style>>> = {
   leader: { fill: "var(--leader)", stroke: "var(--leader)" },
   candidate: { fill: "var(--panel)", stroke: "var(--leader)", "stroke-dasharray": "3 2" },

@@ -47,6 +47,7 @@ function drawStrip(picture: NodesPicture, series: Series, top: number, highest: 
   const silent = new Set(series.silentAt);
 
   for (const [index, ns] of series.timesNs.entries()) {
+    // A sample's column reaches to the next sample. That of the last sample is at most 100 ms wide.
     const nextNs = series.timesNs[index + 1] ?? Math.min(run.endNs, ns + 1e8);
     if (silent.has(index)) {
       const left = Math.max(scale.x(ns), scale.left);
@@ -58,6 +59,7 @@ function drawStrip(picture: NodesPicture, series: Series, top: number, highest: 
     const value = values?.[index] ?? 0;
     if (value <= 0) continue;
     const columnHeight = Math.max(1.5, (value / highest) * maxHeight);
+    // `info` and `get` are only the names of two colours here.
     context.fillStyle = metric === "behind" ? colours.info : colours.get;
     fillSpan(picture, { fromNs: ns, toNs: nextNs }, baseline - columnHeight, columnHeight);
   }

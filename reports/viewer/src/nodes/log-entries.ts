@@ -10,7 +10,10 @@ export interface LogEntry {
   /** The name of a node, or "Minos". */
   readonly who: string;
   readonly text: string;
-  /** `line`: a node logged it. `ours`: an event that Minos saw. `cause`: the first violation became certain. */
+  /**
+   * `line` is a line that a node logged, and `ours` is an event that Minos saw. `cause` marks the entry for the moment
+   * at which the first violation became certain.
+   */
   readonly cssClass: "line" | "ours" | "cause";
 }
 

@@ -6,7 +6,7 @@ import { isVirtual, type Run } from "../run.js";
 import { Button, PlainButton } from "../components.js";
 import { logEntries } from "./log-entries.js";
 
-/** Lines shown at first, before and after the violation. */
+/** Until the reader asks for all lines, the log shows this many before the violation, and `shownAfter` after it. */
 const shownBefore = 14;
 const shownAfter = 6;
 

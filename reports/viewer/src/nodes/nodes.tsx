@@ -1,4 +1,5 @@
-// The section about nodes: a strip for each, a table of their states at one moment, and their logs.
+// The section "Nodes". A chart has a horizontal strip for each node, which shows one metric over time, such as its CPU
+// use. A table shows what each node had reported at a moment that the reader chooses. The nodes' logs follow.
 import { useMemo, useState } from "preact/hooks";
 import type { LeaderRecord } from "../../../payload.js";
 import { jumpToTimeline } from "../show-in-timeline.js";
@@ -23,7 +24,7 @@ import {
   type Series,
 } from "./series.js";
 
-/** A moment is shown in the charts with this much time before and after it. */
+/** When the reader asks to see a moment, the charts zoom to this much time before and after it. */
 const marginNs = 1e9;
 
 /** The time of the first violation, or else the end of the run. */
@@ -34,6 +35,7 @@ function initialMomentNs(run: Run): number {
 export function Nodes({ run, viewModel }: RunViewProperties) {
   const nodeSeries = useMemo(() => readSeries(run.payload.nodes), [run]);
   const [momentNs, setMoment] = useState(() => initialMomentNs(run));
+  // The metrics for which at least one node has values.
   const measured = metrics.filter((metric) => nodeSeries.some((series) => valuesOf(series, metric) !== null));
   const [metric, setMetric] = useState<Metric>(measured[0] ?? "behind");
 

@@ -7,7 +7,8 @@ import type { NodeSeries } from "../../../nodes.js";
 export interface Series extends NodeSeries {
   readonly timesNs: readonly number[];
   /**
-   * For each sample, how many decided entries the node is behind its group. Null if the system does not report them.
+   * For each sample, how many decided entries the node is behind its group. An item, or the whole list, is null if the
+   * node did not report its number of decided entries.
    */
   readonly behind: readonly (number | null)[] | null;
 }
@@ -38,6 +39,7 @@ function indexAt(sorted: readonly number[], limit: number): number {
   return countWhile(sorted.length, (index) => (sorted[index] ?? 0) <= limit) - 1;
 }
 
+/** Adds to each node's series the absolute times of its samples, and how far the node was behind at each. */
 export function readSeries(nodeSeries: readonly NodeSeries[]): readonly Series[] {
   const timed = nodeSeries.map((series) => {
     let timeMs = 0;

@@ -1,5 +1,5 @@
-// Computes the availability of each node and each group: the share of its requests that it answered with `ok`, and the
-// longest time for which it answered none. `availability-chart.tsx` shows the results.
+// Computes the availability of each node and each replica group: the share of its requests that it answered with `ok`,
+// and the longest time for which it answered none. `availability-chart.tsx` shows the results.
 import { isOnKey, outcomeOk, type Operations } from "../../../encoding/columns.js";
 import { byName } from "../../../order.js";
 import type { GroupRecord } from "../../../payload.js";
@@ -14,7 +14,10 @@ export interface NodeSet {
   readonly isGroup: boolean;
 }
 
-/** The strips of the chart: each group is followed by its nodes, and nodes of no known group come last. */
+/**
+ * The sets of nodes that get a row in the chart. Each group is followed by its nodes, and nodes of no known group come
+ * last. If there is only one group, it gets no row of its own.
+ */
 export function nodeSetsOf({ nodes }: Operations, groups: readonly GroupRecord[]): readonly NodeSet[] {
   const indexOf = (name: string): number => nodes.indexOf(name);
   const ungrouped = new Set(nodes);
@@ -92,6 +95,7 @@ export function availabilityOf(operations: Operations, nodes: ReadonlySet<number
 
   let asked = 0;
   let longestWaitNs: number | null = null;
+  // The index in `answerTimesNs` of the first answer that is not earlier than the current call.
   let nextAnswerIndex = 0;
   for (let row = 0; row < operations.count; row++) {
     if (!isOfNodes(row)) continue;

@@ -13,6 +13,7 @@ import {
 export interface Buckets {
   /** The middle of each bucket, in seconds. */
   readonly seconds: readonly number[];
+  /** The length of each bucket. This field is a single number. */
   readonly widthNs: number;
   /** The median latency in milliseconds, or null if nothing was answered. `p95`, `p99` and `max` have the same form. */
   readonly p50: readonly (number | null)[];
@@ -60,12 +61,14 @@ export function bucketsOf(
   const fail = zeros();
   const info = zeros();
   const byFunction = operations.functions.map(zeros);
+  // Each operation adds this much to the operations per second of its bucket.
   const ratePerOperation = 1e9 / widthNs;
   const add = (rates: number[] | undefined, bucket: number): void => {
     if (rates !== undefined) rates[bucket] = (rates[bucket] ?? 0) + ratePerOperation;
   };
 
-  // Rows are sorted by call and not by end, so the loop must begin at the first row: any earlier call may end in view.
+  // A row is the index of an operation in order of call, and not of end. An operation that was called long before the
+  // span may still end in it, so the loop must begin at the first row.
   for (let row = 0; row < operations.count; row++) {
     if ((operations.callNs[row] ?? 0) > toNs) break;
     const bucket = Math.floor((operations.endNs[row] ?? Number.NaN) / widthNs) - firstBucket;

@@ -17,7 +17,7 @@ import { latencyNs } from "./buckets.js";
 const chartHeight = 220;
 const plotTop = 8;
 const plotBottom = chartHeight - 20;
-/** The side of the square cells in which markers are thinned out. */
+/** The chart is divided into square cells with this side. A cell gets at most one cross and one triangle. */
 const cellPx = 5;
 /** A click selects an operation whose dot is within this distance. */
 const hitRadiusPx = 12;
@@ -161,7 +161,8 @@ function operationAt(
   const scale = timeScale(viewModel.view, width);
   let best: number | null = null;
   let bestDistance = hitRadiusPx ** 2;
-  // A dot lies at its operation's end, so the call can be as much earlier as the highest latency.
+  // A dot lies at the end of its operation, but operations are sorted by call. So the search begins with the operations
+  // that were called one highest latency before the time of the click.
   const from = calledBefore(operations, scale.ns(x) - latency.highNs);
   for (let row = from; row < operations.count && (operations.callNs[row] ?? 0) <= scale.ns(x + hitRadiusPx); row++) {
     if (!isOnKey(operations, row, viewModel.view.key)) continue;

@@ -1,5 +1,5 @@
-// A line chart over time, drawn by the library uPlot. The chart follows the view that all charts share. While the
-// reader zooms or pans, only its scale moves, and its data is computed again once the view rests.
+// A line chart over time, drawn by the library uPlot. The chart shows the span of time that all charts share
+// (`../view.ts`). While the reader zooms or pans, only its scale moves. Its data is computed again once that stops.
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import { chartOf, drawViolationLines, tintFaults } from "../canvas.js";
@@ -9,6 +9,7 @@ import { bucketsOf, type Buckets } from "./buckets.js";
 
 export interface Line {
   readonly label: string;
+  /** Picks the line's value for each bucket, which is a short slice of time (`buckets.ts`). */
   readonly values: (buckets: Buckets) => readonly (number | null)[];
   readonly colour: ColourName;
   /** The lengths of dashes and gaps, or none for a solid line. Lines thus differ by more than their colour. */
@@ -154,6 +155,7 @@ export function Lines(properties: Properties) {
       plot.over.addEventListener("dblclick", () => viewModel.showAll());
     };
 
+    // The plot is made anew whenever the element's width differs from this last known one.
     let width = 0;
     new ResizeObserver(() => {
       if (element.clientWidth !== width) createPlot();

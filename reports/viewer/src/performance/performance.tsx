@@ -23,6 +23,7 @@ const outcomeLines: readonly Line[] = [
   { label: "fail", values: (buckets) => buckets.fail, colour: "fail", dash: [6, 3] },
   { label: "info", values: (buckets) => buckets.info, colour: "info", dash: [2, 2] },
 ];
+/** The lines of the functions take these patterns in turn. Each lists the lengths of dashes and gaps in pixels. */
 const dashPatterns = [[], [7, 3], [2, 2], [9, 3, 2, 3]];
 
 /** The text alternative to the charts: the same numbers for about twelve slices of the run. */

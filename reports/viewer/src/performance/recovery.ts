@@ -18,8 +18,9 @@ export interface Recovery {
 }
 
 /**
- * The recovery after each confirmed heal, in the order of the faults. The heals are handled from the last to the first,
- * so that one backward scan of the operations serves them all.
+ * The recovery after each confirmed heal, in the order of the faults. The operations that count for a heal also count
+ * for every earlier heal. So the heals are handled from the last to the first, and one backward scan of the operations
+ * adds, for each heal, only those that were called between it and the next heal.
  */
 export function recoveries(operations: Operations, faults: readonly FaultSpan[], endNs: number): readonly Recovery[] {
   const healed = faults.flatMap((fault) => {
@@ -32,7 +33,8 @@ export function recoveries(operations: Operations, faults: readonly FaultSpan[],
   const firstAnswerByNode = new Map<number, number>();
   for (let row = 0; row < operations.count; row++) {
     const node = operations.node[row] ?? -1;
-    // A client that chooses its node by itself names none. All its answers then count as those of one node, -1.
+    // A client that chooses the node by itself records none, which is stored as -1. If no operation names a node, all
+    // answers count as those of that one node.
     if ((node >= 0 || operations.nodes.length === 0) && operations.outcome[row] === outcomeOk)
       firstAnswerByNode.set(node, Infinity);
   }
@@ -47,6 +49,7 @@ export function recoveries(operations: Operations, faults: readonly FaultSpan[],
     }
 
     const firstAnswersNs = [...firstAnswerByNode.values()];
+    // `first` is when the fastest node answered again, and `last` is when the slowest did.
     const first = Math.min(...firstAnswersNs);
     const last = Math.max(...firstAnswersNs);
     const others = faultsDuring(faults, healNs, Number.isFinite(last) ? last : endNs);

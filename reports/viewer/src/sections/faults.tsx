@@ -1,6 +1,6 @@
 // The section "Faults". A fault passes four stages: Minos requests it, confirms at the target that it acts, requests
-// its end (the heal), and confirms that it is over. The table shows the time of each stage, and a row expands to the
-// evidence for the confirmations.
+// its end (the heal), and confirms that it is over. The table shows the time of each stage. A row expands to the
+// evidence, which is what Minos observed at each stage, such as that a killed process has exited.
 import type { FaultRecord } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { duration, seconds } from "../format.js";

@@ -1,4 +1,5 @@
-// The first screen: the verdict, its reason, the plan, and the command that repeats the run.
+// The top of the report, which a reader sees without scrolling: the verdict and its reason, a row of tiles with
+// numbers, the plan of the run, and the command that repeats it.
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
@@ -62,7 +63,7 @@ function CopyButton({ text }: { readonly text: string }) {
   );
 }
 
-/** The note below the run's length: when the run began, or else which clock it had. */
+/** The small text in the tile "length": when the run began, or else what kind of clock measured its length. */
 function describeStart(run: Run): string {
   const { plan } = run.payload;
   if (isRecorded(plan)) return plan.clock.unit === "times" ? "by the file's clock" : "the file has no times";
@@ -191,7 +192,10 @@ function UnknownReasons({ run }: { readonly run: Run }) {
   );
 }
 
-/** The context of a violation: the guarantee that it breaks, the last faults, the number of violations, and caveats. */
+/**
+ * The context of a violation: the guarantee that it breaks, the last faults, and the number of violations. Warnings,
+ * and the reasons why other parts of the run could not be judged, follow as "caveats".
+ */
 function ViolationContext({ run, viewModel, violation }: RunViewProperties & { readonly violation: Violation }) {
   const { verdict } = run.payload;
   const show = ({ fromNs, toNs }: Span): void => {

@@ -58,6 +58,7 @@ export function Keys({ run, viewModel }: RunViewProperties) {
   const rows = useMemo(() => run.keyRows.toSorted(byKey), [run]);
   const about = rows.length === 0 ? "no key was judged" : `${plural(rows.length, "key")}, each judged independently`;
 
+  // The name of a key, as a button that limits the timeline to that key.
   const keyButton = ({ key }: KeyRow) => {
     const name = JSON.stringify(key);
     const index = run.operations.keys.indexOf(name);

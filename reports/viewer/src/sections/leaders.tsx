@@ -1,4 +1,5 @@
-// The section "Leaders": a table that says which node led which group, from when, and for how long.
+// The section "Leaders": a table that says which node led which replica group, from when, and for how long. Each row is
+// a term, a span of time in which one node claimed to lead. Its ballot is Paxos' name for Raft's term number.
 import { useMemo } from "preact/hooks";
 import { jumpToTimeline } from "../show-in-timeline.js";
 import { duration, seconds } from "../format.js";

@@ -17,7 +17,7 @@ const initiallyShown = 8;
 
 interface Properties extends RunViewProperties {
   readonly explanation: Explanation;
-  /** Maps the index of each operation of the violation to its number in the picture above. */
+  /** Maps the index of each operation of the violation to the number that it has in the section's drawing. */
   readonly numbers: ReadonlyMap<number, number>;
 }
 
@@ -59,7 +59,8 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
   const [maxRows, setMaxRows] = useState(initiallyShown);
   const rows = useMemo(() => orderRows(run, partial, maxRows), [run, partial, maxRows]);
   const placedCount = rows.filter(({ position }) => position !== null).length;
-  // The current step is counted from the last row, so that it stays where it is when earlier rows are shown.
+  // The reader steps through the rows, and `step` is the number of the current one, from 1. The state counts back from
+  // the last row, so that the current row stays the same when earlier rows are added above it.
   const [stepsBack, setStepsBack] = useState(0);
   const step = rows.length - stepsBack;
   const current = rows[step - 1];
@@ -149,9 +150,9 @@ function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
 }
 
 /**
- * An operation's interval and its linearization point. Lines join the points of all rows into a staircase: `rise` comes
- * down from the row `before`, `run` leads sideways to this row's point, and `fall` goes on down, except in the
- * `last` row.
+ * An operation's interval and its linearization point. Lines join the points of all rows into a staircase, whose parts
+ * have these CSS classes: `rise` comes down from the previous row (`before`), `run` leads sideways to this row's point,
+ * and `fall` goes on down to the next row. The `last` row of the order has no `fall`.
  */
 function IntervalBar({ row, before, last }: { row: OrderRow; before: OrderRow | undefined; last: boolean }) {
   const from = before?.point ?? row.point;

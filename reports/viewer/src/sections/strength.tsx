@@ -37,6 +37,7 @@ function PivotTable({ table, head, name }: Readonly<{ table: Pivot; head: string
   );
 }
 
+/** The text of the bound that a measure must keep, such as `≥ 100`. `not-asked` means that it does not apply here. */
 function requirementOf({ bound, unit }: PayloadMeasure): string {
   if (bound === null) return "–";
   if (bound.kind === "not-asked") return "waived";

@@ -104,12 +104,17 @@ function CoreExplanation({
   );
 }
 
-/** One violation. Only the first is expanded at the start. Its message is omitted, because the first screen has it. */
+/**
+ * One violation. Only the first is expanded at the start. The message of the first violation is left out, because the
+ * top of the page already shows it.
+ */
 function ViolationDetails({ run, viewModel, violation, index }: ViolationProperties & { readonly index: number }) {
   const { counterexample, sideBySide } = violation;
   // A counterexample is a cycle of transactions, which has its own picture.
   const core = useMemo(() => (counterexample === undefined ? coreOperations(run, violation) : []), [run, violation]);
 
+  // `keyIndex` is the key to which the button "Show only this key there" limits the timeline: the violation's key, or
+  // else the first key of the core's first operation.
   const keyText = JSON.stringify(violation.key);
   const coreKeys = keysOf(run.operations, core[0]?.operation ?? 0);
   const keyIndex = coreKeys.find((key) => run.operations.keys[key] === keyText) ?? coreKeys[0] ?? null;

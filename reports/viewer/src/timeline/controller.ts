@@ -41,6 +41,7 @@ export const timeline = createRef<TimelineController>();
 export class TimelineController {
   readonly #run: Run;
   readonly #viewModel: ViewModel;
+  /** The element in which the lanes scroll. */
   readonly #scroller: HTMLElement;
   /**
    * An element as high as all lanes together, which gives the scroller its range. The canvas inside it is only as high
@@ -48,6 +49,7 @@ export class TimelineController {
    */
   readonly #spacer: HTMLElement;
   readonly #onHover: (target: HoverTarget | null) => void;
+  /** The histogram of the whole run, which is computed only once. */
   readonly #overview: Overview;
   readonly #overviewStrip: CanvasRenderingContext2D;
   readonly #head: CanvasRenderingContext2D;
@@ -147,6 +149,7 @@ export class TimelineController {
       const scale = overviewScale(this.#run, this.#width);
       const ns = scale.ns(event.clientX - overview.getBoundingClientRect().left);
       const { fromNs, toNs } = this.#viewModel.view;
+      // If the whole run is in view, there is nowhere to move, so the press zooms to an eighth of the run.
       const span = this.#viewModel.showsWholeRun ? this.#run.endNs / 8 : toNs - fromNs;
       this.#viewModel.show(ns - span / 2, ns + span / 2);
     };

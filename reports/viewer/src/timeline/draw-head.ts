@@ -25,7 +25,7 @@ export interface Hotspot {
 
 const axisHeight = 24;
 const phaseHeight = 17;
-/** A fault's bar with its title, and its targets below. */
+/** The height of one row of faults: a bar with the fault's title, and a line with its targets below. */
 const faultHeight = 34;
 const faultBarHeight = 17;
 const marksHeight = 16;
@@ -44,6 +44,7 @@ interface PlacedFault extends FaultSpan {
 
 /** Puts faults that overlap in time on different levels. */
 function placeFaults(faults: readonly FaultSpan[]): readonly PlacedFault[] {
+  // For each level, when its latest fault ends.
   const levelFreeFromNs: number[] = [];
   const placed = faults.map((fault) => {
     const free = levelFreeFromNs.findIndex((end) => end <= fault.fromNs);
@@ -138,8 +139,9 @@ function drawPhases(chart: Chart, top: number, spots: Hotspot[]): void {
 }
 
 /**
- * Draws a fault, and adds its tooltip to `spots`. The bar is full from the confirmed start until the end is requested,
- * and thin before and after. A fault that was skipped or never confirmed is a dashed outline.
+ * Draws a fault, and adds its tooltip to `spots`. The bar has its full height from the moment when Minos confirmed that
+ * the fault acts until Minos requested its end. Before and after, it is a thin line. A fault that was skipped or never
+ * confirmed is a dashed outline.
  */
 function drawFault(chart: Chart, fault: PlacedFault, top: number, spots: Hotspot[]): void {
   const { context, scale, colours } = chart;
@@ -196,7 +198,10 @@ function drawFault(chart: Chart, fault: PlacedFault, top: number, spots: Hotspot
   });
 }
 
-/** The sign of a mark. A problem of a node has the colour of an error, and a problem of Minos that of a warning. */
+/**
+ * The sign of a mark. A mark without a node is an event of Minos itself. A problem of a node has the colour of an
+ * error, and a problem of Minos has the colour of a warning.
+ */
 function markGlyph(mark: MarkRecord, colours: Palette): { readonly glyph: string; readonly colour: string } {
   if (mark.node === null)
     return mark.expected ? { glyph: "●", colour: colours.muted } : { glyph: "!", colour: colours.info };

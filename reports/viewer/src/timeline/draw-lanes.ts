@@ -1,7 +1,8 @@
-// Draws the operations of the timeline in the lanes and rows that `rows.ts` has laid out. A row with few operations in
-// view is "sparse", and shows each as a bar. A row with about one or more for each pixel is "dense". There, each pixel
-// is shaded by the share of its time in which an operation was under way, and ticks mark failures and indeterminate
-// outcomes. So the work depends on the size of the picture, and not on the length of the run.
+// Draws the operations of the timeline, as `rows.ts` has laid them out. A lane holds the operations of one thread, key
+// or node, in as many rows as it takes for them not to overlap. A row with few operations in view is "sparse", and
+// shows each as a bar. A row with about one or more for each pixel is "dense". There, each pixel is shaded by the share
+// of its time in which an operation was under way, and ticks mark failures and indeterminate outcomes. So the work
+// depends on the size of the picture, and not on the length of the run.
 import { countWhile } from "../../../../common/count-while.js";
 import { outcomeFail, outcomeOk } from "../../../encoding/columns.js";
 import { cross, drawBackground, drawViolationLines, drawName, tintFaults, type Chart } from "../canvas.js";
@@ -26,7 +27,7 @@ const letterPx = 6.4;
 /** A row with more operations in view gets no labels, which would be unreadable. */
 const maxLabelledBars = 120;
 
-/** A row with more operations per pixel is drawn by density. */
+/** A row with more operations per pixel than this is dense. */
 const maxBarsPerPixel = 0.8;
 
 /** The lanes or rows that reach into the picture, with their tops counted from its top. */
@@ -123,6 +124,8 @@ function drawDense({ context, scale, colours }: LanesPicture, row: ShownRow): vo
   // The x of each pixel in which a failure, or an indeterminate operation, was called.
   const failXs: number[] = [];
   const infoXs: number[] = [];
+  // `index` is the first operation that was not called before the current pixel. The current run of pixels has the
+  // shade `runShade`, and began at the x `runLeft`.
   let index = from;
   let runShade = -1;
   let runLeft = 0;
@@ -157,7 +160,7 @@ function drawDense({ context, scale, colours }: LanesPicture, row: ShownRow): vo
   for (const x of infoXs) context.fillRect(x, barTop + barHeight * 0.35, 2, barHeight * 0.65);
 }
 
-/** Draws a sparse row. Answered operations are batched by colour. */
+/** Draws a sparse row. The answered operations are drawn function by function, so that each colour is set only once. */
 function drawSparse(picture: LanesPicture, row: ShownRow): void {
   const { from, to, barTop, barHeight } = row;
   const { context, scale, run, colours } = picture;
@@ -165,6 +168,7 @@ function drawSparse(picture: LanesPicture, row: ShownRow): void {
   // For each function, the answered operations as pairs of numbers: x, width.
   const byFunction = new Map<number, number[]>();
   const notOk: Bar[] = [];
+  // The bars that get a label.
   const bars: Bar[] = [];
   const isLabelled = to - from <= maxLabelledBars && barHeight >= 9;
 
@@ -246,7 +250,8 @@ function drawLabels(picture: LanesPicture, bars: readonly Bar[], { barTop, barHe
 function drawIndeterminateTail(picture: LanesPicture, row: ShownRow): void {
   const { context, scale, run, colours } = picture;
   const { operations } = run;
-  // `infos[index + 1]` stays 0 until the operation at `index` is indeterminate, so this finds the first such one.
+  // `infos[index + 1]` counts the indeterminate operations up to and including the one at `index`. So the first index
+  // at which it is not 0 is that of the first indeterminate operation.
   const operation = row.operations[countWhile(row.operations.length, (index) => row.infos[index + 1] === 0)];
   if (operation === undefined) return;
   const fromX = Math.max(scale.x(occupiedUntil(operations, operation, run.endNs)), scale.left);
@@ -309,6 +314,7 @@ function drawMarked(
 /** Outlines the row's matches of the search. If the row is crowded, each match is only a thin line. */
 function drawMatches(picture: LanesPicture, row: ShownRow, matches: Uint8Array): void {
   const { scale, context, colours } = picture;
+  // The x of the last thin line. A match that is less than two pixels from it gets no line of its own.
   let lastX = Number.NEGATIVE_INFINITY;
   const isCrowded = row.to - row.from > (scale.right - scale.left) / 3;
   for (let index = row.from; index < row.to; index++) {

@@ -43,6 +43,8 @@ export function Export({ run, viewModel, found }: Properties) {
     return `${fileName}.png`;
   };
 
+  // `kind` is `these` for only the operations in view, or `their keys` for all operations on their keys up to the end
+  // of the view (`history-file.ts`).
   const saveHistory = (kind: ExportKind): string => {
     const matches = found === null ? null : new Set(found);
     const chosen = operationsInView(run.operations, viewModel.view).filter((row) => matches?.has(row) ?? true);

@@ -1,5 +1,6 @@
-// Rebuilds a history file in Minos' format from the columns of a report. Events keep their exact order, but their times
-// are rounded to microseconds. There are two kinds of export:
+// Rebuilds a history file in Minos' format from the operations that a report holds. Events keep their exact order, but
+// their times are rounded to microseconds. The reader has chosen some operations, those in view in the timeline. There
+// are two kinds of export:
 //
 // - `these` has only the chosen operations. They cannot be judged alone, because the writes before them are missing.
 // - `their keys` has every operation on the keys of the chosen ones, from the start of the run until the end of the
@@ -19,7 +20,10 @@ export type HistoryFile =
   | { readonly ok: true; readonly text: string; readonly operations: number }
   | { readonly ok: false; readonly problem: string };
 
-/** The operations called up to `toNs` on the keys of the `chosen` ones. If keys are not independent, on all keys. */
+/**
+ * The indices of all operations that were called up to `toNs` on the keys of the `chosen` operations. If the keys of
+ * this history cannot be judged independently, the operations on all keys are included.
+ */
 function prefixOnSameKeys(run: Run, chosen: readonly number[], toNs: number): readonly number[] {
   const { operations } = run;
   const keys = new Set(chosen.map((row) => operations.key[row] ?? 0));
@@ -45,7 +49,7 @@ function parseError(text: string): JsonValue {
   return text.startsWith('"') && text.endsWith('"') ? parseValue(text) : text;
 }
 
-/** The call of an operation, and its end unless that lies after `untilNs`. */
+/** The call of the operation with the index `row`, and its end (`ok`, `fail` or `info`) unless after `untilNs`. */
 function eventsOf(run: Run, row: number, untilNs: number): readonly PositionedEvent[] {
   const { operations } = run;
   const { process, function: name, key, node, callNs, endNs, outcome } = operationOf(run, row);
@@ -119,7 +123,9 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
     const lines = events
       .toSorted((a, b) => a.position - b.position)
       .map(({ timeNs: ns, event }) => {
-        // Rounding may give two events the same time. If times are nanoseconds, the later event gets one more.
+        // Convert the page's nanoseconds back to the history's clock. Rounding to microseconds may have given two
+        // events the same time. So unless the clock was scaled, each event is put at least a nanosecond after the
+        // previous one.
         lastTime = Math.max(Math.round(origin + ns / scale), lastTime + (scale === 1 ? 1 : 0));
         return `${JSON.stringify({ ...event, time: lastTime })}\n`;
       });

@@ -5,7 +5,8 @@
 //               ██████   ████        row 1
 //   key "b"   ███  █████  ██         row 2
 //
-// Each row has prefix sums over its operations, so a pixel that covers thousands of them costs only two searches.
+// Each row has prefix sums over its operations. One pixel may cover thousands of operations. To draw it, a search finds
+// the first and the last of them, and the difference of two sums gives their total duration or their failures.
 //
 // The word "row" has a second meaning in the viewer: a variable `row` that is a number is the index of an operation.
 import { countWhile } from "../../../../common/count-while.js";
@@ -165,6 +166,7 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
   }
 
   // Stack the lanes and their rows from top to bottom.
+  // `shown` leaves out the lanes that the filter on the key has emptied.
   const shown = order.filter((lane) => (builders.get(lane)?.length ?? 0) > 0);
   const { row: height, pad } = heights(kind, shown.length);
   const rowOf = new Int32Array(operations.count).fill(-1);
@@ -204,6 +206,8 @@ export function operationAt(
   toleranceNs: number,
   endNs: number,
 ): number | null {
+  // `after` is the position of the row's first operation that was not called before `ns`. The nearest operation is
+  // either that one or the one before it.
   const after = calledBefore(operations, ns, row.operations);
   let best: number | null = null;
   let bestDistance = toleranceNs;

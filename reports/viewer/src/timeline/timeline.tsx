@@ -17,8 +17,8 @@ import { calledBefore } from "./rows.js";
 import { Legend, Toolbar, useSearch } from "./toolbar.js";
 
 /**
- * Selects the next or the previous operation in the selected one's row of the timeline. If nothing is selected, it
- * selects the first operation in view of the top row.
+ * Selects the next or the previous operation in the same row of the timeline as the selected operation. If nothing is
+ * selected, it selects the first operation in view of the top row.
  */
 function selectNeighbour(run: Run, viewModel: ViewModel, controller: TimelineController, direction: 1 | -1): void {
   const { pinned, fromNs } = viewModel.view;
@@ -58,6 +58,7 @@ function summaryOf(run: Run): string {
 export function Timeline({ run, viewModel }: RunViewProperties) {
   const plot = useRef<HTMLDivElement>(null);
   const [hovered, setHovered] = useState<HoverTarget | null>(null);
+  // `pinned` is the index of the selected operation, and `found` holds the indices of the search's matches.
   const pinned = useView(viewModel, (view) => view.pinned);
   const found = useSearch({ run, viewModel });
 

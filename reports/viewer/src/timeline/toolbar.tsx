@@ -1,5 +1,5 @@
-// The controls above the timeline: the kind of lanes, the key filter, the search and the zoom. The legend below the
-// timeline is here too.
+// The controls above the timeline: whether it has a lane (a horizontal band) for each client, key or node, the key
+// filter, the search and the zoom. The legend below the timeline is here too.
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { showOperation, showViolation } from "../show-in-timeline.js";
@@ -42,6 +42,7 @@ interface Properties extends RunViewProperties {
 
 function SearchBox({ run, viewModel, found }: Properties) {
   const query = useView(viewModel, (view) => view.query);
+  // `pinned` is the index of the selected operation, and `matchIndex` is its position among the matches, or -1.
   const pinned = useView(viewModel, (view) => view.pinned);
   const matchIndex = found === null || pinned === null ? -1 : found.indexOf(pinned);
   const hasNoMatch = found === null || found.length === 0;

@@ -11,7 +11,7 @@ import type { Arrow, Box, CycleLayout, Paragraph, StepRow } from "./layout.js";
 /** Where and when an operation ran, on the page's clock. */
 type NodeAndTimes = Pick<NamedOperation, "node" | "callNs" | "endNs">;
 
-/** The names of the colours that the arrows take in turn. The names say nothing about the arrows. */
+/** The colours that the arrows take in turn: red, blue, green and violet. Their names have no meaning here. */
 const arrowInks = ["bad", "put", "good", "unsure"] as const;
 
 /** An arrow shares its colour with the two steps that it joins. An arrow between whole transactions is grey. */
@@ -74,14 +74,16 @@ function drawBoxHeader(
 
 function drawArrow({ edge, x, turnX, fromY, toY, label }: Arrow): Shape[] {
   const ink = inkOf(edge);
-  // `bend` is the radius of the corners, with a sign. Arrows on the right lead down and those on the left lead up, so
-  // the same sign gives both the horizontal and the vertical direction.
+  // `bend` is the radius of the arrow's two corners. It is positive for an arrow on the right of the boxes, which first
+  // goes right and then down, and negative for one on the left, which goes left and then up. So one sign serves for
+  // both the horizontal and the vertical direction.
   const bend = Math.sign(turnX - x) * 9;
   const line = `M${x},${fromY} H${turnX - bend} q${bend},0 ${bend},${bend} V${toY - bend} q0,${bend} ${-bend},${bend} H${x + bend}`;
 
   // A label to the left of its arrow is right-aligned.
   const isLeft = label.x + label.width < Math.min(x, turnX) && bend < 0;
   const textX = isLeft ? label.x + label.width : label.x;
+  // The x of the word "before" in the heading "A before B".
   const middle = textX + (isLeft ? -50 : 50);
 
   return [

@@ -28,7 +28,7 @@ function CyclePicture({ run, viewModel, example }: Properties) {
 
   const show = (operation: number): void => {
     // An anomaly that the checked level allows is not among the violations. The index is then -1, so `showViolation`
-    // does nothing, and only the transaction is shown.
+    // does nothing, and only the transaction is shown. `operation` is the index of that transaction in the history.
     const index = run.payload.verdict.violations.findIndex(({ counterexample }) => counterexample === example);
     showViolation(run, viewModel, index);
     showOperation(viewModel, run, operation);

@@ -1,6 +1,6 @@
 // Lays out the counterexample of an isolation anomaly, which is usually a cycle of transactions. Each transaction is a
-// box that lists its steps. The boxes form one column, so that a cycle of any length fits. Arrows join the steps that
-// conflict: they lead down on the right side, and back up on the left.
+// box that lists its steps (its reads and writes). The boxes form one column, so that a cycle of any length fits.
+// Arrows join the steps that conflict: they lead down on the right side, and back up on the left.
 //
 //        ┌► A  read x = 1   ─┐
 //        │                   │  A comes before B, because …
@@ -27,7 +27,7 @@ export const initialBoxCount = 8;
 
 const gapPx = 26;
 const boxWidthPx = 340;
-/** In a narrower picture, the arrows' labels have no room at the sides, and stand between the boxes. */
+/** In a picture narrower than this, the arrows' labels have no room at the sides, and stand between the boxes. */
 const minWidePx = 760;
 
 export interface Area {
@@ -90,8 +90,8 @@ function reasonOf(
   placement: Placement,
 ): Paragraph {
   const { process, index } = transactions[from] ?? {};
-  // An order that follows from the values that were read may contradict the clock. So the sentences for `rw` and `ww`
-  // begin with what the order is based on.
+  // An `rw` or `ww` dependency follows from the values that were read, so it may put a transaction first that ran later
+  // by the clock. To avoid confusing the reader, their sentences begin with what the order is based on.
   const subjects = {
     rw: `Judging by the result, client ${process}`,
     ww: `In the key's order, client ${process}`,
@@ -142,7 +142,8 @@ function annotateStep(
 
 /**
  * The elements that must stay visible when a long list in a read is shortened: those that the picture's transactions
- * wrote to this key. For the class `garbage`, they are the values that nobody wrote, which the message names.
+ * wrote to this key. An anomaly of the class `garbage` is a read of values that nobody wrote. For that class, the
+ * result is those values, which are recognised by their appearing in the anomaly's message.
  */
 function elementsToKeep(example: Counterexample, [, key, list]: MicroOperation): readonly JsonValue[] {
   if (example.class === "garbage" && Array.isArray(list))
@@ -188,6 +189,7 @@ function arrowsOf(
   inlineLabels: ReadonlyMap<Dependency, Paragraph>,
 ): readonly Arrow[] {
   const { x: margin = 0, width = 0 } = boxes[0] ?? {};
+  // How far from the boxes the vertical part of an arrow runs.
   const trackOffset = Math.min(44, margin - 2);
   // On each side, the y below the last label, where the next one may begin.
   const freeY = { left: 0, right: 0 };

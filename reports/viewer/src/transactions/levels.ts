@@ -3,7 +3,7 @@
 // fail.
 import type { CheckerResult, IsolationLevel, Validity } from "../../../../checker/index.js";
 
-/** Stronger levels come first. */
+/** One sentence for each isolation level. Stronger levels come first, and the report lists the levels in this order. */
 export const levelMeanings: Readonly<Record<IsolationLevel, string>> = {
   "strict-serializable": "Transactions appear to run one at a time, in an order that agrees with real time.",
   "strong-session-serializable":

@@ -16,6 +16,7 @@ function shortened(text: string): string {
 
 export const valueText = (value: JsonValue): string => shortened(asWritten(value));
 
+/** `stepText` puts one step into words, with long keys and values shortened. */
 export const { stepText } = stepFormatter(valueText);
 
 const isStep = (value: unknown): value is MicroOperation => Array.isArray(value) && value.length >= 3;
@@ -34,10 +35,11 @@ function stepsIn(text: string | null): readonly MicroOperation[] {
   }
 }
 
-/** A transaction in one line, with the answers of its reads if it committed. */
+/** The transaction with the index `row` in one line, with the answers of its reads if it committed. */
 export function transactionText(operations: Operations, row: number): string {
   const input = operations.input(row) ?? "";
   const answered = operations.outcome[row] === outcomeOk ? stepsIn(operations.output(row)) : [];
+  // The steps come from the output as far as it is available, and the remaining ones from the input.
   const steps = [...answered, ...stepsIn(input).slice(answered.length)];
   const texts = steps.map((step, index) => stepText(step, index < answered.length));
   return [...texts, ...(isTruncated(input) ? ["…"] : [])].join("; ") || transactionFunction;
