@@ -52,7 +52,7 @@ export function problemsOfAdminAction(actionName: string, { by }: Target, limits
     return [`there is no admin action "${actionName}": choose one of ${choices}`];
   }
 
-    // A target that names its nodes is accepted, because nobody knows yet whether one of them will lead.
+  // A target that names its nodes is accepted, because nobody knows yet whether one of them will lead.
   const mayBeLeader = by === "leader" || by === "name";
   if (needsLeader[action.on] && !mayBeLeader) return [`only the leader takes "${actionName}": aim at it by "leader"`];
   return [];

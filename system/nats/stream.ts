@@ -42,8 +42,8 @@ export async function performOnLog(stream: Stream, { function: name, key, input 
   const subject = `log.${tokenOf(key)}`;
   if (name === "poll") return poll(stream, subject, Number(input));
 
-    // While two servers both believe that they lead, each gets a copy of the message. NATS promises to store a message
-    // only once if it has an id, so every message gets an id.
+  // While two servers both believe that they lead, each gets a copy of the message. NATS promises to store a message
+  // only once if it has an id, so every message gets an id.
   const { seq, duplicate } = await stream.client.publish(subject, JSON.stringify(input).padEnd(stream.paddedBytes), {
     msgID: tokenOf([key, input]),
   });
