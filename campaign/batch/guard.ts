@@ -23,7 +23,7 @@ export async function withWatchdog<T>(use: (tryRun: TryRun) => Promise<T>): Prom
   try {
     return await use(async (plan) => {
       const run = await threads.run({ plan, build: buildOf(plan), isHashed: true });
-      if (run === null) throw new Error("a run was aborted without a signal");
+      if (run === null) throw new Error("unreachable: the run was aborted, but its AbortSignal never fires");
       return run;
     });
   } finally {
@@ -38,6 +38,7 @@ export const needsWatchdog = (plan: Plan): boolean => sourceOf(plan).watchdog !=
 export function assertHasVerdict(run: RunSummary): RunSummary {
   if (run.error === undefined) return run;
   const { code, message, hint = null } = run.error;
+  // The code `crash` means a bug in Minos itself, and not the crash of a node.
   if (code === "crash") throw new Error(message);
   throw code === "usage" ? new UsageError(message, hint) : new SystemFailed(message, hint);
 }

@@ -1,7 +1,7 @@
 // Checks monotonic reads on grow-only counters and sets: a process never sees less than it saw before.
 // This needs no search, only the order of each process's own operations. For registers, checker/consistency/ judges
 // the session guarantee of the same name.
-import { some, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { some, whyAnswerIsSuspect, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { wrongAnswer } from "../explain/describe-violation.js";
 import { inOrderOfCall, keysIn, splitByKey, type KeySequence } from "../common/keys.js";
 import { canonical, numberIn } from "../common/values.js";
@@ -38,7 +38,7 @@ export function validateMonotonicOperation(operation: Operation): string | null 
   if (!["add", "inc", "increment", "get"].includes(name)) return `function "${name}" is not one of add, inc, get`;
   if (shrinks(operation)) return "the value must only grow, but this operation subtracts";
   if (outcome !== "ok" || output === null || sizeOf(output) !== null) return null;
-  return name === "get" ? "a get answers a number or a list" : refusedAnswer(operation);
+  return name === "get" ? "a get answers a number or a list" : whyAnswerIsSuspect(operation);
 }
 
 /** Compares each answer with the previous one that its process got for the same key. */

@@ -4,7 +4,14 @@
 // must not be misread as a violation. So a checker has one rule for each function, for example:
 //
 //   validating({ add: takes(Number.isInteger, "an integer"), get: answers(Number.isInteger, "an integer") })
-import { find, History, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import {
+  find,
+  History,
+  whyAnswerIsSuspect,
+  type JsonValue,
+  type Operation,
+  type Sequence,
+} from "../../history/index.js";
 import type { Checker } from "./checker.js";
 import { withModel } from "./model-traits.js";
 import { sequencesOf } from "./packed-run.js";
@@ -24,7 +31,7 @@ export const answers =
  * pass `next`, which by default refuses an answer that says that the write did not happen.
  */
 export const takes =
-  (fits: (input: JsonValue) => boolean, description: string, next: Rule = refusedAnswer): Rule =>
+  (fits: (input: JsonValue) => boolean, description: string, next: Rule = whyAnswerIsSuspect): Rule =>
   (operation) =>
     fits(operation.input) ? next(operation) : `${operation.function} takes ${description}`;
 
@@ -34,7 +41,7 @@ export const anyShape: Rule = () => null;
 /**
  * A rule for a write that may answer `false`. Use it only in a model that takes `false` as "the write did not happen".
  */
-export const yesOrNo: Rule = (operation) => (operation.output === false ? null : refusedAnswer(operation));
+export const yesOrNo: Rule = (operation) => (operation.output === false ? null : whyAnswerIsSuspect(operation));
 
 export const isNotNull = (value: JsonValue): boolean => value !== null;
 

@@ -1,6 +1,6 @@
 // The model of a key-value store whose values are strings. `put` replaces a key's string, `append` adds to its end, and
 // `get` answers the whole string.
-import { refusedAnswer, type Operation } from "../../history/index.js";
+import { whyAnswerIsSuspect, type Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 
 /** Says what is wrong with the shape of an operation, or returns null. */
@@ -8,7 +8,7 @@ function validate(operation: Operation): string | null {
   const { function: name, input, output, outcome } = operation;
   if (name === "get") return outcome !== "ok" || typeof output === "string" ? null : "a get answers a text";
   if (name !== "put" && name !== "append") return `function "${name}" is not one of get, put, append`;
-  return typeof input === "string" ? refusedAnswer(operation) : `${name} needs a text as input`;
+  return typeof input === "string" ? whyAnswerIsSuspect(operation) : `${name} needs a text as input`;
 }
 
 /** A key starts with the history's initial value, or with "" if that is no string. */

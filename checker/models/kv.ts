@@ -7,7 +7,7 @@
 //   delete → {status: "not-found"}     get → null: nothing was there, nothing changed
 //   delete → {status: "ok"}            no equivalent, so the general search judges the key
 // put must not write null, so that a read of null is unambiguous.
-import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
+import { whyAnswerIsSuspect, type JsonValue, type Operation } from "../../history/index.js";
 import { anyModel, type Model } from "../common/model.js";
 import { canonical, fieldOf } from "../common/values.js";
 import { registerModel } from "./register.js";
@@ -27,7 +27,9 @@ function validate(operation: Operation): string | null {
   if (outcome !== "ok" || output === null) return null;
   const status = fieldOf(output, "status");
   const hasKnownShape = status === "ok" || status === "not-found" || fieldOf(output, "previous") !== undefined;
-  return hasKnownShape ? refusedAnswer(operation) : 'a delete answers null, {previous} or {status: "ok" | "not-found"}';
+  return hasKnownShape
+    ? whyAnswerIsSuspect(operation)
+    : 'a delete answers null, {previous} or {status: "ok" | "not-found"}';
 }
 
 function stepDelete(state: JsonValue, { output, outcome }: Operation): { readonly state: JsonValue } | "illegal" {

@@ -5,7 +5,7 @@
 // A "drain" is one request that empties the queue. The history has it as several dequeues with the input
 // `{drain, place}`, where `drain` identifies the request and `place` numbers its dequeues. They must take effect in the
 // order of their places.
-import { drainPlaceOf, refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
+import { drainPlaceOf, whyAnswerIsSuspect, type JsonValue, type Operation } from "../../history/index.js";
 import { defineModel } from "./define-model.js";
 import { anyModel, type AnyModel } from "../common/model.js";
 import { canonical, arrayOrEmpty } from "../common/values.js";
@@ -13,7 +13,8 @@ import { canonical, arrayOrEmpty } from "../common/values.js";
 /** Says what is wrong with the shape of an operation, or returns null. */
 export function validateQueueOperation(operation: Operation): string | null {
   const { function: name, input } = operation;
-  if (name === "enqueue") return input === null ? "enqueue needs an element other than null" : refusedAnswer(operation);
+  if (name === "enqueue")
+    return input === null ? "enqueue needs an element other than null" : whyAnswerIsSuspect(operation);
   if (name !== "dequeue") return `function "${name}" is not one of enqueue, dequeue`;
   return input === null || drainPlaceOf(input) !== null ? null : "a dequeue takes no input";
 }

@@ -4,7 +4,7 @@
 // - `ok`: it found the expected value and wrote.
 // - `mismatch`: it found another value, which it may report as `observed`.
 // - `not-found`: it found null.
-import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
+import { whyAnswerIsSuspect, type JsonValue, type Operation } from "../../history/index.js";
 import { anyModel, type Model } from "../common/model.js";
 import { expectedIn, newIn, previousIn, statusIn } from "../engines/register/fields.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -15,7 +15,7 @@ function validateRegisterOperation(operation: Operation, withCas: boolean): stri
   if (name === "get") return input === null ? null : "a get takes no input";
   if (name === "put") {
     if (outcome !== "ok" || output === null) return null;
-    return previousIn(output) === undefined ? "a put answers null or {previous}" : refusedAnswer(operation);
+    return previousIn(output) === undefined ? "a put answers null or {previous}" : whyAnswerIsSuspect(operation);
   }
 
   if (name !== "cas" || !withCas) return `function "${name}" is not one of ${withCas ? "get, put, cas" : "get, put"}`;
@@ -24,7 +24,7 @@ function validateRegisterOperation(operation: Operation, withCas: boolean): stri
   const status = statusIn(output);
   if (status !== "ok" && status !== "mismatch" && status !== "not-found")
     return 'an answered cas needs {status: "ok" | "mismatch" | "not-found"} as output';
-  return refusedAnswer(operation);
+  return whyAnswerIsSuspect(operation);
 }
 
 type Step = { readonly state: JsonValue } | "illegal";

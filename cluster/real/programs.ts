@@ -13,7 +13,7 @@ export const isProgram = (path: string): boolean =>
     return statSync(path).isFile();
   });
 
-/** Reads the first 256 bytes of a file. The kernel reads as many to decide how to run it, as from a `#!` line. */
+/** Reads the first 256 bytes of a file. Linux reads the same bytes to decide how to run it, such as its `#!` line. */
 export function headOf(path: string): string {
   const head = Buffer.alloc(256);
   const file = openSync(path, "r");

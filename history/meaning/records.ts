@@ -102,8 +102,11 @@ export function foundQueueEmpty(
 /** A request and its answer. */
 export type Exchange = Pick<Operation, "function" | "input" | "outcome" | "output">;
 
-/** The problem of a write's answer, if the model would ignore a part of it that matters. */
-export function refusedAnswer({ function: functionName, input, outcome, output }: Exchange): string | null {
+/**
+ * Returns an error message if a write counts as `ok`, but its answer suggests a failure, or holds an earlier value that
+ * no model checks. Returns null otherwise.
+ */
+export function whyAnswerIsSuspect({ function: functionName, input, outcome, output }: Exchange): string | null {
   if (outcome !== "ok" || output === null) return null;
   const fields = fieldsIn(output)?.filter(([name]) => !judgedFields.get(functionName)?.includes(name));
   for (const [name, value] of fields ?? []) {

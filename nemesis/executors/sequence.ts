@@ -24,7 +24,7 @@ import { isStep, minStepMs } from "../faults/definition.js";
 /** Waits for the confirmation that a step has ended. */
 type ConfirmEnd = () => Promise<unknown>;
 
-/** A step that has been requested. */
+/** A step whose targets have been chosen and recorded, and that has not begun yet. */
 export interface Step {
   readonly action: FaultAction;
   /** Injects the step's fault, and looks for its effect. `over` aborts when the step is due to end. */
@@ -96,7 +96,7 @@ export class Sequences {
     let originMs = nowMs();
     /** The last leader that was known. A step that waits for a new leader waits for another node than this one. */
     let lastLeader = currentLeader();
-    /** The length of the step before, or 0 if it was skipped. The wait for an event may last as long as that step. */
+    /** The length of the step before, or 0 if it was skipped. A step waits this long for its event, or its own length. */
     let previousForMs = 0;
 
     const scaledSteps = steps.map((step) => this.#scaleToElections(step));

@@ -53,13 +53,16 @@ export interface Test {
   readonly convergence?: "on" | "off" | undefined;
   /** Replaces minimums and limits of test strength. A run that misses one is unknown (docs/test-strength.md). */
   readonly requirements?: Partial<Requirements> | undefined;
-  /** What the run does when it sees a violation. One of `end` (the default), `continue` and `freeze`. */
+  /**
+   * What the run does when it sees a violation. `end` (the default) ends it, `continue` goes on, and `freeze` pauses all
+   * nodes and copies their data for inspection.
+   */
   readonly onViolation?: "end" | "continue" | "freeze";
   /** The checker's limits, beyond which the verdict is unknown. Default: `timeMs` 60,000 and `memoryMb` 2,048. */
   readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
   /** The path of a list of known bugs, or `shipped`. They stay violations (docs/campaigns.md#known-bugs). */
   readonly knownBugs?: string | undefined;
-  /** Options that only go into the plan, as they are, such as those that chose the system (docs/plans.md). */
+  /** Options such as `system` and `settings`, which are copied unchanged into the plan so that the run can be repeated. */
   readonly labels?: CopiedOptions;
 }
 
@@ -189,5 +192,5 @@ export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
   const { plan, workload } = test as PreparedTest;
   assertSpelling(test);
   if (plan.workload.name === workload.name) return true;
-  throw new UsageError(`test.workload: the plan is one of ${plan.workload.name}, not of ${workload.name}`);
+  throw new UsageError(`test.workload: the plan is for the workload ${plan.workload.name}, not ${workload.name}`);
 }

@@ -16,7 +16,7 @@ import {
   type LogStep,
   type JsonValue,
   type Operation,
-  refusedAnswer,
+  whyAnswerIsSuspect,
 } from "../../history/index.js";
 
 /** One message in the answer to a poll. */
@@ -109,7 +109,7 @@ export function validateLogOperation(operation: Operation): string | null {
         ? null
         : "a poll without an offset answers a map from keys to lists of [offset, value]";
     case "commit":
-      return isMapOf(input, isOffset) ? refusedAnswer(operation) : "commit takes a map from keys to offsets";
+      return isMapOf(input, isOffset) ? whyAnswerIsSuspect(operation) : "commit takes a map from keys to offsets";
     case "list-committed":
       return hasNoAnswer || isMapOf(output, () => true) ? null : "list-committed answers a map from keys to offsets";
     case logTransaction: {

@@ -5,7 +5,7 @@
 // - `change-entries` is a transaction, which changes several entries in one revision.
 // - `watch` opens a watcher, and `events` fetches what the watcher has received since the last call.
 import { watchFunctions, type EntryInput } from "../../cluster/index.js";
-import { fieldOf, refusedAnswer, type Exchange, type JsonValue, type Operation } from "../../history/index.js";
+import { fieldOf, whyAnswerIsSuspect, type Exchange, type JsonValue, type Operation } from "../../history/index.js";
 
 /**
  * The functions that the checker knows. Minos' own load never calls `change-entries`, but a history from a file may.
@@ -140,7 +140,7 @@ export function problemOfInput(name: string, input: JsonValue): string | null {
 export function problemOfAnswer(operation: Exchange): string | null {
   const { function: name, input, outcome, output } = operation;
   if (outcome !== "ok") return null;
-  if (name === "watch") return refusedAnswer(operation);
+  if (name === "watch") return whyAnswerIsSuspect(operation);
 
   if (name !== "events") {
     // A write that only deletes may find nothing to delete, and then gets no revision.

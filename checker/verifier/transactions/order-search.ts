@@ -1,4 +1,4 @@
-// Decides whether a few events have an order that meets some constraints, each of the form "a before b, or c before d".
+// Decides whether a few events have an order that meets some constraints, such as "a before b, or c before d".
 // It works like a simple SAT solver. Each alternative of a constraint is an "option". First the search adds to the
 // order every option that is the only one of its constraint that is still possible. Then it branches on the options of
 // a constraint that is not met yet. So a plain cycle is found without any branching.

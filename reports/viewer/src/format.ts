@@ -1,5 +1,5 @@
-// Formats numbers and times. Times are seconds since the run began, and durations use the shortest
-// unit. A thin space groups thousands.
+// Formats numbers and times. A moment is shown on the clock of its history, which for a run counts the seconds since it
+// began. A duration uses the unit that suits its size, from ns to min. A thin space groups thousands.
 
 import { runClock, type PageClock } from "../../payload.js";
 
@@ -18,7 +18,7 @@ export function count(value: number): string {
   return String(Math.round(value)).replaceAll(/\B(?=(\d{3})+(?!\d))/g, thinSpace);
 }
 
-/** A moment: `12.345 s`, or `line 17` if the history has no times. */
+/** A moment, such as `12.345 s`. If the history has no times, it is a position, such as `line 17` or `event 17`. */
 export function seconds(ns: number, digits = 3): string {
   const time = clock.origin + ns / clock.scale;
   if (clock.unit !== "times") return `${clock.unit === "lines" ? "line" : "event"} ${Math.round(time)}`;

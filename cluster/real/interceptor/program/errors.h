@@ -174,7 +174,8 @@ static void note_busy(const Request *request) {
   }
 }
 
-// Whether the thread's process may change this file through its memory, which the interceptor cannot hold.
+// Whether the thread's process may have a writable, shared mapping of this file. A write to a mapping makes no system
+// call, so the interceptor cannot stop it.
 static bool may_have_mapped(int thread, const File *file) {
   long maps = open_proc_file(thread, "/maps", -1, O_RDONLY);
   if (maps < 0) return true;
