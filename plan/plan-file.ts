@@ -102,7 +102,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
   };
 }
 
-/** Those fields that are options of `minos run` and have a value. */
+/** The fields of the file that are options of `minos run` and have a value. */
 function optionsIn(fields: Fields): PlanFile["options"] {
   const entries = runOptions.map(({ name }) => [name, fields[name]] as const);
   return Object.fromEntries(entries.filter(([, value]) => value != null));

@@ -41,9 +41,9 @@ for (const entry of (await catalogue()).filter(({ name }) => ["etcd", "nats", "z
       const out = await control.changeMembers((changes, isLate) =>
         changes.begin({ how: "replace", group: 0, nodes: [leader] }, isLate),
       );
-      expect(out).toMatchObject({ [leader]: { members: cluster.nodes.filter((node) => node !== leader) } });
+      expect(out.nodes?.[leader]?.extra).toMatchObject({ members: cluster.nodes.filter((node) => node !== leader) });
       const back = await control.changeMembers((changes, isLate) => changes.end([leader], isLate));
-      expect(back).toMatchObject({ [leader]: { members: cluster.nodes } });
+      expect(back.nodes?.[leader]?.extra).toMatchObject({ members: cluster.nodes });
       expect(events.filter((one) => one.type === "panic" || (one.type === "exited" && !one.expected))).toEqual([]);
     });
   });

@@ -29,7 +29,7 @@ const recentMs = 3_000;
 
 /** An error or an exit quotes at most this many of the last lines of a log. */
 export const tailLines = 40;
-/** Those last lines are taken from this many bytes at the end of the log. */
+/** The last lines of a node are taken from this many bytes at the end of the log. */
 const tailBytes = 16 * 1024;
 
 /** The functions that `poll` calls, and their common timer. */

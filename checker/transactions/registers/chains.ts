@@ -54,7 +54,7 @@ export class Chains {
    * writer.
    */
   readonly ww: Link;
-  /** Those of `rw` and `ww` that an order of two chains adds to the graph at this level. */
+  /** Whichever of the links `rw` and `ww` an order of two chains adds to the graph at this level. */
   readonly links: readonly Link[];
   /** By step of a read: the version that it shows. */
   readonly versionOf: Int32Array;

@@ -13,7 +13,7 @@ export type OptionValues = { [Name in OptionName]?: ValueOf<Name> };
 
 /** The names of the options whose row has this `inPlan`. */
 type NameWith<InPlan> = { [Name in OptionName]: Table[Name] extends { inPlan: InPlan } ? Name : never }[OptionName];
-/** These options as fields of a stored plan. */
+/** The options with these names, as fields of a stored plan. */
 type Fields<Names extends OptionName> = { readonly [Name in Names]: v.InferOutput<Table[Name]["type"]["stored"]> };
 /** The options that a plan holds as the user gave them. */
 export type CopiedOptions = Partial<Fields<Exclude<OptionName, NameWith<string>>>>;
