@@ -60,7 +60,9 @@ test("run refuses an unknown option, and a field that a prepared test would igno
   await expect(run(baseTest, { folder: "runs" } as object)).rejects.toThrow('unknown option of a run "folder"');
   await expect(run({ ...(await prepare(baseTest)), seed: 5 })).rejects.toThrow("test.seed: a test with a plan runs as");
   const renamed = { ...baseTest.workload, name: "other" };
-  await expect(run({ ...(await prepare(baseTest)), workload: renamed })).rejects.toThrow("not of other");
+  await expect(run({ ...(await prepare(baseTest)), workload: renamed })).rejects.toThrow(
+    "workload register, not other",
+  );
 });
 
 test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would select no mutant", async (options) => {
