@@ -204,14 +204,20 @@ describe("the runner", () => {
 
 test("a known bug is a find of its own, and hides no other violation of its run", () => {
   const [crash = [], loss = []] = ["crash", "lost write"].map((name) => violation(name).violations);
-  const known = loss.map((one) => ({ ...one, known: { title: "a gap", link: "https://x", isAccepted: true } }));
+  const known = loss.map((violation) => ({
+    ...violation,
+    known: { title: "a gap", link: "https://x", isAccepted: true },
+  }));
   const finds = [known, loss, crash, [...known, ...crash]].map((violations) => failureKeyOf({ violations }));
   expect(finds.map((find) => finds.indexOf(find))).toEqual([0, 1, 2, 2]);
 });
 
 test("a violation that the system documents is a find of its own, and hides no other", () => {
   const { violations: loss = [] } = violation("lost write");
-  const documented = loss.map((one) => ({ ...one, documented: { message: "It syncs later.", source: "https://x" } }));
+  const documented = loss.map((violation) => ({
+    ...violation,
+    documented: { message: "It syncs later.", source: "https://x" },
+  }));
   const finds = [documented, loss, [...documented, ...loss]].map((violations) => failureKeyOf({ violations }));
   expect(finds).toEqual(["It syncs later.", "loss", "loss"]);
 });
@@ -228,8 +234,14 @@ test("a hunt goes on after a node has failed to boot, but not after three in a r
 
 test("a documented violation is not counted to the known bug beside it", () => {
   const { violations: loss = [] } = violation("lost write");
-  const known = loss.map((one) => ({ ...one, known: { title: "a gap", link: "https://x", isAccepted: true } }));
-  const documented = loss.map((one) => ({ ...one, documented: { message: "It syncs later.", source: "https://x" } }));
+  const known = loss.map((violation) => ({
+    ...violation,
+    known: { title: "a gap", link: "https://x", isAccepted: true },
+  }));
+  const documented = loss.map((violation) => ({
+    ...violation,
+    documented: { message: "It syncs later.", source: "https://x" },
+  }));
   expect(failureKeyOf({ violations: [...known, ...documented] })).toBe("It syncs later.");
 });
 

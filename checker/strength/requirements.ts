@@ -154,7 +154,7 @@ export const requiredRequirements = {
   },
 } as const satisfies Record<string, Requirement>;
 
-/** These requirements are measured only if the plan sets or waives them. */
+/** The requirements of test strength that are measured only if the plan sets or waives them. */
 export const optionalRequirements = {
   completed_share: {
     description: ["share", "completed share", "of what the rate and the median latency allowed between the faults"],

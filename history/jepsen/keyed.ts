@@ -52,7 +52,10 @@ function dropVersion(entry: Entry): void {
 const judgedByKey =
   /^(?:get|put|put-entry|change-entries|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
 
-/** These functions of sets, counters and the like never take a pair as their input. So a pair must be `[key value]`. */
+/**
+ * Matches the functions of sets, counters and the like, whose own input is never a pair. If such a function has a pair as
+ * its input, the pair must be `[key value]`.
+ */
 const neverTakePairs = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
 
 /** Returns a test for the shape of a call whose function matches `names`. */

@@ -29,7 +29,7 @@ function sample(atMs: number, cpuTimeMs: number, throttledMs: number | null, inc
   };
 }
 const last = (confirmation: Confirmation, samples: readonly Sample[]): boolean =>
-  samples.map((one) => confirmation.evaluate(one).confirmed).at(-1) ?? expect.fail("no sample");
+  samples.map((sample) => confirmation.evaluate(sample).confirmed).at(-1) ?? expect.fail("no sample");
 const held = (...samples: readonly Sample[]): boolean => last(confirmCpuThrottled([n1], 0.1), samples);
 const free = (...samples: readonly Sample[]): boolean => last(confirmCpuUnthrottled([n1], sample(0, 0, 0)), samples);
 

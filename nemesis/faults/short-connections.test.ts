@@ -31,7 +31,7 @@ function sample(atMs: number, delivered: number, accepted: number): Sample {
   };
 }
 const last = (confirmation: ReturnType<typeof confirmConnectionsKeepEnding>, samples: readonly Sample[]): boolean =>
-  samples.map((one) => confirmation.evaluate(one).confirmed).at(-1) ?? expect.fail("no sample");
+  samples.map((sample) => confirmation.evaluate(sample).confirmed).at(-1) ?? expect.fail("no sample");
 
 test("two new connections that stay within the limit confirm it", () => {
   expect(last(confirmConnectionsKeepEnding([link], 100), [sample(0, 5_000, 1), sample(100, 5_400, 3)])).toBe(true);

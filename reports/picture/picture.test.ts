@@ -66,7 +66,7 @@ test("a hostile value, sentence, name and command stay text, and what XML forbid
     rerun: `${run.rerun} ${hostile}`,
     verdict: {
       ...run.verdict,
-      violations: run.verdict.violations.map((one) => ({ ...one, message: hostile, key: hostile })),
+      violations: run.verdict.violations.map((violation) => ({ ...violation, message: hostile, key: hostile })),
     },
   };
   const { svg } = drawPicture(input);

@@ -38,6 +38,10 @@ function apparentInitialValue(history: History): { readonly value: string; reado
     }
   }
 
-  const [first, second] = [...readsByValue].filter(([value]) => !written.has(value));
-  return first === undefined || second !== undefined ? null : { value: first[0], reads: first[1] };
+  const unwritten = [...readsByValue].filter(([value]) => !written.has(value));
+  const [onlyUnwritten] = unwritten;
+  if (onlyUnwritten === undefined || unwritten.length > 1) return null;
+
+  const [value, reads] = onlyUnwritten;
+  return { value, reads };
 }

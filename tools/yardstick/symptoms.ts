@@ -106,7 +106,9 @@ export const twoUpdates: Symptom = {
 export const streamGone: Symptom = {
   description: 'after kills, the servers answer "stream not found" until the end',
   isReproduced: ({ verdict }) =>
-    verdict.violations.some((one) => one.class === "unavailable" && one.message.includes("stream not found")),
+    verdict.violations.some(
+      (violation) => violation.class === "unavailable" && violation.message.includes("stream not found"),
+    ),
 };
 
 export const epochBeforeLog: Symptom = {

@@ -143,7 +143,9 @@ test.each<[string, string, readonly Row[], string, string]>([
   ],
 ])("%s", (_, model, rows, name, message) => {
   const { violations } = checkLinearizability(timedHistory(...rows), model, { initial: null });
-  expect(violations.map((one) => [one.class, one.message, one.certificate?.verified])).toEqual([[name, message, true]]);
+  expect(violations.map((violation) => [violation.class, violation.message, violation.certificate?.verified])).toEqual([
+    [name, message, true],
+  ]);
 });
 
 const line = (type: string, process: number, name: string, value: string): string =>

@@ -84,9 +84,10 @@ export class ForcedOrders {
       // `#mustPrecede`). The path that exists is short, but a search for the other one might visit the whole graph in
       // vain. So both are searched with a limit that grows.
       for (let maxVisits = 256; ; maxVisits *= 4) {
-        const [wwPath, rwPath] = [ww, rw].map(({ from, to }) =>
-          graph.path(to[earlier] ?? 0, from[later] ?? 0, { before, maxVisits }),
-        );
+        const pathAlong = ({ from, to }: typeof ww) =>
+          graph.path(to[earlier] ?? 0, from[later] ?? 0, { before, maxVisits });
+        const wwPath = pathAlong(ww);
+        const rwPath = pathAlong(rw);
         const edges = wwPath ?? rwPath;
         if (edges || maxVisits > graph.vertexCount)
           return { steps: [...chains.stepsOf(earlier), ...chains.stepsOf(later)], edges: edges ?? [] };

@@ -46,7 +46,7 @@ export class GuestProgram {
 const runners = /^(node(js)?|tsx|ts-node(-esm|-script|-transpile-only)?)$/;
 /** The words that only start a runner, as in `pnpm exec tsx`. */
 const launchers = /^(env|npx|pnpm|yarn|exec)$/;
-/** These options change nothing that a guest can see, or only make Node.js read TypeScript. */
+/** Matches the command-line options that change nothing that a guest can see, or only make Node.js read TypeScript. */
 const harmlessOptions =
   /^(-[SyT]|--(yes|esm|swc|transpile-only|enable-source-maps|no-(warnings|deprecation|install)|disable-warning=.*|trace-.*|max[-_].*|experimental-(strip|transform)-types))$/;
 /** An option that loads tsx or ts-node, such as `--import tsx`. */

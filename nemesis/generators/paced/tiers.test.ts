@@ -57,7 +57,7 @@ test("without a leader, the tiers also take turns in a timetable", () => {
 test("a finished job gets no faults, and its own go to another node", () => {
   const limits = limitsWith({ electsLeaders: false }, { timeLimitMs: 120_000 });
   const planned = draw("standard", limits).filter((one) => namesOf(one).includes("n8"));
-  const moved = planned.map((one) => avoidFinishedJobs(one, limits.nodes, ["n8"]));
+  const moved = planned.map((fault) => avoidFinishedJobs(fault, limits.nodes, ["n8"]));
   expect(planned.map(({ kind }) => kind)).toContain("partition");
   expect(moved.flatMap(namesOf)).not.toContain("n8");
   expect(JSON.stringify(moved)).not.toContain("n1>n1");

@@ -31,7 +31,7 @@ async function compare(digest?: (node: string, atS: number) => unknown, more: ob
     ...more,
   } as unknown as ComparisonInput);
   const result = checker?.check({} as never) as CheckerResult | undefined;
-  const violations = result?.violations.map((one) => `${one.class}: ${one.message}`);
+  const violations = result?.violations.map((violation) => `${violation.class}: ${violation.message}`);
   return {
     violations,
     isBoundByTime: result?.isBoundByTime,
