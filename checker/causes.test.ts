@@ -240,7 +240,7 @@ test.each(Object.entries(cases))("%s comes first, with advice that names it", (c
 });
 
 test("only causes that a longer run removes advise one", () => {
-  const longer = Object.entries(causes).filter(([, [, , advice]]) => advice.includes("--time-limit"));
+  const longer = Object.entries(causes).filter(([, { advice }]) => advice.includes("--time-limit"));
   expect(longer.map(([cause]) => cause)).toEqual(["keys-untouched", "no-observation", "too-short"]);
 });
 

@@ -30,8 +30,13 @@ function plansDocument(): string {
 }
 
 function verdictDocument(): string {
-  const rows = Object.entries(causes).map(([cause, [, meaning, advice]]) => [`\`${cause}\``, meaning, advice]);
-  return filled("docs/verdict.md", { causes: table(["cause", "meaning", "what to do"], rows) });
+  const rows = Object.entries(causes).map(([cause, { owner, meaning, advice }]) => [
+    `\`${cause}\``,
+    owner,
+    meaning,
+    advice,
+  ]);
+  return filled("docs/verdict.md", { causes: table(["cause", "owner", "meaning", "what to do"], rows) });
 }
 
 function strengthDocument(): string {
