@@ -1,0 +1,75 @@
+// Runs Minos on the small stores of this folder. README.md describes them.
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { fileURLToPath } from "node:url";
+import type { Verdict } from "../../checker/index.js";
+import { HostFiles } from "../../docker/host-files.js";
+import { documentOf, minos, temporaryFolder, type Ended } from "../testing/minos.js";
+
+const here = fileURLToPath(new URL(".", import.meta.url));
+
+/** The path of a file in this folder, such as `known.yaml`. */
+export const smallStoreFile = (name: string): string => join(here, name);
+
+/** The system's own Python. A version manager's `python3` is a shell script, which starts slowly and fits in no image. */
+const python = "/usr/bin/python3";
+
+/** The image that compose.yml names by default. */
+export const pythonImage = "minos.local/python";
+
+/** Builds `pythonImage` from this machine's Python, its standard library and `sh`, unless the image exists. */
+export async function buildPythonImage(): Promise<void> {
+  const existingImage = execFileSync("docker", ["images", "--quiet", pythonImage], { encoding: "utf8" });
+  if (existingImage !== "") return;
+
+  const printLibrary = "import sysconfig; print(sysconfig.get_path('stdlib'))";
+  const standardLibrary = execFileSync(python, ["-c", printLibrary], { encoding: "utf8" }).trim();
+  const files = await HostFiles.of([python, standardLibrary, "/bin/sh"]);
+
+  const importer = spawn("docker", ["import", "--change", "ENV PATH=/usr/bin:/bin", "-", pythonImage], {
+    stdio: ["pipe", "ignore", "inherit"],
+  });
+  const closed = once(importer, "close");
+  await pipeline(files.archive(), importer.stdin);
+  await closed;
+  if (importer.exitCode !== 0) throw new Error(`docker import ended with the code ${importer.exitCode}`);
+}
+
+/** The options that start `VARIANT.py` as a local process. */
+export function asLocalProcess(variant: string): readonly string[] {
+  return ["--system", smallStoreFile("system.mjs"), "--set", `variant=${variant}`];
+}
+
+/** The options that start `VARIANT.py` as the service of a compose file. Call `buildPythonImage` first. */
+export function asComposeService(variant: string): readonly string[] {
+  const client = `${python} ${smallStoreFile("client.py")}`;
+  return [
+    "--compose",
+    smallStoreFile("compose.yml"),
+    "--client",
+    client,
+    "--set",
+    `VARIANT=${variant}`,
+    "--rate",
+    "100",
+  ];
+}
+
+/** Runs a command of Minos, such as `["hunt", ...asLocalProcess("store")]`, in a folder of the test's own. */
+export function minosOnSmallStore(args: readonly string[], cwd = temporaryFolder()): Promise<Ended> {
+  return minos(args, { cwd, environment: { PYTHON: python } });
+}
+
+/** The part of the document of `minos run --json` that these tests read. */
+export interface RunResult extends Pick<Verdict, "valid" | "violations" | "unknown" | "warnings" | "tested"> {
+  readonly directory: string;
+  readonly not_tested: Verdict["notTested"];
+}
+
+/** Runs `minos run --json --seed 1` with these options, and returns its document. */
+export async function runSmallStore(args: readonly string[]): Promise<RunResult> {
+  const ended = await minosOnSmallStore(["run", "--json", "--seed", "1", ...args]);
+  return documentOf(ended) as unknown as RunResult;
+}
