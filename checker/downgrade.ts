@@ -3,11 +3,13 @@
 // Some violations prove nothing if the circumstances were bad. A system that "did not recover within 10 s" may have
 // had no processor for nine of them, and a "value from nowhere" may have been garbled by a broken client. Such a
 // violation is *downgraded*: it becomes a reason for an unknown verdict, which names the circumstance.
+import { canonical, type JsonValue } from "../history/index.js";
 import { outsideCauseIn } from "./checkers/crash.js";
 import { nodesNotBack } from "./checkers/not-back.js";
 import { unknownReason, type Cause } from "./common/causes.js";
 import type { PackedRun } from "./common/packed-run.js";
 import type { CheckerResult } from "./common/verdict.js";
+import { answerForAbsentKey } from "./observation/first-reads.js";
 import { starvedBefore } from "./strength/diagnosis.js";
 import type { Measure } from "./strength/measure.js";
 import { isStarved } from "./strength/test-strength.js";
@@ -26,8 +28,12 @@ const wrongValueClasses: ReadonlySet<string> = new Set(["value from nowhere", "g
 /** Downgrades the violations of a result if the client or the machine may have caused them. */
 export function downgradeIfExcused(result: CheckerResult, circumstances: Circumstances): CheckerResult {
   const { run, strength, isClientBroken } = circumstances;
-  if (isClientBroken && result.violations.some((violation) => wrongValueClasses.has(violation.class)))
+  const hasWrongValue = result.violations.some((violation) => wrongValueClasses.has(violation.class));
+  if (hasWrongValue && isClientBroken)
     return downgrade(result, "no-observation", "a broken client may have garbled a value");
+
+  const absentAnswer = hasWrongValue ? otherAnswerForAbsentKey(run) : undefined;
+  if (absentAnswer !== undefined) return downgradeForInitialValue(result, absentAnswer);
 
   // The remaining excuses explain only why a system was slow, as in "did not recover in time". A result about wrong
   // answers keeps its violations.
@@ -56,6 +62,25 @@ export function downgrade(result: CheckerResult, cause: Cause, excuse: string): 
 
   const reasons = result.violations.map(({ message }) => unknownReason(cause, `${excuse}: ${message}`));
   return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...reasons] };
+}
+
+/**
+ * What the client of a run answers for an absent key, if the run expects null and gets something else. Null is only the
+ * default of a system's `initialValue`, so the user has not promised it. A recorded history has its own rule in plan/.
+ */
+function otherAnswerForAbsentKey({ mode, initial, history }: PackedRun): JsonValue | undefined {
+  const expectsNull = mode === "run" && initial === null;
+  return expectsNull ? answerForAbsentKey(history) : undefined;
+}
+
+/** Replaces the violations by one reason, because the wrong initial value explains the first violation on every key. */
+function downgradeForInitialValue(result: CheckerResult, absentAnswer: JsonValue): CheckerResult {
+  const value = canonical(absentAnswer);
+  const reason = {
+    ...unknownReason("answers-malformed", `the client answers ${value} for a key that nobody has written`),
+    advice: `let the client answer null for an absent key, or set \`initialValue: ${value}\` in the system's module`,
+  };
+  return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, reason] };
 }
 
 /**

@@ -70,3 +70,4 @@ export * from "./check-transactions.js";
 export { adviceOf, causeOf, causes, unknownReason, type Cause } from "./common/causes.js";
 export { withCommonestError } from "./common/errors.js";
 export { withoutSymptoms } from "./strength/diagnosis.js";
+export { inferInitialValue } from "./observation/first-reads.js";

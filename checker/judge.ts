@@ -18,7 +18,7 @@ import { checkCrashes } from "./checkers/crash.js";
 import { endsUnsettled, whyNotSettled } from "./checkers/not-settled.js";
 import { checkStats } from "./checkers/stats.js";
 import type { DecidedLogs } from "./checkers/decided-logs.js";
-import { causesFirst } from "./common/causes.js";
+import { causesFirst, unknownReason } from "./common/causes.js";
 import { all, withDeadline, resultsOf, type Checker } from "./common/checker.js";
 import { Deadline } from "./common/deadline.js";
 import { countErrors } from "./common/errors.js";
@@ -237,8 +237,9 @@ function whyIncomplete(run: PackedRun): readonly UnknownReason[] {
   const interruptions = interruptionsOf(run);
   if (!hasAnswer(run.history)) return [...interruptions, { code: "nothing-to-judge", message: nothingAnswered }];
   if (run.mode === "history" || interruptions.length > 0) return interruptions;
+  // If that violation is downgraded later, its excuse must lead the verdict. So this reason has a cause of low rank.
   if (run.endedByViolation === true)
-    return [{ code: "interrupted", message: "the load was ended when a violation was seen" }];
+    return [unknownReason("too-short", "the load was ended when a violation was seen", "interrupted")];
   return findVacuity(run);
 }
 

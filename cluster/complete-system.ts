@@ -3,8 +3,8 @@
 //
 // A default must not assume a promise that the user has not made. So it either switches a feature off (no disk is
 // wiped, there is one group), or it is a guess that cannot produce a violation when it is wrong: with the wrong ports,
-// stop signal or boot time, a node does not start or stop in time, and the run is unknown. The one other default is
-// `initialValue: null`, which repeats the protocol of all clients: a `get` of an absent key answers null.
+// stop signal or boot time, a node does not start or stop in time, and the run is unknown. Likewise, a run is
+// unknown if its client answers something else than the default `initialValue: null` for absent keys.
 //
 // `functions`, `status` and `timing.electionTimeoutMs` have no default, because a wrong guess would go unnoticed.
 import { DescriptionError } from "./cluster.js";

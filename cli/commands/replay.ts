@@ -130,9 +130,13 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
   // Code that the file names runs only with --allow-code. `commands` has the program that the user names with
   // --program, if any. That program replaces the file's code, so no permission is needed then.
   const { options, commands } = sourceOf(flags);
-  if (commands.length > 0 && !isEditedInPlace) throw new UsageError(`--program: ${path} is no case of a program`);
+  if (commands.length > 0 && !isEditedInPlace)
+    throw new UsageError(`--program: ${path} does not come from a Maelstrom program`);
   if (isEditedInPlace && flags.on !== "simulation")
-    throw new UsageError("the case of a program repeats only in virtual time", inRealTime(stored.plan));
+    throw new UsageError(
+      "the replay file of a Maelstrom program repeats only in virtual time",
+      inRealTime(stored.plan),
+    );
   if (flags.allowCode !== true && commands.length === 0) assertNoCode(stored.plan, path);
 
   const file = withSource(stored, options);

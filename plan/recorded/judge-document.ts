@@ -2,9 +2,10 @@
 // learnt about its file.
 //
 // The file may come from another tool, and may leave much unsaid. Minos infers what it can: the model
-// (`choose-model.ts`), the initial value (`first-reads.ts`) and the final reads (`final-reads.ts`). Where the verdict
+// (`choose-model.ts`), the initial value (`inferInitialValue`) and the final reads (`final-reads.ts`). Where the verdict
 // would depend on a guess, it is unknown, and comes with advice on the options that would settle it.
 import {
+  inferInitialValue,
   judge,
   modelNamed,
   notJudged,
@@ -26,7 +27,6 @@ import { assumedOf, type Assumed } from "./assumed.js";
 import { formatOptions, type Asked } from "./check-command.js";
 import { chooseModel, refuseUnusedOption, type Advice, type ChosenModel, type Refusal } from "./choose-model.js";
 import { withFinalReads } from "./final-reads.js";
-import { inferInitialValue } from "./first-reads.js";
 import { objectKind, type ObjectKind } from "./object-kind.js";
 import { inputOfRun } from "./own-run.js";
 

@@ -7,7 +7,6 @@ import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import { withDocumentation } from "./documented.js";
 import { withFileCauses } from "./file-changes.js";
-import { withInitialValueCause } from "./initial-value-cause.js";
 import { withKnownBugs } from "./known-bugs.js";
 
 /** What an annotation may know of the run. */
@@ -39,11 +38,6 @@ const annotations: readonly Annotation[] = [
   },
   // A fault that has changed a file, unless a broken connection already explains the violation.
   { skipsCanary: true, apply: (verdict, { history }) => withFileCauses(verdict, history) },
-  // A client that answers 0 or "" for an absent key.
-  {
-    skipsCanary: true,
-    apply: (verdict, { test, history }) => withInitialValueCause(verdict, history, test.system.initialValue),
-  },
   // A clock that was more wrong than the system tolerates.
   { apply: (verdict, { faults }) => withClockWarning(verdict, faults) },
   // A known flaw of the system's client library. It does not apply if the client is a command that the user wrote.

@@ -1,7 +1,6 @@
-// Infers the initial value of a recorded history from its first reads. Many tests set all keys to 0 before the history
-// begins. If Minos assumed that the keys were absent, the first read would return a value that nobody wrote, and a
-// correct system would show a violation.
-import { addTo, valueObserved } from "../../checker/index.js";
+// Infers the initial value of a history from its first reads. Many tests set all keys to 0 before the history begins,
+// and some clients answer 0 or "" for an absent key. If Minos assumed that an absent key reads as null, the first read
+// would return a value that nobody wrote, and a correct system would show a violation.
 import {
   canonical,
   fieldOf,
@@ -12,9 +11,13 @@ import {
   type Operation,
   type Sequence,
 } from "../../history/index.js";
+import { valueObserved } from "../common/access.js";
+import { addTo } from "../common/values.js";
 
 /** The models whose reads show the value of one write. */
 const singleValueModels: readonly string[] = ["register", "cas-register", "kv"];
+/** The functions of these models. Minos cannot tell which values any other function writes. */
+const registerFunctions: readonly string[] = ["get", "put", "cas", "delete"];
 /** The models whose reads accumulate all writes, with their default initial values. */
 const emptyValueOfModel: Readonly<Record<string, JsonValue>> = { counter: 0, set: [], "kv-append": "" };
 
@@ -40,6 +43,19 @@ export function inferInitialValue(history: History, model: string, assumed: Json
   const [candidate, ...otherValues] = reads.map(({ value }) => value);
   if (candidate === undefined || isSameJson(candidate, assumed ?? emptyValue)) return undefined;
   return otherValues.every((value) => isSameJson(value, candidate)) ? candidate : undefined;
+}
+
+/**
+ * Returns what the client of a run seems to answer for an absent key, in place of null. The result is undefined if any
+ * read has answered null, because that client knows how to say "absent", and another unwritten value is then an anomaly.
+ */
+export function answerForAbsentKey(history: History): JsonValue | undefined {
+  for (const { function: name, outcome, output } of history.where(() => true)) {
+    const isOfRegister = registerFunctions.includes(name);
+    const readsNull = name === "get" && outcome === "ok" && output === null;
+    if (!isOfRegister || readsNull) return undefined;
+  }
+  return inferInitialValue(history, "cas-register", null);
 }
 
 /** Finds the read of one key that ends first. Null if there is none, or if a write may have left its value. */
