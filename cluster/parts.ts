@@ -131,6 +131,30 @@ export interface Power {
   cut(node: NodeName, options: PowerCut): Promise<CutResult>;
   /** What the node did with its files around each cut so far. A node has one record for each of its file systems. */
   cuts?(node: NodeName): Promise<readonly PowerCutRecord[]>;
+  /**
+   * What the node's disks received shortly before each of its ends, and before now. The list is empty if the kernel
+   * cannot trace that. Call this only after the load.
+   */
+  traceWrites?(node: NodeName): Promise<readonly TracedSpan[]>;
+}
+
+/** All that a node's disks received between two times. The times are those of `performance.now`. */
+export interface TracedSpan {
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  /** The disks may be on a machine with another clock, so each time may be wrong by this much. */
+  readonly errorMs: number;
+  /** Sorted by time. */
+  readonly writes: readonly DiskWrite[];
+}
+
+/** Something has gone from the kernel to the disk, where it is volatile until a flush. */
+export interface DiskWrite {
+  readonly atMs: number;
+  /** When the sync began that flushed this write. Null if no sync did so within the span. */
+  readonly flushedMs: number | null;
+  /** False for metadata, and for a file that the node has never read after a power cut, such as a text log. */
+  readonly mayBeData: boolean;
 }
 
 /** The limits of a node's processors, memory and disk. */

@@ -146,6 +146,14 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   }),
   "used-links": object<RunnerDetails["used-links"]>({ links: listOf(isString) }),
   "power-cuts": object<RunnerDetails["power-cuts"]>({ node: isString, cuts: powerCutsShape }),
+  flushes: object<RunnerDetails["flushes"]>({
+    node: isString,
+    flushed: isInteger,
+    flushed_late: isInteger,
+    never_flushed: isInteger,
+    untouched: isInteger,
+    flushed_by_no_node: isInteger,
+  }),
   "message-counts": object<RunnerDetails["message-counts"]>({ sent: isInteger, dropped: isInteger }),
   "broken-connection": object<RunnerDetails["broken-connection"]>({
     operation: isInteger,

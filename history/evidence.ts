@@ -148,3 +148,21 @@ export type PowerCutRecord = {
   /** Whether the node created or renamed a file while Minos was tracking which directory entries were not synced. */
   readonly had_new_names: boolean;
 };
+
+/**
+ * How one node has flushed its disks. Each number counts acknowledged writes, by what the node's disks received between
+ * the write's call and its acknowledgement. The writes are a sample: those for which the disks of all nodes were traced.
+ */
+export type FlushCounts = {
+  readonly node: string;
+  /** The node flushed before the acknowledgement. */
+  readonly flushed: number;
+  /** Data went to the disk, and the node flushed it only after the acknowledgement. */
+  readonly flushed_late: number;
+  /** Data went to the disk, and the node had not flushed it when its process or the run ended. */
+  readonly never_flushed: number;
+  /** No data went to the disk, and the node flushed nothing. */
+  readonly untouched: number;
+  /** How many of the writes in `flushed_late` and `never_flushed` no other node has flushed in time either. */
+  readonly flushed_by_no_node: number;
+};

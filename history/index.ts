@@ -11,7 +11,7 @@ export * from "./evidence.js";
 export { cutResultShape, powerCutsShape } from "./evidence-shape.js";
 export * from "./node-event.js";
 export * from "./runner-event.js";
-export { describeMismatch, type Shape } from "./shape.js";
+export { describeMismatch, isInteger, isNumber, listOf, object, oneOf, orNull, type Shape } from "./shape.js";
 export { fieldOf } from "./field-of.js";
 export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";

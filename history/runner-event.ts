@@ -1,7 +1,7 @@
 // What the runner, which is Minos itself, records about a run: its own problems, such as a dead proxy, and facts that
 // the checkers need later, such as the links that carried traffic. The field `what` decides which `detail` an event
 // has.
-import type { PowerCutRecord } from "./evidence.js";
+import type { FlushCounts, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 
@@ -96,6 +96,8 @@ export interface RunnerDetails {
   readonly "used-links": { readonly links: readonly string[] };
   /** What a node did with its disks around each power cut. The ages count back from the time of this event. */
   readonly "power-cuts": { readonly node: string; readonly cuts: readonly PowerCutRecord[] };
+  /** Whether a node flushed its disks before the writes were acknowledged. Only disks that can lose power tell. */
+  readonly flushes: FlushCounts;
   /** How many messages the nodes sent each other. Only a cluster that carries the messages itself can count them. */
   readonly "message-counts": { readonly sent: number; readonly dropped: number };
   readonly "broken-connection": BrokenConnection;

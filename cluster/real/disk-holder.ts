@@ -27,6 +27,9 @@ export type DiskHolderRequest =
   | "thaw"
   | `lose ${string}`
   | "cuts"
+  | "trace"
+  | "clock"
+  | "unread"
   | "watch-names"
   | `cut ${NonNullable<PowerCut["unsynced"]> | "flush"} ${number}`;
 
@@ -41,6 +44,8 @@ export const diskHolderCommand = (folder: string, deviceName = ""): string[] => 
   "perl",
   "-e",
   scriptText("cluster/scripts/unsynced-data.pl") +
+    scriptText("cluster/scripts/kernel-trace.pl") +
+    scriptText("cluster/scripts/flush-trace.pl") +
     scriptText("cluster/scripts/unsynced-names.pl") +
     scriptText("cluster/scripts/failed-sync.pl") +
     scriptText("cluster/scripts/disk-holder.pl"),

@@ -9,14 +9,19 @@ import { setTimeout as elapse } from "node:timers/promises";
 import {
   cutResultShape,
   describeMismatch,
+  isInteger,
+  isNumber,
+  listOf,
+  orNull,
   powerCutsShape,
   type PowerCutRecord,
   type Shape,
 } from "../../history/index.js";
 import { ClusterError, type ClusterEvent } from "../cluster.js";
 import type { DiskHolderRequest } from "./disk-holder.js";
+import { measureClockOffset, spanOf, tracePortionShape, type ClockOffset, type TracePortion } from "./flush-trace.js";
 import type { NodeName } from "../names.js";
-import type { CutResult, PowerCut, ProcessObservation } from "../parts.js";
+import type { CutResult, PowerCut, ProcessObservation, TracedSpan } from "../parts.js";
 
 /** A disk holder that takes longer to answer has failed. */
 const answerWithinMs = 20_000;
@@ -28,6 +33,8 @@ const exitPollMs = 5;
  * the exit, and a process that is blocked on a frozen disk cannot exit.
  */
 const signalWithinMs = 1_000;
+/** A disk keeps this many readings of its trace, the latest ones. */
+const maxTraceReadings = 100;
 
 export interface LoopDiskOptions {
   readonly node: NodeName;
@@ -49,6 +56,8 @@ export class LoopDisk {
   /** Whether the disk has files that Minos itself has changed, and that may not be durable yet. */
   #hasUnsyncedChanges = true;
   #isClosed = false;
+  /** Each reading of the trace has one answer from each holder. The answers are parsed only after the load. */
+  readonly #traceReadings: { readonly answers: readonly string[]; readonly clock: ClockOffset }[] = [];
 
   constructor(private readonly options: LoopDiskOptions) {
     // A write to a disk holder that has ended fails. That error can be ignored, because `#ask` notices the missing
@@ -90,6 +99,7 @@ export class LoopDisk {
    * a killed node has not synced stays unsynced, so that a later power cut can still lose it.
    */
   async beforeStart(): Promise<void> {
+    await this.#readTrace();
     await this.#ask(this.#hasUnsyncedChanges ? "flush" : "check");
     this.#hasUnsyncedChanges = false;
   }
@@ -124,6 +134,8 @@ export class LoopDisk {
       await elapse(exitPollMs);
     }
 
+    await this.#readTrace();
+
     // The cut may rewrite files, for example to tear them, and those changes must be durable before the next start.
     this.touch();
     const answers = await this.#ask(`cut ${flush ? "flush" : unsynced} ${seed}`);
@@ -149,6 +161,38 @@ export class LoopDisk {
   async cuts(): Promise<readonly PowerCutRecord[]> {
     const answers = await this.#ask("cuts");
     return answers.flatMap((text) => this.#parse(text, powerCutsShape) as readonly PowerCutRecord[]);
+  }
+
+  /** See `Power.traceWrites`. */
+  async traceWrites(): Promise<readonly TracedSpan[]> {
+    await this.#readTrace();
+    const unreadByHolder = (await this.#ask("unread")).map(
+      (text) => new Set(this.#parse(text, listOf(isInteger)) as readonly number[]),
+    );
+
+    return this.#traceReadings.map(({ answers, clock }) => {
+      const traces = answers.map((text, holder) => ({
+        portion: this.#parse(text, tracePortionShape) as TracePortion,
+        unreadInodes: unreadByHolder[holder] ?? new Set<number>(),
+      }));
+      return spanOf(traces, clock);
+    });
+  }
+
+  /**
+   * Takes the writes and syncs out of the kernel's buffer, if the disk is traced. This is done while the node is down,
+   * and before Minos syncs anything itself, so that no sync of Minos seems to cover a write of the node.
+   */
+  async #readTrace(): Promise<void> {
+    // All holders of a node run on one machine, so they have the same clock.
+    const clock = await measureClockOffset(async () => {
+      const times = (await this.#ask("clock")).map((text) => this.#parse(text, orNull(isNumber)) as number | null);
+      return times.includes(null) ? null : (times[0] ?? null);
+    });
+    if (clock === null) return;
+
+    this.#traceReadings.push({ answers: await this.#ask("trace"), clock });
+    if (this.#traceReadings.length > maxTraceReadings) this.#traceReadings.shift();
   }
 
   /** Ends the disk holder, which thaws the disk first. */

@@ -286,6 +286,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       return requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
     },
     cuts: async (node) => this.loopDisks.get(node)?.cuts() ?? [],
+    traceWrites: async (node) => this.loopDisks.get(node)?.traceWrites() ?? [],
   };
 
   get clocks(): Clocks {

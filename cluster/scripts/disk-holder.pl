@@ -14,9 +14,11 @@
 #   cut FATE SEED       cuts the power. FATE says what becomes of unsynced data (unsynced-data.pl)
 #   cuts                describes the cuts so far
 #   lose DEVICE INODE   drops the unsynced data of one file (failed-sync.pl)
+#   trace, clock        reports the latest writes and syncs, or the time on their clock (flush-trace.pl)
+#   unread              lists the inodes of the files that the node has never read after a cut
 #
-# The three scripts named above are put before this one, and all four run as one program. It is Perl, because Node.js
-# cannot call ioctl, and uses no module, so Debian's `perl-base` is enough.
+# The scripts named above and kernel-trace.pl are put before this one, and all run as one program. It is Perl, because
+# Node.js cannot call ioctl, and uses no module, so Debian's `perl-base` is enough.
 #
 # The program must run in a mount namespace of its own. The image file is unlinked, and the loop device detaches itself
 # when it is no longer used. So the kernel removes the mount, the device and the image when their last process ends,
@@ -39,6 +41,7 @@ my $ENOENT = 2;
 
 # Positions in the list that `stat` returns.
 my $STAT_DEVICE = 0;
+my $STAT_INODE = 1;
 my $STAT_SPECIAL_DEVICE = 6;
 my $STAT_ACCESS_TIME = 8;
 my $STAT_CHANGE_TIME = 10;
@@ -59,6 +62,8 @@ my $synced_at;
 my @cuts;
 # The files that `watch_reads` watches since the last cut, as { written_at, handle, is_torn }.
 my @watched;
+# For the inode of each file that was ever watched, whether the node has read it after any cut.
+my %was_read;
 
 $0 = "minos-disk $folder";
 # Send each answer at once.
@@ -70,6 +75,7 @@ $SIG{$_} = sub { exit } for qw(HUP INT PIPE TERM);
 END {
   thaw();
   unwatch_names();
+  stop_flush_trace();
   unlink $device_name if $device_name;
 }
 
@@ -185,6 +191,8 @@ sub create {
   run("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init,lazy_journal_init", $device);
   mount();
   empty();
+  start_flush_trace();
+  return "";
 }
 
 # The current time, with fractions of a second, which Perl's `time` lacks. `find` prints the modification time of its
@@ -225,7 +233,12 @@ sub watch_reads {
 # Ends the watch of `watch_reads`. Among the files that the node has read since the last cut, it finds the one that was
 # written last, and the torn one that was written last. It adds the times of these writes to the record of that cut.
 sub collect_reads {
-  my @read = grep { (stat $_->{handle})[$STAT_ACCESS_TIME] > 0 } splice @watched;
+  my @read;
+  for my $file (splice @watched) {
+    my ($inode, $accessed_at) = (stat $file->{handle})[$STAT_INODE, $STAT_ACCESS_TIME];
+    $was_read{$inode} ||= $accessed_at > 0;
+    push @read, $file if $accessed_at > 0;
+  }
   return if !@read;
 
   my ($torn) = grep $_->{is_torn}, @read;
@@ -247,6 +260,12 @@ sub cuts {
     push @objects, sprintf $format, @ages_ms, $cut->{had_new_names} ? "true" : "false";
   }
   return "[" . join(",", @objects) . "]";
+}
+
+# Answers with a JSON list of the inodes that the node has not read after any cut. Such a file holds none of its data.
+sub unread_inodes {
+  collect_reads();
+  return "[" . join(",", grep !$was_read{$_}, keys %was_read) . "]";
 }
 
 # Turns a change of a file, [path, kind, offset, bytes], into the JSON of a `CutFile` (cluster/parts.ts).
@@ -350,6 +369,9 @@ my %requests = (
   hang => \&hang,
   thaw => \&thaw,
   cuts => \&cuts,
+  trace => \&flush_events,
+  clock => \&trace_clock,
+  unread => \&unread_inodes,
   "watch-names" => \&watch_names,
   cut => \&cut,
   lose => sub { lose($folder, $image, @_) },

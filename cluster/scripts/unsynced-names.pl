@@ -12,8 +12,8 @@
 #
 # Files and folders are identified by their inode numbers throughout.
 
-# The handle of the kernel's trace while names are watched, and the folder of that trace in tracefs.
-my ($trace, $trace_folder);
+# The instance of the tracer (kernel-trace.pl) while names are watched.
+my $trace;
 my $root_inode;
 # How many syncs of folders the watch has seen, and whether it has seen any new file or folder.
 my ($folder_syncs, $has_new_names);
@@ -92,13 +92,6 @@ sub require_list {
   return $names || die "a folder cannot be listed: $!\n";
 }
 
-# Returns the lines of the trace that have arrived since the last call.
-sub new_events {
-  my $text = "";
-  1 while sysread $trace, $text, 65536, length $text;
-  return split /\n/, $text;
-}
-
 # Takes all present names as durable. Freezing the disk syncs them, and keeps them from changing while they are listed.
 sub take_all_as_durable {
   # Close the handles first, because the last handle of a removed file cannot be closed on a frozen disk.
@@ -110,7 +103,7 @@ sub take_all_as_durable {
   hang();
   my $is_done = eval {
     # The freeze has synced the whole disk, so the trace must show that sync. Otherwise the trace does not work.
-    grep / ext4_sync_fs: /, new_events() or die "the kernel's trace does not show a sync\n";
+    grep / ext4_sync_fs: /, read_trace($trace) or die "the kernel's trace does not show a sync\n";
     my @entries = walk(sub { $durable{ $_[0] } = require_list(@_) }, $root_inode, "");
     $origins{ $_->{inode} } = { folder => $_->{folder}, folder_syncs => $folder_syncs } for @entries;
     1;
@@ -124,7 +117,7 @@ sub note_events {
   my $S_IFMT = 0170000;
   my $S_IFDIR = 0040000;
 
-  for my $event (new_events()) {
+  for my $event (read_trace($trace)) {
     if (my ($inode, $parent, $mode) = $event =~ / ext4_allocate_inode: dev \S+ ino (\d+) dir (\d+) mode (\d+)\s*$/) {
       $origins{$inode} = { folder => $parent, folder_syncs => $folder_syncs, is_new => 1 };
       $has_new_names = 1;
@@ -148,36 +141,11 @@ sub note_events {
 
 # The request `watch-names`: starts the trace.
 sub watch_names {
-  my $tracefs = "/sys/kernel/tracing";
-  -d "$tracefs/instances" or run("mount", "-n", "-t", "tracefs", "tracefs", $tracefs);
+  $trace = open_trace("names");
+  # Each event wakes the reader.
+  set_trace_option($trace, buffer_percent => "0");
+  trace_event($trace, "ext4/ext4_$_") for qw(allocate_inode sync_file_enter sync_fs);
 
-  # The kernel's own number of a device is MAJOR << 20 | MINOR, while stat spreads their bits as makedev(3) does.
-  my $number = (stat open_root())[0];
-  my $major = $number >> 8 & 0xfff;
-  my $minor = $number & 0xff | $number >> 12 & 0xfff00;
-  my $kernel_number = $major << 20 | $minor;
-
-  # An instance of the tracer has a buffer and settings of its own. A holder that was killed may have left this one.
-  $trace_folder = "$tracefs/instances/minos-$kernel_number";
-  rmdir $trace_folder;
-  mkdir $trace_folder or die "$trace_folder: $!\n";
-  my $set = sub {
-    my ($name, $value) = @_;
-    my $path = "$trace_folder/$name";
-    open my $setting, ">", $path or die "$path: $!\n";
-    syswrite $setting, $value or die "$path: $!\n";
-  };
-
-  # One clock orders the events of all processors, and each event wakes the reader.
-  $set->(trace_clock => "mono");
-  $set->(buffer_percent => "0");
-  for my $event (map "events/ext4/ext4_$_", qw(allocate_inode sync_file_enter sync_fs)) {
-    $set->("$event/filter", "dev == $kernel_number");
-    $set->("$event/enable", "1");
-  }
-
-  my $O_NONBLOCK = 04000;
-  sysopen $trace, "$trace_folder/trace_pipe", $O_NONBLOCK or die "$trace_folder/trace_pipe: $!\n";
   $folder_syncs = 0;
   $has_new_names = 0;
   take_all_as_durable();
@@ -185,17 +153,16 @@ sub watch_names {
 }
 
 sub unwatch_names {
+  close_trace($trace);
   undef $trace;
   %handles = %durable = %origins = ();
-  rmdir $trace_folder if $trace_folder;
-  undef $trace_folder;
 }
 
 # Follows the trace, if there is one, until the next request comes.
 sub follow_trace {
   while ($trace) {
     my $ready = "";
-    vec($ready, fileno $_, 1) = 1 for \*STDIN, $trace;
+    vec($ready, fileno $_, 1) = 1 for \*STDIN, $trace->{pipe};
     select($ready, undef, undef, undef) > 0 or next;
     return if vec $ready, fileno STDIN, 1;
     note_events();

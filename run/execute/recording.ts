@@ -8,7 +8,7 @@
 //   decide   ends both, and skips the heal and the final reads, because a node's mistake has settled the verdict
 import { setMaxListeners } from "node:events";
 import { messageOf } from "../../common/index.js";
-import { SinkError, type Recorder } from "../../history/index.js";
+import { SinkError, type Recorder, type TimeNs } from "../../history/index.js";
 import { ClientFailed, ExpectedExits, isMachineFailure, type Cluster, type ClusterEvent } from "../../cluster/index.js";
 import { isDiskFull } from "../disk-full.js";
 import type { CutShort } from "../run-record.js";
@@ -51,6 +51,11 @@ export class Recording {
   /** Whether what happens now is recorded. */
   get isOn(): boolean {
     return this.#recorder !== null;
+  }
+
+  /** The time on the history's clock. It is 0 while nothing is recorded. */
+  nowNs(): TimeNs {
+    return this.#recorder?.receiveTime().timeNs ?? 0;
   }
 
   begin(recorder: Recorder): void {

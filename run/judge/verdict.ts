@@ -53,6 +53,7 @@ export function verdictOf(
       record.writtenOnce?.checker,
       record.snapshots && snapshotFigures(record.snapshots),
       nothingTestedChecker(record, lists),
+      warningsChecker(lists),
     ],
     consistency: plan.consistency,
     initial: system.initialValue,
@@ -127,6 +128,11 @@ function nothingTestedChecker(record: RunRecord, { unknown }: TestedLists): Chec
   const hasEndedEarly = record.cutShort !== null || record.endedByViolation;
   if (unknown.length === 0 || hasEndedEarly) return undefined;
   return { name: "witness", check: () => ({ valid: "unknown", unknown }) };
+}
+
+/** A checker that only puts the warnings about what could not be tested into the verdict. It is always valid. */
+function warningsChecker({ warnings }: TestedLists): Checker | undefined {
+  return warnings.length === 0 ? undefined : { name: "flushes", check: () => ({ valid: true, warnings }) };
 }
 
 /**

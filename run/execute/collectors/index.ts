@@ -3,6 +3,7 @@ import type { Checker } from "../../../checker/index.js";
 import type { StatusSample } from "../../../cluster/index.js";
 import type { Collector, CollectorContext, CreateCollector, EndOfLoad, Findings } from "./collector.js";
 import { collectDecidedLogs } from "./decided-logs.js";
+import { collectFlushes } from "./flushes.js";
 import { collectPowerCuts } from "./power-cuts.js";
 import { collectReplicaDigests } from "./replica-digests.js";
 import { collectSnapshotCounts } from "./snapshot-counts.js";
@@ -12,6 +13,7 @@ import { collectUsedLinks } from "./used-links.js";
 const allCollectors: readonly CreateCollector[] = [
   collectSnapshotCounts,
   collectPowerCuts,
+  collectFlushes,
   collectUsedLinks,
   collectDecidedLogs,
   collectReplicaDigests,

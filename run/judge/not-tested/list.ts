@@ -12,6 +12,8 @@ import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { SnapshotCounts } from "../../run-record.js";
 import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault, type Entry } from "./entries.js";
+import { warnOfMissingFlushes } from "./flushes.js";
+import { hasDataOnDisk } from "./power-cuts.js";
 import type { Candidate } from "./rule.js";
 import { nodesOf, RunFacts, serviceOf, type WitnessInput } from "./run-facts.js";
 import { notTestedByStatuses } from "./statuses.js";
@@ -19,7 +21,7 @@ import { findProof, isRejection, type Proof } from "./witness.js";
 
 /** Everything that decides the two lists. */
 export interface ListInput extends WitnessInput {
-  readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "clientCommand">;
+  readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "clientCommand" | "claimsDurability">;
   readonly workload: WitnessInput["workload"] & Pick<Workload, "notTested">;
   /** The consistency model that the run requires. */
   readonly consistency?: string | undefined;
@@ -41,6 +43,8 @@ export interface TestedLists {
   readonly notTested: readonly NotTested[];
   /** Why the run is unknown, if none of its faults has tested anything. Otherwise the list is empty. */
   readonly unknown: readonly UnknownReason[];
+  /** Names what the system does that keeps an entry from being tested, and that is probably a bug. */
+  readonly warnings: readonly string[];
 }
 
 /** The kinds of bugs that the workload's checker cannot see: a message for each id. */
@@ -72,7 +76,11 @@ export function testedIn(input: ListInput): TestedLists {
 
   const notTested = input.isOpaque === true ? withOnlyAskedTopics(entries, input.faults) : entries;
   notTested.push(...unmetAssertions(input.history.others));
-  return { tested, notTested, unknown: whyNothingTested(facts) };
+
+  // A system that promises no durability has no reason to flush.
+  const mustFlush = input.system.claimsDurability === true;
+  const warnings = mustFlush ? warnOfMissingFlushes(facts, (node) => hasDataOnDisk(node, facts)) : [];
+  return { tested, notTested, unknown: whyNothingTested(facts), warnings };
 }
 
 /** What no checker of registers can see under a consistency model that allows stale reads. */

@@ -36,6 +36,8 @@
 //    the value and no such write has the same one. A message that was dequeued before the heal does not count.
 //    A successful cas counts as a read. In a very long run, the search for such a read is limited, and may miss one.
 //    (`Operations.findReadThatShowsLoss` in operations.ts)
+// 8. The node flushes its disk before writes are acknowledged. The cut keeps data that has reached the disk without a
+//    flush, as with O_DIRECT, although a real disk may lose it. (flushes.ts)
 //
 // As for every fault, a write must have been acknowledged before the cut, a read must have been answered after it, and
 // the node must have taken part in the work (witness.ts). A fault is looked at only if it counts as a power cut
@@ -44,13 +46,14 @@
 // The rules for torn writes and for unsynced names use the same evidence, so they are here too.
 import { runnerEvents, type TimeNs } from "../../../history/index.js";
 import { whyReplicasHideLoss } from "./fault-rules.js";
+import { whyNotFlushing } from "./flushes.js";
 import type { Candidate, LossRule, Rejection } from "./rule.js";
-import { isDuring } from "./run-facts.js";
+import { isDuring, type RunFacts } from "./run-facts.js";
 
 /** An older write does not count as unsynced. Linux may have saved it, since ext4 commits its journal this often. */
 const maxUnsyncedNs = 5e9;
 
-/** Conditions 2 to 4. */
+/** Conditions 2 to 4, and 8. */
 export function whyFsyncNotTested(candidate: Candidate): Rejection | null {
   const { fault, node, facts } = candidate;
 
@@ -62,7 +65,7 @@ export function whyFsyncNotTested(candidate: Candidate): Rejection | null {
   if (!keepsDataOnDisk) return { why: `nothing shows that ${node} keeps its data on a disk that lost its power` };
 
   const losers = fault.targets.filter((target) => diskActivityOf({ ...candidate, node: target })?.isReadBack !== false);
-  return whyReplicasHideLoss(candidate, losers);
+  return whyReplicasHideLoss(candidate, losers) ?? whyNotFlushing(candidate);
 }
 
 /** Conditions 5 to 7: witness.ts searches for the write and the read that this describes. */
@@ -135,6 +138,11 @@ export function diskActivityOf({ fault, node, facts }: Candidate): DiskActivity 
     isTornFileReadBack: cuts.some((cut) => isUnderLoad(cut.torn_read_back_ms_ago)),
     hadNewNames: cuts.some((cut) => cut.had_new_names),
   };
+}
+
+/** Whether any cut of the run shows that the node keeps its data on a disk that can lose power (condition 3). */
+export function hasDataOnDisk(node: string, facts: RunFacts): boolean {
+  return facts.input.faults.some((fault) => diskActivityOf({ fault, node, facts })?.isReadBack === true);
 }
 
 /** The fields that a power cut has, whether it comes at once or at a crash point. */

@@ -8,6 +8,7 @@ import {
   History,
   type FaultEvent,
   type FaultEvidence,
+  type FlushCounts,
   type HistoryEvent,
   type JsonValue,
   type PowerCutRecord,
@@ -96,15 +97,19 @@ interface PowerCutFields extends FaultFields {
   readonly readBack?: WriteAges;
   /** Replaces fields in the record of each disk. */
   readonly disk?: Partial<PowerCutRecord>;
+  /** The counts of a node that differ from zero, or null if it was not traced. Default: it has flushed 100 writes. */
+  readonly flushes?: Readonly<Record<string, Partial<FlushCounts> | null>>;
 }
 
 /** The record of a disk is made this long after the confirmation of its cut. */
 export const recordedAfterMs = 50;
 
+const noFlushes = { flushed: 0, flushed_late: 0, never_flushed: 0, untouched: 0, flushed_by_no_node: 0 };
+
 export function powerCut(fields: PowerCutFields = {}): Step {
-  const { kind = "power-cut", written = { n1: underLoadMs }, readBack = written, disk } = fields;
+  const { kind = "power-cut", written = { n1: underLoadMs }, readBack = written, disk, flushes = {} } = fields;
   const ageInRecord = (ageMs: number | null = null) => (ageMs === null ? null : ageMs + recordedAfterMs);
-  const records = Object.keys(written).map((node) => {
+  const records = Object.keys(written).flatMap((node) => {
     const cut = {
       cut_ms_ago: recordedAfterMs,
       written_ms_ago: ageInRecord(written[node]),
@@ -113,7 +118,9 @@ export function powerCut(fields: PowerCutFields = {}): Step {
       had_new_names: false,
       ...disk,
     };
-    return recorded("power-cuts", { node, cuts: [cut] });
+    const { [node]: counts = { flushed: 100 } } = flushes;
+    const traced = counts === null ? [] : [recorded("flushes", { ...noFlushes, node, ...counts })];
+    return [recorded("power-cuts", { node, cuts: [cut] }), ...traced];
   });
 
   return (timeNs, index) => [
@@ -135,7 +142,7 @@ export interface Setup extends Partial<Omit<ListInput, "system">> {
 
 export function judgeRecord(steps: readonly Step[], { system, nodes = ["n1"], ...overrides }: Setup = {}) {
   const history = History.of(steps.flatMap((step, index) => step((index + 1) * 100 * ms, index)));
-  const { tested, notTested, unknown } = testedIn({
+  const { tested, notTested, unknown, warnings } = testedIn({
     history,
     system: { groupOfKey: () => 0, ...system },
     workload: builtInWorkloads.register,
@@ -153,6 +160,7 @@ export function judgeRecord(steps: readonly Step[], { system, nodes = ["n1"], ..
     notTested,
     /** The entry with this id, if it is still listed as not tested. */
     listed: (id: string) => notTested.find((entry) => entry.id === id),
+    warnings,
     whyUnknown: unknown[0]?.message ?? null,
   };
 }
