@@ -47,6 +47,7 @@ export * from "./real/programs.js";
 export * from "./real/unsupported.js";
 export * from "./real/real-cluster.js";
 export type * from "./real/real-node.js";
+export * from "./real/own-files.js";
 export * from "./real/ownership.js";
 export * from "./relay/operation.js";
 export * from "./relay/relay.js";

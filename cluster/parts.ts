@@ -113,7 +113,10 @@ export interface Disks {
   wipe(node: NodeName, isReplaced?: boolean): Promise<void>;
   /** Returns `System.dataFiles`: the patterns of the files that hold a node's data, if the system names them. */
   dataFiles(): readonly string[] | undefined;
-  /** Reads the wanted files of the data directory, except those that Minos writes before each start. */
+  /**
+   * Reads the wanted files of the data directory. Left out are the files that Minos writes before each start, and those
+   * through which damage would reach anybody else (real/own-files.ts).
+   */
   read(node: NodeName, isWanted: (path: string) => boolean): Promise<readonly DiskFile[]>;
   /** Changes a file, after which the node may end by itself. Read the file afterwards to confirm the change. */
   overwrite(node: NodeName, file: DamagedFile): Promise<void>;

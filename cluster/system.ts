@@ -29,6 +29,8 @@ export interface DiskFile {
   readonly bytes: Buffer;
   /** The file's permissions and owner. A simulated file has neither. */
   readonly access?: { readonly mode: number; readonly uid: number; readonly gid: number } | undefined;
+  /** The file's hard links in the data directory. Only a backend that cannot change a file in place lists them. */
+  readonly otherNames?: readonly string[] | undefined;
 }
 
 /** How long the system needs for its work. Minos derives the length of faults and of its own waits from these times. */

@@ -46,6 +46,19 @@ export function packRemoval(path: string): Promise<Buffer> {
   return buffer(archive);
 }
 
+/** Packs a file together with hard links to it. */
+export function packWithLinks(file: ArchiveEntry, otherNames: readonly string[]): Promise<Buffer> {
+  const { path, mode, uid = 0, gid = 0 } = file;
+  const archive = pack();
+  const packed = buffer(archive);
+  addEntries(archive, [file]);
+  // The engine applies the owner and the mode of a link to the file, so each link repeats them.
+  for (const name of otherNames)
+    archive.entry({ name, type: "link", linkname: path, mode, uid, gid, mtime: new Date(0) });
+  archive.finalize();
+  return packed;
+}
+
 export function addEntries(archive: Pack, entries: readonly ArchiveEntry[]): void {
   for (const { path, content, mode, uid = 0, gid = 0 } of entries) {
     const header = { name: path, mode, uid, gid, mtime: new Date(0) };
@@ -104,7 +117,15 @@ export interface FileEntry extends ArchiveEntry {
   readonly gid: number;
 }
 
-async function* filesIn(archive: Readable): AsyncGenerator<FileEntry> {
+/** An entry of an archive that is no regular file. */
+export interface OtherEntry {
+  readonly path: string;
+  readonly isFolder: boolean;
+  /** For a hard link, the path of the earlier entry that has the content. Otherwise null. */
+  readonly linkedTo: string | null;
+}
+
+async function* filesIn(archive: Readable, onOther?: (entry: OtherEntry) => void): AsyncGenerator<FileEntry> {
   let bytes = 0;
   const reader = extract();
   const piped = pipeline(archive, reader);
@@ -112,21 +133,28 @@ async function* filesIn(archive: Readable): AsyncGenerator<FileEntry> {
   piped.catch(() => undefined);
 
   for await (const entry of reader) {
-    const { name, type, size, mode, uid, gid } = entry.header;
+    const { name, type, size, mode, uid, gid, linkname } = entry.header;
     if (type === "file") {
       bytes += size;
       if (bytes > maxCollectedBytes) throw new Error(`more than ${maxCollectedBytes} bytes to read`);
       yield { path: posix.normalize(name), content: await buffer(entry), mode, uid, gid };
-    } else entry.resume();
+    } else {
+      const linkedTo = type === "link" ? posix.normalize(linkname ?? "") : null;
+      onOther?.({ path: posix.normalize(name), isFolder: type === "directory", linkedTo });
+      entry.resume();
+    }
   }
 
   await piped;
 }
 
-/** Reads the regular files of an archive, with their owners. Skips links and devices. */
-export async function readArchive(archive: Readable): Promise<readonly FileEntry[]> {
+/** Reads the regular files of an archive, with their owners. `onOther` gets the folders, links and devices. */
+export async function readArchive(
+  archive: Readable,
+  onOther?: (entry: OtherEntry) => void,
+): Promise<readonly FileEntry[]> {
   const files: FileEntry[] = [];
-  for await (const file of filesIn(archive)) files.push(file);
+  for await (const file of filesIn(archive, onOther)) files.push(file);
   return files;
 }
 

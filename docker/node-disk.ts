@@ -1,11 +1,16 @@
 // Reads and writes the data directory of a container. The engine exchanges files as tar archives, which works even
 // while the node is down, and needs no program in the container.
+//
+// Damage must not reach anything outside the node's data (cluster/real/own-files.ts has the rule for local nodes). The
+// engine replaces a file instead of writing into it, so a hard link outside keeps its bytes. Such a link can only be in
+// the node's own container, because no hard link crosses a mount. The links inside the directory are made again, so
+// that all of them show the damage. Symbolic links are not followed, and mounts inside the directory are left out.
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, type DamagedFile, type DiskFile, type Launch, type NodeName } from "../cluster/index.js";
-import { gather, packArchive, packRemoval, readArchive, unpackArchive } from "./archive.js";
-import type { ArchiveEntry, FileEntry } from "./archive.js";
+import { gather, packArchive, packRemoval, packWithLinks, readArchive, unpackArchive } from "./archive.js";
+import type { ArchiveEntry, FileEntry, OtherEntry } from "./archive.js";
 import { callEngine, EngineError } from "./engine.js";
 import { containerUser, dataDirectory } from "./host-files.js";
 
@@ -15,6 +20,8 @@ export class NodeDisk {
     private readonly container: Docker.Container,
     /** The directory that `read` and `writeDamage` use. A service of a compose file has its data elsewhere. */
     private readonly directory = dataDirectory,
+    /** The paths within that directory at which other things are mounted. The engine's archives include their files. */
+    private readonly nestedMounts: readonly string[] = [],
   ) {}
 
   /**
@@ -45,17 +52,53 @@ export class NodeDisk {
 
   /** Reads the files for which `isWanted` is true, by default all. Paths are relative to the directory. */
   async read(isWanted = (_path: string) => true): Promise<readonly DiskFile[]> {
-    const files = await filesOf(await this.pack());
-    const wanted = files.filter(({ path }) => isWanted(path));
-    return wanted.map(({ path, content, ...access }) => ({ path, bytes: content, access }));
+    const { files, others } = await this.#list();
+    const links = others.filter(({ linkedTo }) => linkedTo !== null);
+
+    return files.flatMap(({ path: firstName, content, ...access }) => {
+      const names = [firstName, ...links.filter(({ linkedTo }) => linkedTo === firstName).map(({ path }) => path)];
+      const fileNamed = (path: string): DiskFile => {
+        return { path, bytes: content, access, otherNames: names.filter((name) => name !== path) };
+      };
+      return names.filter((name) => isWanted(name)).map(fileNamed);
+    });
   }
 
-  /** Gives a file the content `after`, or removes it for null. Faults use this to damage a file and to restore it. */
-  async writeDamage({ path, after, access }: DamagedFile): Promise<void> {
+  /**
+   * Gives a file the content `after`, or removes it for null. Faults use this to damage a file and to restore it.
+   * A removed file is not restored if the node has put a link in its way, which could lead out of the directory.
+   */
+  async writeDamage({ path, before, after, access, otherNames = [] }: DamagedFile): Promise<void> {
+    if (before === null && (await this.#isObstructed(path))) return;
+
     const put = (archive: Buffer) => this.#put(`damage ${path} of ${this.node}`, archive, this.directory);
     // The request that removes a file always fails, as `packRemoval` explains.
     if (after === null) await put(await packRemoval(path)).catch(() => undefined);
-    else await put(await packArchive([{ path, content: after, mode: 0o644, ...access }]));
+    else await put(await packWithLinks({ path, content: after, mode: 0o644, ...access }, otherNames));
+  }
+
+  /** Whether anything but a folder is at the path, or in place of a folder above it. */
+  async #isObstructed(path: string): Promise<boolean> {
+    const { files, others } = await this.#list();
+    const obstacles = [...files, ...others.filter(({ isFolder }) => !isFolder)];
+    return obstacles.some((entry) => isAtOrBelow(path, entry.path));
+  }
+
+  /** Reads the entries of the directory, without what is mounted inside it. Paths are relative to the directory. */
+  async #list(): Promise<{ readonly files: readonly FileEntry[]; readonly others: readonly OtherEntry[] }> {
+    // Each path in the archive begins with the directory's name.
+    const inside = (path: string): string => path.split("/").slice(1).join("/");
+    const isOwn = ({ path }: { readonly path: string }): boolean =>
+      !this.nestedMounts.some((mount) => isAtOrBelow(path, mount));
+
+    const others: OtherEntry[] = [];
+    const files = await readArchive(Readable.from([await this.pack()]), ({ path, isFolder, linkedTo }) => {
+      others.push({ path: inside(path), isFolder, linkedTo: linkedTo === null ? null : inside(linkedTo) });
+    });
+    return {
+      files: files.map((file) => ({ ...file, path: inside(file.path) })).filter(isOwn),
+      others: others.filter(isOwn),
+    };
   }
 
   /** Copies files to the host. Skips missing ones. */
@@ -77,11 +120,7 @@ export class NodeDisk {
   }
 }
 
-/** Reads the files in the archive of a directory. Their paths begin with the directory's name, which is removed. */
-async function filesOf(packed: Buffer): Promise<readonly FileEntry[]> {
-  const files = await readArchive(Readable.from([packed]));
-  return files.map((file) => ({ ...file, path: file.path.split("/").slice(1).join("/") }));
-}
+const isAtOrBelow = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
 /** Returns the archive entries of the configuration files, and of all directories above them. */
 function dataEntries(files: Launch["files"], isWorldWritable: boolean): readonly ArchiveEntry[] {

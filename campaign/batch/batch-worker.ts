@@ -1,9 +1,8 @@
 // The code of a worker thread that `threads.ts` starts. It receives one plan at a time, runs it, and answers with the
 // run's summary. The run leaves no files: a caller that needs them repeats the plan.
-import { rmSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
-import { scratchFolder, SystemFailed, turns, type System } from "../../cluster/index.js";
+import { removeFolderOfRuns, scratchFolder, SystemFailed, turns, type System } from "../../cluster/index.js";
 import {
   backendNamed,
   historyHash,
@@ -113,7 +112,7 @@ async function runOnRealCluster(plan: Plan, system: System): Promise<RunResult> 
   try {
     return { verdict: (await run(storedTest(plan, system), { results: resultsFolder, signal: stop.signal })).verdict };
   } finally {
-    rmSync(resultsFolder, { recursive: true, force: true });
+    removeFolderOfRuns(resultsFolder);
   }
 }
 

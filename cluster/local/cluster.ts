@@ -185,6 +185,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         registration: this.#registration,
         interceptor: this.interceptors.of(node),
         disk: await this.#diskFor(node),
+        peers: () => [...this.realNodes.values()].filter((peer) => peer.node !== node),
         stopTimeoutMs: system.timing.stopTimeoutMs ?? defaultStopTimeoutMs,
         emit: (event) => this.emit(event),
       });

@@ -32,7 +32,13 @@ grep -E '^Cap(Inh|Prm|Eff|Amb)' /proc/self/status | cut -f2 | uniq
 [ "$(id -u)" != 0 ] && [ ! -w /etc/passwd ]`;
     writeFileSync(path, script, { mode: 0o755 });
     const launch = { program: { kind: "executable", path }, args: [], environment: {}, files: [] } as const;
-    const { args, environment } = await confine({ level: "never-root", launch, directory, enter: [] });
+    const { args, environment } = await confine({
+      level: "never-root",
+      launch,
+      directory,
+      dataDirectory: join(directory, "data"),
+      enter: [],
+    });
     onTestFinished(() => rmSync(memory, { force: true }));
     const [file, ...rest] = [...args, path];
     const ended = spawnSync(file, rest, { env: { ...process.env, ...environment }, encoding: "utf8" });

@@ -7,8 +7,9 @@ import { existsSync } from "node:fs";
 import { chmod, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { scriptText } from "../../common/index.js";
+import { messageOf, scriptText } from "../../common/index.js";
 import { ClusterError, findProgram, hasCapability, type Launch, type System } from "../index.js";
+import { changeOwner } from "./disk.js";
 import { filesOf, sharedMemory, viewSteps } from "./view.js";
 
 export interface Confinement {
@@ -31,6 +32,8 @@ export interface ConfineOptions {
   readonly launch: Launch;
   /** The node's folder, `<run>/nodes/<n>`, in which `data` must exist already. */
   readonly directory: string;
+  /** The path by which Minos reaches `data`, which differs if the node has a disk of its own. */
+  readonly dataDirectory: string;
   /** Arguments to put before a command, which run it in the mount namespace of the node's disk. Empty without one. */
   readonly enter: readonly string[];
 }
@@ -54,7 +57,7 @@ const pathOf = (name: string): string => findProgram(name) ?? name;
  * root, that would be too dangerous, so this throws ClusterError instead.
  */
 export async function confine(options: ConfineOptions): Promise<Confinement> {
-  const { level, launch, directory, enter } = options;
+  const { level, launch, directory, dataDirectory, enter } = options;
   const data = join(directory, "data");
   const unconfined = { args: [], user: null, environment: { HOME: data, TMPDIR: data }, warning: null };
   if (process.platform !== "linux") return unconfined;
@@ -68,6 +71,13 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
   // The reason why the node does not run as `nobody`. This first value applies if `usersToTry` leaves that user out.
   let obstacle = "this root lacks CAP_SYS_PTRACE, as in most containers";
   for (const user of usersToTry(level, isRoot)) {
+    try {
+      if (user !== null) await changeOwner(dataDirectory, user);
+    } catch (error) {
+      if (user === nobody) obstacle = `its data cannot be given to user ${user}: ${messageOf(error)}`;
+      continue;
+    }
+
     for (const isIsolated of existsSync(sharedMemory) ? [true, false] : [false]) {
       const args = argsOf({ user, isIsolated }, directory, files);
       const failure = await failureOf([...enter, ...args, ...checkAccess]);

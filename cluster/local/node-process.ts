@@ -4,16 +4,18 @@
 // including any that are forked meanwhile, and the node has exited only when the last of them is gone. Each start
 // begins a new incarnation (incarnation.ts), which records whether Minos has asked for its end.
 import type { ChildProcess } from "node:child_process";
-import { mkdir, rm } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
   ClusterError,
+  filesUsedBy,
   sendSignal,
   type ClusterEvent,
   type DamagedFile,
   type DiskFile,
+  type FileId,
   type Launch,
   type LogFollower,
   type NodeInterceptor,
@@ -24,7 +26,7 @@ import {
   type System,
 } from "../index.js";
 import { confine, type Confinement } from "./confine.js";
-import { readFiles, writeConfiguration, writeDamage } from "./disk.js";
+import { changeOwner, readFiles, wipe, writeConfiguration, writeDamage } from "./disk.js";
 import { endsWithin, classifyExit, incarnationOf, isOutlived, Incarnation } from "./incarnation.js";
 import { markOf } from "./marks.js";
 import { NodeProcesses, type NodeObservation } from "./node-processes.js";
@@ -52,6 +54,8 @@ export interface NodeProcessOptions {
   /** The node's disk in a run with power cuts, or null if its data is on the machine's disk. */
   readonly disk: PrivateDisk | null;
   readonly interceptor?: NodeInterceptor | undefined;
+  /** Returns the other nodes of the cluster, which a fault of this node's disk must not reach. */
+  readonly peers: () => readonly NodeProcess[];
   /** Longest time from the stop signal to the end of the node. */
   readonly stopTimeoutMs: number;
   readonly emit: (event: ClusterEvent) => void;
@@ -124,6 +128,9 @@ export class NodeProcess {
       // A confined node sees only the files of its own programs, so a changed launch needs a new confinement.
       if (!isDeepStrictEqual(launch, this.#launch)) this.#confinement = await this.#confine(launch);
       this.#launch = launch;
+      // Minos has just written files into the data directory, so their owner is set before each start.
+      const user = this.#confinement?.user ?? null;
+      if (user !== null) await changeOwner(this.dataDirectory, user);
 
       await this.options.disk?.beforeStart();
       await this.log.beginLife();
@@ -274,10 +281,16 @@ export class NodeProcess {
   }
 
   readonly diskPaths = (): readonly string[] => [this.dataDirectory, this.options.directory];
-  readonly wipe = (): Promise<void> => rm(this.dataDirectory, { recursive: true, force: true });
+  readonly wipe = (): Promise<void> => wipe(this.dataDirectory, this.#usedByPeers());
   readonly readDisk = (isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]> =>
-    readFiles(this.dataDirectory, isWanted);
-  readonly writeDamage = (damage: DamagedFile): Promise<void> => writeDamage(this.dataDirectory, damage);
+    readFiles(this.dataDirectory, this.#usedByPeers(), isWanted);
+  readonly writeDamage = (damage: DamagedFile): Promise<void> =>
+    writeDamage(this.dataDirectory, this.#usedByPeers(), damage);
+
+  #usedByPeers(): ReadonlySet<FileId> {
+    const peers = this.options.peers();
+    return new Set(peers.flatMap((peer) => filesUsedBy(peer.dataDirectory, peer.#processes.knownPids())));
+  }
 
   /** Kills the node, even if paused. The wait is limited, because the kernel may hold a process. */
   async destroy(): Promise<void> {
@@ -303,7 +316,8 @@ export class NodeProcess {
 
   async #confine(launch: Launch): Promise<Confinement | null> {
     const { confined: level, directory, disk } = this.options;
-    return level === undefined ? null : confine({ level, launch, directory, enter: disk?.enter ?? [] });
+    if (level === undefined) return null;
+    return confine({ level, launch, directory, dataDirectory: this.dataDirectory, enter: disk?.enter ?? [] });
   }
 
   #spawn(launch: Launch): Promise<ChildProcess> {

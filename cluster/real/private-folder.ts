@@ -11,12 +11,13 @@
 //     <pid>.<place>.<hash>           the npm projects of that process (see `projectFolder`)
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { lstatSync, mkdirSync, mkdtempSync, realpathSync } from "node:fs";
 import { homedir, hostname, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { isMainThread } from "node:worker_threads";
 import { messageOf, placeOfProcess } from "../../common/index.js";
 import { ClusterError } from "../cluster.js";
+import { removeFolderOfRuns } from "./own-files.js";
 import { fateOfProcess, startTimeOf, type CleanReport } from "./ownership.js";
 import { namesIn, operatingSystem } from "./os/index.js";
 
@@ -177,7 +178,7 @@ function removeFolders(folders: Iterable<string>): Omit<CleanReport, "kept"> {
   const failed: string[] = [];
   for (const folder of folders) {
     try {
-      rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+      removeFolderOfRuns(folder);
       removed.push(`temporary folder ${folder}`);
     } catch (error) {
       failed.push(`temporary folder ${folder}: ${messageOf(error)}`);

@@ -1,7 +1,7 @@
 #!/bin/sh -e
 # confine.sh DIRECTORY USER [STEP FROM TO]... -- COMMAND...
 # Prepares the files that a local node sees, and then executes its command in DIRECTORY. If USER is not empty, the
-# node's data is given to that user.
+# folder for the node's assertions is given to that user.
 #
 # The steps come from cluster/local/view.ts. They change mounts, so they need a mount namespace of their own.
 #
@@ -13,11 +13,7 @@
 # The script uses $1 and $2 instead of named variables. A name could clash with a variable in the node's environment,
 # and the node would then get the changed value.
 
-# Minos writes files into the data directory before each start, so the owner is set each time.
-if [ -n "$2" ]; then
-  chown -hR "$2:$2" "$1/data/."
-  [ ! -d "$1/assertions" ] || chown -h "$2:$2" "$1/assertions"
-fi
+if [ -n "$2" ] && [ -d "$1/assertions" ]; then chown -h "$2:$2" "$1/assertions"; fi
 
 # The steps, if there are any, run in a subshell, so that their changes of umask and directory do not affect the node.
 [ "$3" = -- ] || (

@@ -95,12 +95,18 @@ sub run {
   return $output;
 }
 
-# Returns the handle, or dies unless its file is on our disk. Comparing the numbers of the devices is enough, because no
-# other process can reuse our loop device while $loop is open.
+# Whether a handle or a path leads to our disk, and not through a symbolic link or a mount to a file of somebody else.
+# No hard link leaves a disk. Comparing the numbers of the devices is enough, because no other process can reuse our
+# loop device while $loop is open.
+sub is_on_disk {
+  my ($file) = @_;
+  return $loop && -b $loop && ((stat $file)[$STAT_DEVICE] // -1) == (stat $loop)[$STAT_SPECIAL_DEVICE];
+}
+
+# Returns the handle, or dies unless its file is on our disk.
 sub checked_handle {
   my ($handle) = @_;
-  my $is_ours = $loop && -b $loop && (stat $handle)[$STAT_DEVICE] == (stat $loop)[$STAT_SPECIAL_DEVICE];
-  die "$folder is not on our loop device\n" if !$is_ours;
+  die "$folder is not on our loop device\n" if !is_on_disk($handle);
   return $handle;
 }
 
@@ -220,6 +226,7 @@ sub newest_files {
 # sees which have changed. The open handles keep that visible even if the node removes a file.
 sub watch_reads {
   my ($is_torn, @files) = @_;
+  @files = grep is_on_disk($_->{path}), @files;
   splice @files, $MAX_WATCHED_FILES if @files > $MAX_WATCHED_FILES;
   eval { run("touch", "-a", "-c", "-d", '@0', map $_->{path}, @files) } // return;
 
@@ -317,7 +324,8 @@ sub cut {
   my ($had_new_names, @undone) = undo_names($folder);
   my @files = record_cut($had_new_names);
 
-  open my $marker, ">", $marker_path or die "marker: $!\n";
+  unlink $marker_path;
+  sysopen my $marker, $marker_path, $O_RDWR | $O_CREAT | $O_EXCL or die "marker: $!\n";
   # Syncing the folder commits the journal, as ext4 does every five seconds anyway. All present names of files then
   # survive the cut, and only data is lost.
   run("sync", $folder) if $fate eq "tear" || $fate eq "zero" || defined $had_new_names;

@@ -62,6 +62,7 @@ sub remember_cache {
 
   for my $path (@paths) {
     open my $file, "<", $path or next;
+    next if !is_on_disk($file);
     my ($inode, $size) = (stat $file)[1, 7];
     # Hard links give one file several paths.
     next if $seen{$inode}++;
@@ -132,13 +133,13 @@ sub apply_fate {
   my ($inode, $stored_size) = (lstat $path)[1, 7];
 
   # The file has lost its name in the cut. If it had no dirty chunks, its data was synced and only the name is lost.
-  if (!-f _ || $inode != $cached->{inode}) {
+  if (!-f _ || $inode != $cached->{inode} || !is_on_disk($path)) {
     return [$path, "dropped", 0, $size] if @{ $cached->{chunks} };
     return [$path, "name-lost", 0, 0];
   }
 
   open my $file, "+<", $path or die "$path: $!\n";
-  my @lost = lost_sectors($scratch, $file, $cached->{chunks});
+  my @lost = lost_sectors($scratch, checked_handle($file), $cached->{chunks});
   return if !@lost;
 
   my $kept = $fate eq "tear" ? draw_kept_sectors(scalar @lost) : 0;

@@ -2,11 +2,11 @@
 //
 // Besides what ContainerNode does, this class stops the node as `docker stop` would, and decides when a restarted node
 // is ready: when its health check passes, or without a check, when it listens on as many ports as before.
-import { basename, dirname, join, relative } from "node:path";
+import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
-import { allOrFirstError, messageOf, unlessAborted, within, withLimit } from "../../common/index.js";
+import { messageOf, unlessAborted, within, withLimit } from "../../common/index.js";
 import {
   assertionsInside,
   ClusterError,
@@ -15,18 +15,10 @@ import {
   type LoopDisk,
   type RealNode,
 } from "../../cluster/index.js";
-import {
-  callEngine,
-  ContainerNode,
-  NodeDisk,
-  unpackArchive,
-  type ContainerEvent,
-  type ContainerNodeOptions,
-} from "../index.js";
-import { dataDirectoryOf } from "./file/data.js";
-import { isWithin } from "./file/host-paths.js";
+import { callEngine, ContainerNode, unpackArchive, type ContainerEvent, type ContainerNodeOptions } from "../index.js";
 import type { Mount } from "./file/model.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
+import { ServiceDisks } from "./service-disks.js";
 import { rejectFileAccess } from "./unsupported.js";
 import { endedAtBoot } from "./start.js";
 
@@ -67,6 +59,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   #startCount = 0;
   /** The number of sockets on which the node listens when it is up. */
   #expectedPortCount = 0;
+  #resolvedDisks: { readonly containerId: string; readonly disks: ServiceDisks } | null = null;
 
   /** Follows the container's log during the boot, while its restart policy is still in force. */
   async watch(): Promise<void> {
@@ -267,31 +260,19 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     super.close();
   }
 
-  readonly readDisk: RealNode["readDisk"] = async (isWanted = () => true) => {
-    const { data } = this.options;
-    if (typeof data === "string") throw new ClusterError(data);
+  readonly readDisk: RealNode["readDisk"] = async (isWanted) => (await this.#disks()).read(isWanted);
+  readonly writeDamage: RealNode["writeDamage"] = async (damage) => (await this.#disks()).writeDamage(damage);
 
-    const lists = data.map(async ({ target }) => {
-      // The engine's archive of a volume includes all that is mounted inside it. Those files are not the node's data,
-      // so they are left out.
-      const mountPaths = this.inspection.Mounts.map(({ Destination }) => Destination);
-      // The paths of all mounts, except this volume and any that contain it.
-      const otherMounts = mountPaths.filter((path) => !isWithin(target, path));
-      const isInVolume = (path: string): boolean =>
-        !otherMounts.some((mountPath) => isWithin(join(target, path), mountPath));
-      const relativeToData = (path: string): string => relative(dataDirectoryOf(data), join(target, path));
+  /** Resolving the paths takes many calls of the engine, so the result is kept as long as the container is. */
+  async #disks(): Promise<ServiceDisks> {
+    const { Id, Mounts } = this.inspection;
+    if (this.#resolvedDisks?.containerId === Id) return this.#resolvedDisks.disks;
 
-      const disk = new NodeDisk(this.node, this.container(), target);
-      const files = await disk.read((path) => isInVolume(path) && isWanted(relativeToData(path)));
-      return files.map((file) => ({ ...file, path: relativeToData(file.path) }));
-    });
-    return (await allOrFirstError(lists)).flat();
-  };
-
-  readonly writeDamage: RealNode["writeDamage"] = (damage) => {
-    const path = join(dataDirectoryOf(this.options.data), damage.path);
-    return new NodeDisk(this.node, this.container(), dirname(path)).writeDamage({ ...damage, path: basename(path) });
-  };
+    const mountPaths = Mounts.map(({ Destination }) => Destination);
+    const disks = await ServiceDisks.of(this.node, this.container(), this.options.data, mountPaths);
+    this.#resolvedDisks = { containerId: Id, disks };
+    return disks;
+  }
 
   readonly wipe = rejectFileAccess;
 }

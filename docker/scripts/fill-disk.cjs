@@ -5,7 +5,9 @@ const [action, directory] = process.argv.slice(1);
 const filler = directory + "/.minos-filler";
 
 if (action === "fill") {
-  const file = fs.openSync(filler, "a");
+  // The node may have put a link at this path, and all nodes' disks are mounted here. So no link is followed.
+  const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = fs.constants;
+  const file = fs.openSync(filler, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW);
   // Each write that does not fit halves the size, until not even one byte fits.
   for (let bytes = 1 << 20; bytes >= 1;) {
     try {

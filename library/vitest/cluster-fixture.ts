@@ -1,7 +1,6 @@
 // The `cluster` that `clusterTest` gives to a test. No workload and no nemesis runs here: the test itself sends the
 // operations and kills the nodes. The fixture records what its clients see into a run's folder, as `minos run` does,
 // so that a failing test can leave a history and a report.
-import { rmSync } from "node:fs";
 import { rebuildReport, type PlanFields } from "../../campaign/index.js";
 import { UsageError, createRandom, type Random } from "../../common/index.js";
 import {
@@ -16,6 +15,7 @@ import {
 import { parsePlanFile, prepareRun } from "../../plan/index.js";
 import { judge } from "../../checker/index.js";
 import {
+  removeFolderOfRuns,
   connectTo,
   nodesOn,
   Readiness,
@@ -170,7 +170,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     },
 
     /** Removes the run's folder, after a test that has passed. */
-    discard: (): void => rmSync(directory.path, { recursive: true, force: true }),
+    discard: (): void => removeFolderOfRuns(directory.path),
   };
 }
 

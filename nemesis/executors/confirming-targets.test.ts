@@ -48,7 +48,7 @@ describe("damage to disks", () => {
     await time.drive(nemesis.run(never));
     expect(stages().slice(0, 2)).toEqual(["0 requested", "0 unconfirmed"]);
     expect(stage("unconfirmed").evidence).toMatchObject({
-      call_error: "no file of n2 with data matches *; name another, or damage it later",
+      call_error: "no file that has data and belongs to n2 alone matches *; name another, or damage it later",
     });
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject({ healed: true, refused: [] });
   });

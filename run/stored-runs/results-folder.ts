@@ -15,7 +15,7 @@ import {
 import { dirname, join, relative, resolve, normalize, sep } from "node:path";
 import { rm } from "node:fs/promises";
 import * as v from "valibot";
-import { isNodeName, namesIn, type NodeName } from "../../cluster/index.js";
+import { assertNoMountIn, isNodeName, isOwnFolder, namesIn, type NodeName } from "../../cluster/index.js";
 import { draftOf, messageOf, writeAtomically, UsageError, orUsageError } from "../../common/index.js";
 import { maskedValue, maxBytesOf, readBounded } from "../../history/index.js";
 import { DamagedFile, orDamage, readStoredText, parsedJson } from "./damage.js";
@@ -189,12 +189,18 @@ export async function trimData(runFolder: string, filesToKeep: readonly string[]
   const keptEntries = new Set(filesToKeep.map((path) => normalize(path).split(sep)[0]));
   if (keptEntries.has(".")) return;
 
-  const dataFolders = namesIn(join(runFolder, "nodes")).map((node) => join(runFolder, "nodes", node, "data"));
-  const paths = dataFolders.flatMap((folder) =>
+  const dataFolders = foldersIn(join(runFolder, "nodes")).map((node) => join(runFolder, "nodes", node, "data"));
+  // A node may have put a link or a mount in place of its data folder. The files behind it are not the run's.
+  const paths = dataFolders.filter(isOwnFolder).flatMap((folder) =>
     namesIn(folder)
       .filter((name) => !keptEntries.has(name))
       .map((name) => join(folder, name)),
   );
   // Errors are ignored. A file that cannot be removed only costs space, and must not make the run fail.
-  await Promise.allSettled(paths.map((path) => rm(path, { recursive: true })));
+  await Promise.allSettled(
+    paths.map(async (path) => {
+      assertNoMountIn(path);
+      await rm(path, { recursive: true });
+    }),
+  );
 }

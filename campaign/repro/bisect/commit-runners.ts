@@ -1,10 +1,9 @@
 // Gives a bisection its runners: for each commit, a function that runs the failed plan with many seeds on the system
 // as it was at that commit. The included store, and a system that a module describes, run in worker threads. A compose
 // file or a client's command needs the commit's files as its working directory, and so runs in a process.
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { scratchFolder, type System } from "../../../cluster/index.js";
+import { removeFolderOfRuns, scratchFolder, type System } from "../../../cluster/index.js";
 import { messageOf } from "../../../common/index.js";
 import {
   isSimulated,
@@ -89,12 +88,12 @@ const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: Runner
     try {
       writeJson(planFile, { ...plan, ...paths, requirements: lenientRequirements, on_violation: "end" });
       for await (const [{ seed }, run] of batch(requests(), { workers: 1, executable, signal })) {
-        rmSync(results, { recursive: true, force: true });
+        removeFolderOfRuns(results);
         if (run.exit_code === exitCodes.usage) throw new Untestable(run.summary);
         yield [seed, run];
       }
     } finally {
-      rmSync(folder, { recursive: true, force: true });
+      removeFolderOfRuns(folder);
     }
   };
 

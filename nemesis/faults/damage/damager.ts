@@ -5,7 +5,14 @@
 // truncating, swapping, removing). It also remembers the last damage of each node, so that it can undo that damage.
 //
 // The modes follow Ganesan et al., "Redundancy Does Not Imply Fault Tolerance" (FAST 2017), and Jepsen.
-import { ClusterError, partOf, type Cluster, type DamagedFile, type NodeName } from "../../../cluster/index.js";
+import {
+  ClusterError,
+  partOf,
+  type Cluster,
+  type DamagedFile,
+  type DiskFile,
+  type NodeName,
+} from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { DamageMode } from "../damage-file.js";
 import { regexSourceOfGlob } from "../points/coverage.js";
@@ -60,13 +67,14 @@ export class Damager {
       triesOf(keyWithMode(one)) - triesOf(keyWithMode(other)) || triesOf(one) - triesOf(other);
 
     for (const pattern of random.shuffle(patterns).toSorted(leastTriedFirst)) {
-      for (const { path, bytes: before, access } of files) {
+      for (const { bytes: before, ...found } of files) {
+        const { path } = found;
         const piece = matchesFile(pattern, path) ? damagePiece(before, options, random) : null;
         if (piece === null) continue;
 
-        const file = { path, before, after: piece.after, access };
+        const file = { ...found, before, after: piece.after };
         await disks.overwrite(node, file);
-        if (!(await this.#hasDamage(node, file))) throw new ClusterError(`${path} could not be damaged`);
+        if (!showsDamage(await this.#read(node, path), file)) throw new ClusterError(`${path} could not be damaged`);
 
         for (const key of [pattern, keyWithMode(pattern)]) this.#tries.set(key, triesOf(key) + 1);
         this.#lastDamage.set(node, file);
@@ -75,7 +83,9 @@ export class Damager {
     }
 
     const wanted = patterns.join(", ") || "a crash point so far";
-    throw new ClusterError(`no file of ${node} with data matches ${wanted}; name another, or damage it later`);
+    throw new ClusterError(
+      `no file that has data and belongs to ${node} alone matches ${wanted}; name another, or damage it later`,
+    );
   }
 
   /**
@@ -88,16 +98,21 @@ export class Damager {
     if (last === undefined) return;
 
     this.#lastDamage.delete(node);
-    if (await this.#hasDamage(node, last))
-      await disks.overwrite(node, { ...last, before: last.after, after: last.before });
+    const present = await this.#read(node, last.path);
+    if (!showsDamage(present, last)) return;
+    // The node may have added or removed hard links since the damage, so the names are those that the file has now.
+    await disks.overwrite(node, { ...last, before: last.after, after: last.before, otherNames: present?.otherNames });
   }
 
-  /** Whether the file on the node's disk is exactly as the damage has left it. */
-  async #hasDamage(node: NodeName, { path, after }: DamagedFile): Promise<boolean> {
+  async #read(node: NodeName, path: string): Promise<DiskFile | undefined> {
     const [file] = await partOf(this.cluster, "disks").read(node, (candidate) => candidate === path);
-    return after === null ? file === undefined : file?.bytes.equals(after) === true;
+    return file;
   }
 }
+
+/** Whether a file that was read from the node's disk, or found missing, is exactly as the damage has left it. */
+const showsDamage = (file: DiskFile | undefined, { after }: DamagedFile): boolean =>
+  after === null ? file === undefined : file?.bytes.equals(after) === true;
 
 interface DamagedContent {
   /** The whole file with the damage, or null if the file is to be removed. */
