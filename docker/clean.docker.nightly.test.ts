@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { currentOwner } from "../cluster/index.js";
 import { packArchive } from "./archive.js";
 import { connectEngine } from "./engine.js";
-import { abandonedRuns, cleanDocker } from "./index.js";
+import { abandonedRuns, cleanDocker, leaseImages, newIdentity, removeCluster } from "./index.js";
 import { imageLabelsOf, labelsOf, type Labels } from "./labels.js";
 import { bootTiny } from "./testing/boot.js";
 import { leftoversOf } from "./testing/leftovers.js";
@@ -72,17 +72,17 @@ await describeWithDocker("cleaning up after dead runs", () => {
     const living = await bootTiny();
     const before = await cleanDocker();
     expect(before.kept).toContain(`run ${runId}: its owner, process ${owner.pid}, lives`);
-    // Two nodes and Toxiproxy; a network for each and one that leads to the host.
-    expect(await leftoversOf(runId)).toHaveLength(6);
+    // Two nodes and Toxiproxy; a network for each and one that leads to the host; the lease on images.
+    expect(await leftoversOf(runId)).toHaveLength(7);
     await kill(owner);
     // The containers of a dead run keep running until a cleanup.
-    expect(await leftoversOf(runId)).toHaveLength(6);
+    expect(await leftoversOf(runId)).toHaveLength(7);
     const report = await cleanDocker();
     expect(report.failed).toEqual([]);
     expect(report.removed).toContain(`run ${runId}: containers, networks and volumes`);
     expect(report.kept).toContain(`run ${living.runId}: its owner, process ${process.pid}, lives`);
     expect(await leftoversOf(runId)).toEqual([]);
-    expect(await leftoversOf(living.runId)).toHaveLength(6);
+    expect(await leftoversOf(living.runId)).toHaveLength(7);
     for (const node of living.cluster.nodes)
       expect((await living.cluster.status(node, AbortSignal.timeout(5_000))).ready).toBe(true);
   });
@@ -135,12 +135,31 @@ await describeWithDocker("cleaning up after dead runs", () => {
     };
     await makeRun("dead", dead, stranger);
     const living = await makeRun("living", currentOwner(), stranger);
-    expect((await cleanDocker(engine)).removed).toEqual([]);
+    expect((await cleanDocker({ docker: engine })).removed).toEqual([]);
     await living.remove();
-    expect((await cleanDocker(engine)).removed).toEqual([`image ${ours}`]);
+    expect((await cleanDocker({ docker: engine })).removed).toEqual([`image ${ours}`]);
     expect(await abandonedRuns(engine)).toEqual([]);
     await makeRun("ours", dead, {});
     expect(await abandonedRuns(engine)).toEqual([runId]);
+  });
+
+  test("an image without a container stays while a run has its lease", async () => {
+    const runId = `lease-${randomUUID().slice(0, 8)}`;
+    const docker = engineShowing(runId);
+    const builder = { ...currentOwner(), bootId: "an earlier boot" };
+    const image = await importImage(runId, imageLabelsOf({ runId, cluster: runId, owner: builder }));
+    const identity = newIdentity(runId);
+    await leaseImages(docker, identity);
+
+    const during = await cleanDocker({ docker });
+    await removeCluster(docker, identity.cluster);
+    const after = await cleanDocker({ docker });
+
+    expect(during).toMatchObject({
+      removed: [],
+      kept: expect.arrayContaining([`images: the run ${runId} may need them`]),
+    });
+    expect(after).toEqual({ removed: [`image ${image}`], kept: [], failed: [] });
   });
 
   test("an image is removed with its run, unless a container uses it", async () => {

@@ -147,7 +147,7 @@ await describeAtNight("the Docker cluster", () => {
     const { cluster, runId } = prepareTiny();
     const stop = new AbortController();
     const booting = cluster.boot(stop.signal);
-    await until("something was made", async () => (await leftoversOf(runId)).length > 2);
+    await until("something was made", async () => (await leftoversOf(runId)).length > 3);
     stop.abort();
     await expect(booting).rejects.toThrow(ClusterError);
     expect(await leftoversOf(runId)).toEqual([]);

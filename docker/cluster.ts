@@ -31,7 +31,7 @@ import { connectEngine, messageOf, readEngine } from "./engine.js";
 import { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
 import type { RunInEngine } from "./helper-container.js";
 import { Images, retryIfImageGone, type ToxiproxyImage } from "./images.js";
-import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
+import { newIdentity, type RunIdentity } from "./labels.js";
 import { addressesOf, linkListen, linkTarget, nodeLayout, type ClusterLayout } from "./layout.js";
 import { PacketRules } from "./packet-rules.js";
 import { createLimitedDisks, type LimitedDisks } from "./limited-disks.js";
@@ -96,7 +96,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     const engine = await readEngine(docker, signal, (line) => this.emit({ type: "output", line }));
     const run: RunInEngine = { docker, engine, identity };
     this.#docker = docker;
-    const images = new Images(docker, engine, imageLabelsOf(identity), baseImage, signal);
+    const images = await Images.of(run, signal, baseImage);
 
     const events = new EngineEvents(
       docker,

@@ -13,7 +13,10 @@ import { findProgram, ClusterError, type Program } from "../cluster/index.js";
 import { bundleProxyServer } from "../cluster/toxiproxy/index.js";
 import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive.js";
 import { callEngine, EngineError, engineTimeoutMs, messageOf, type EngineInfo } from "./engine.js";
+import type { RunInEngine } from "./helper-container.js";
 import { FileChanged, HostFiles } from "./host-files.js";
+import { leaseImages } from "./image-lease.js";
+import { imageLabelsOf } from "./labels.js";
 
 /** The prefix of the images that Minos builds. No such registry exists, so the engine finds them only locally. */
 export const repository = "minos.local";
@@ -45,6 +48,14 @@ export class Images {
   /** Caches the result of `hostBase`. */
   #base: Promise<string> | null = null;
 
+  /** The images of a run, which `minos clean` leaves alone until the run's cluster is removed (image-lease.ts). */
+  static async of(run: RunInEngine, signal: AbortSignal, userBaseImage: string | null = null): Promise<Images> {
+    const { docker, engine, identity } = run;
+    await leaseImages(docker, identity, signal);
+    return new Images(docker, engine, imageLabelsOf(identity), userBaseImage, signal);
+  }
+
+  /** Takes no lease, so a run must call `Images.of` instead. */
   constructor(
     private readonly docker: Docker,
     private readonly engine: EngineInfo,
@@ -238,7 +249,7 @@ export class Images {
         await this.buildContext(reference, await packArchive([dockerfile, ...files]), {}, engineTimeoutMs);
         return reference;
       } catch (error) {
-        // A concurrent `minos clean` may have removed the base since it was found. Then build the base again, once.
+        // `docker image prune` may have removed the base since it was found. Then build the base again, once.
         if (attempt === 2 || (await this.#find(base)) !== null) throw error;
         this.#base = null;
       }
@@ -319,7 +330,7 @@ function withReasons(image: ToxiproxyImage, reasons: readonly string[]): Toxipro
 
 /**
  * Runs `use`, and retries once with `isRetry` set if an image has disappeared. The retry must build the image again.
- * A concurrent clean-up may remove an image that no container uses yet.
+ * `docker image prune` knows no leases, and may remove an image that no container uses yet.
  */
 export async function retryIfImageGone<T>(use: (isRetry: boolean) => Promise<T>): Promise<T> {
   try {

@@ -15,6 +15,7 @@ export { callEngine, connectEngine, inspectContainer, readEngine } from "./engin
 export { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
 export { effectiveCommand } from "./interceptor.js";
 export type { RunInEngine } from "./helper-container.js";
+export { leaseImages, leaseOf } from "./image-lease.js";
 export { Images, repository } from "./images.js";
 export { cachedImageLabels, imageLabelsOf, label, labelsOf, nameOf, newIdentity, type RunIdentity } from "./labels.js";
 export { engineLog } from "./limits.js";

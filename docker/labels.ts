@@ -28,6 +28,7 @@ const currentUser = (): string => String(process.getuid?.() ?? "unknown");
  * - `disks` is a container that keeps the nodes' special disks mounted, or the volume of such a disk.
  * - `packets` is a container that sets the rules for the fault `packet-loss`.
  * - `filter` is the packet filter of a compose file's service, and `service` is a service that gets no faults.
+ * - `image-lease` and `image-removal` are the empty volumes of image-lease.ts.
  */
 export type Role =
   | "node"
@@ -39,7 +40,9 @@ export type Role =
   | "service"
   | "volume"
   | "network"
-  | "image";
+  | "image"
+  | "image-lease"
+  | "image-removal";
 export type Labels = Readonly<Record<string, string>>;
 
 export interface RunIdentity {

@@ -7,7 +7,7 @@ import { ClusterError, type NodeName } from "../cluster/index.js";
 import { callEngine, EngineError } from "./engine.js";
 import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 import { layOut, type ClusterLayout, type NetworkLayout } from "./layout.js";
-import { removeCluster } from "./remove.js";
+import { removeNetworks } from "./remove.js";
 import { addressPool, formatSubnet, freeBlocks, hostSubnets, parseSubnet, type Subnet } from "./subnets.js";
 
 /** The number of blocks of addresses (subnets.ts) that a run tries. */
@@ -42,7 +42,7 @@ export async function createNetworks(
       await allOrFirstError([create(layout.front), ...layout.nodes.map((node) => create(node, node.name))]);
       return layout;
     } catch (error) {
-      await removeCluster(docker, identity.cluster);
+      await removeNetworks(docker, identity.cluster);
       // Another run, or a route that Minos cannot see, may have taken the block. The engine has no error code for this,
       // so its message is matched. If the block is taken, the next one is tried.
       if (!(error instanceof EngineError) || !/overlap|Pool/i.test(error.reason)) throw error;

@@ -8,7 +8,7 @@ import { scriptText } from "../common/index.js";
 import { connectEngine, messageOf, readEngine, type EngineInfo } from "./engine.js";
 import { startHelper } from "./helper-container.js";
 import { Images, retryIfImageGone } from "./images.js";
-import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
+import { newIdentity, type RunIdentity } from "./labels.js";
 import { packetToolFiles, silentDropTarget } from "./packet-rules.js";
 import type { Finding } from "./probe.js";
 import { removeCluster } from "./remove.js";
@@ -60,7 +60,7 @@ const oneLine = (text: string): string => text.replaceAll(/\s+/g, " ").slice(0, 
 
 async function measure(docker: Docker, engine: EngineInfo, identity: RunIdentity): Promise<PacketReading> {
   const files = packetToolFiles();
-  const images = new Images(docker, engine, imageLabelsOf(identity), null, AbortSignal.timeout(imageTimeoutMs));
+  const images = await Images.of({ docker, engine, identity }, AbortSignal.timeout(imageTimeoutMs));
   const container = await retryIfImageGone(async () => {
     const image = await images.fromHost("packets", files);
     const options = { role: "packets", image, network: "none", memoryMb: 512, changesNetwork: true } as const;

@@ -71,6 +71,21 @@ export async function removeCluster(
   }
 }
 
+/** Removes only the networks of a cluster that has no containers yet. The teardown removes any that this leaves. */
+export async function removeNetworks(docker: Docker, cluster: string): Promise<void> {
+  const networks = await listNetworks(docker, `${label.cluster}=${cluster}`);
+  await Promise.allSettled(
+    networks.map(({ Id, Name }) =>
+      callEngine(`remove the network ${Name}`, (abortSignal) => docker.getNetwork(Id).remove({ abortSignal })),
+    ),
+  );
+}
+
+function listNetworks(docker: Docker, labelFilter: string): Promise<Docker.NetworkInspectInfo[]> {
+  const filters = { label: [labelFilter] };
+  return callEngine("list the networks", (abortSignal) => docker.listNetworks({ filters, abortSignal }));
+}
+
 function listContainers(docker: Docker, labelFilter: string): Promise<Docker.ContainerInfo[]> {
   const filters = { label: [labelFilter] };
   return callEngine("list the containers", (abortSignal) => docker.listContainers({ all: true, filters, abortSignal }));
@@ -81,7 +96,7 @@ export function listAll(docker: Docker, labelFilter: string) {
   const filters = { label: [labelFilter] };
   return Promise.all([
     listContainers(docker, labelFilter),
-    callEngine("list the networks", (abortSignal) => docker.listNetworks({ filters, abortSignal })),
+    listNetworks(docker, labelFilter),
     callEngine("list the volumes", (abortSignal) => docker.listVolumes({ filters, abortSignal })).then(
       ({ Volumes }) => Volumes ?? [],
     ),

@@ -1,9 +1,10 @@
 // Shows that in a results folder only runs and campaigns that are over, and began before the given time, are
 // called old; and that links are not followed.
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { campaignWork, newRecord, newResultsFolder } from "../testing/records.js";
 import { oldRuns, removeRun } from "./old-runs.js";
 import { timeOfStamp, timestampName } from "../../run/stored-runs/results-folder.js";
 
@@ -51,4 +52,20 @@ test("finished earlier runs are old; unfinished, newer and linked ones are not",
 
 test("a results folder that is not there has nothing old", () => {
   expect(oldRuns(join(store, "nowhere"), Date.now())).toEqual({ old: [], unfinished: [] });
+});
+
+test("a campaign that has been resumed since its summary is kept until it has written a new one", () => {
+  const results = newResultsFolder();
+  const record = newRecord(results, campaignWork(1));
+  record.begin();
+  const { directory } = record.folder;
+  const summary = join(directory, "summary.json");
+  const resumedAtS = record.folder.growth().changedMs / 1000;
+  writeFileSync(summary, "{}");
+
+  utimesSync(summary, resumedAtS - 60, resumedAtS - 60);
+  expect(oldRuns(results, Infinity)).toEqual({ old: [], unfinished: [directory] });
+
+  utimesSync(summary, resumedAtS + 60, resumedAtS + 60);
+  expect(oldRuns(results, Infinity)).toMatchObject({ old: [{ path: directory }], unfinished: [] });
 });

@@ -1,9 +1,10 @@
 // Finds the old runs, campaigns and hunts that `minos clean --older` removes.
-// One that has no verdict or summary yet may still be under way, and is kept.
-import { existsSync, lstatSync, readdirSync, rmSync, unlinkSync } from "node:fs";
+// One that has no verdict or summary yet may still be under way, and is kept. So is one that was resumed since.
+import { existsSync, lstatSync, readdirSync, statSync, unlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { beganMsOf } from "../record/folder.js";
-import { foldersIn } from "../../run/index.js";
+import { removeFolderOfRuns } from "../../cluster/index.js";
+import { BatchFolder, beganMsOf } from "../record/folder.js";
+import { DamagedFile, foldersIn, orDamage } from "../../run/index.js";
 
 export interface OldRun {
   readonly path: string;
@@ -19,27 +20,39 @@ export function oldRuns(resultsFolder: string, beforeMs: number) {
   const old: OldRun[] = [];
   const unfinished: string[] = [];
 
-  /** Sorts the old subfolders of `folder` into the two lists. A subfolder has ended if it has the file `endedFile`. */
-  const visit = (folder: string, endedFile: string): void => {
+  /** Sorts the old subfolders of `folder` into the two lists. */
+  const visit = (folder: string, hasEnded: (path: string) => boolean): void => {
     for (const name of foldersIn(folder)) {
       const path = join(folder, name);
       const startedMs = beganMsOf(path);
       if (startedMs === null || startedMs >= beforeMs) continue;
-      if (existsSync(join(path, endedFile))) old.push({ path, startedMs, bytes: bytesOf(path) });
+      if (hasEnded(path)) old.push({ path, startedMs, bytes: bytesOf(path) });
       else unfinished.push(path);
     }
   };
 
   const root = resolve(resultsFolder);
   for (const name of foldersIn(root))
-    if (name !== "campaigns") visit(join(root, name), name === "hunts" ? "summary.json" : "verdict.json");
+    if (name !== "campaigns") visit(join(root, name), name === "hunts" ? hasBatchEnded : hasRunEnded);
   const campaigns = join(root, "campaigns");
-  for (const name of foldersIn(campaigns)) visit(join(campaigns, name), "summary.json");
+  for (const name of foldersIn(campaigns)) visit(join(campaigns, name), hasBatchEnded);
   return { old: old.toSorted((one, other) => one.startedMs - other.startedMs), unfinished };
 }
 
+const hasRunEnded = (path: string): boolean => existsSync(join(path, "verdict.json"));
+
+/** A resumed campaign or hunt still has the summary of its earlier session, which is then older than its records. */
+function hasBatchEnded(path: string): boolean {
+  const summary = statSync(join(path, "summary.json"), { throwIfNoEntry: false });
+  if (summary === undefined) return false;
+
+  // A batch with damaged files cannot be resumed.
+  const growth = orDamage(() => BatchFolder.at(path).growth());
+  return growth instanceof DamagedFile || growth.changedMs <= summary.mtimeMs;
+}
+
 export function removeRun({ path }: OldRun): void {
-  rmSync(path, { recursive: true });
+  removeFolderOfRuns(path);
 }
 
 /** Removes `latest` links whose targets are gone. */

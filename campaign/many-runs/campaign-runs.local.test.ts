@@ -1,6 +1,8 @@
 // Tests how a resumed campaign handles unfinished and crashed runs. A stub replaces `minos`: its
 // `run` writes the files that the test needs, and its `check` and `clean` answer like the real
 // ones.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -13,7 +15,7 @@ import { campaignRunner, runNameOf } from "./campaign-runs.js";
 const program = `
 const fs = require("node:fs"), path = require("node:path");
 const [command, ...rest] = process.argv.slice(2);
-fs.appendFileSync(path.join(__dirname, "calls"), command + (command === "run" ? " " + rest[rest.indexOf("--name") + 1] : "") + "\\n");
+fs.appendFileSync(path.join(__dirname, "calls"), command + (command === "run" ? " " + rest[rest.indexOf("--name") + 1] : rest.includes("--keep-images") ? " --keep-images" : "") + "\\n");
 const say = (document, code) => { console.log(JSON.stringify(document)); process.exitCode = code; };
 if (command === "clean") say({ removed: [], kept: [], failed: [] }, 0);
 else if (command === "run") say({ valid: true, seed: 1, title: process.title, arguments: process.execArgv }, 0);
@@ -88,7 +90,7 @@ test("a run that was killed after it recorded a violation is a violation, and is
     [1, true, 1],
     [0, true, 2],
   ]);
-  expect(campaign.calls()).toEqual(["clean", "check", "check", "run run-0003"]);
+  expect(campaign.calls()).toEqual(["clean --keep-images", "check", "check", "run run-0003"]);
 });
 
 test("the history of a crashed run is judged before the run is repeated", async () => {
@@ -110,7 +112,22 @@ test("leftovers are removed even when no run was under way", async () => {
   campaign.record.started(0, gonePid);
   campaign.record.ended(0, resultOf(0), true);
   await campaign.perform();
-  expect(campaign.calls()).toEqual(["clean"]);
+  expect(campaign.calls()).toEqual(["clean --keep-images"]);
+});
+
+test("a campaign whose session still lives is not resumed, and its run is left alone", async () => {
+  const campaign = campaignWith(1);
+  const { directory } = campaign.record.folder;
+  // This process is the living session, and the child has the command line of its first run.
+  const args = ["-e", "setInterval(() => {}, 1000)", "--", "--results", directory, "--name", "run-0001"];
+  const run = spawn(process.execPath, args);
+  onTestFinished(() => void run.kill("SIGKILL"));
+  await once(run, "spawn");
+  campaign.record.started(0, run.pid ?? gonePid);
+
+  await expect(campaign.perform()).rejects.toThrow(`is still under way, in process ${process.pid}`);
+
+  expect(run.signalCode).toBeNull();
 });
 
 test("runs are made by the same node and loader as the campaign", async () => {
@@ -131,7 +148,7 @@ test("after the time limit only the canary starts", async () => {
   const campaign = campaignWith(2, true);
   campaign.record.started(0, gonePid);
   await campaign.perform(true);
-  expect(campaign.calls()).toEqual(["clean", "run canary-stale-read"]);
+  expect(campaign.calls()).toEqual(["clean --keep-images", "run canary-stale-read"]);
   await campaign.perform();
   expect([0, 1].map((place) => endOf(campaign, place))).toEqual([
     [0, true, 2],

@@ -4,11 +4,17 @@
 // A campaign logs each start and result in its record (`../record/record.ts`), from which it can be resumed. If it is
 // killed, its runs live on as orphans for a moment, and may still find a violation that the record lacks. Such a
 // violation may never come again, so a resume first waits for the orphans, and looks into their folders.
-import { cpSync, existsSync, lstatSync, mkdirSync, rmSync } from "node:fs";
+import { cpSync, existsSync, lstatSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { operatingSystem, processFolder, sendSignal } from "../../cluster/index.js";
-import { messageOf } from "../../common/index.js";
+import {
+  operatingSystem,
+  processFolder,
+  removeFolderOfRuns,
+  sendSignal,
+  type ProcessFacts,
+} from "../../cluster/index.js";
+import { messageOf, UsageError } from "../../common/index.js";
 import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson, foldersIn } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { runMinosCommand } from "../batch/process.js";
@@ -107,7 +113,7 @@ function moveRun(resultsFolder: string, name: string, result: RunSummary, { reco
     const { directory: _, report: __, history: ___, ...rest } = result;
     return { ...rest, summary: `${result.summary} ${warning}` };
   } finally {
-    rmSync(from, { recursive: true, force: true });
+    removeFolderOfRuns(from);
   }
 }
 
@@ -119,7 +125,7 @@ function isCopyable(path: string): boolean {
 
 /**
  * Prepares a resume. It ends the orphaned runs, removes their leftover nodes with `minos clean`, and adds to the record
- * the violations that are found only in the runs' folders.
+ * the violations that are found only in the runs' folders. Throws UsageError if the earlier session is still alive.
  */
 async function cleanUpKilledSession({ record, executable, note }: RunnerContext): Promise<void> {
   const { header, folder, tally } = record;
@@ -130,10 +136,21 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
     .filter(({ attempts, name }) => attempts > 0 || existsSync(join(folder.directory, name)));
   if (begun.length === 0) return;
 
+  for (const { openPid, sessionPid, name } of begun) {
+    // A run is no orphan while the session that started it is still its parent.
+    const runProcess = openPid === null ? null : await processOfRun(openPid, folder.directory, name);
+    if (runProcess !== null && runProcess.parent === sessionPid)
+      throw new UsageError(
+        `the ${header.work.kind} in ${folder.directory} is still under way, in process ${sessionPid}`,
+        "end that process first, or give --resume the folder of the one that was interrupted",
+      );
+  }
+
   for (const { openPid, name } of begun) {
     if (openPid !== null) await endProcess(openPid, folder.directory, name);
   }
-  const cleaned = await runMinosCommand(["clean"], { executable });
+  // The runs to come need the images again, and so may the next run of another campaign.
+  const cleaned = await runMinosCommand(["clean", "--keep-images"], { executable });
   for (const leftover of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${leftover}`);
 
   for (const { run, name, attempts, openPid, final, last } of begun) {
@@ -188,14 +205,18 @@ const orphanGraceMs = 60_000;
 const orphanPollMs = 100;
 
 /**
- * Waits for the process of an orphaned run to end, and kills it if that takes too long. The id may belong to another
- * process by now, so only one whose command line has the campaign's `directory` and the run's `name` counts.
+ * The process of a run, or null if it has ended. The id may belong to another process by now, so only one whose command
+ * line has the campaign's `directory` and the run's `name` counts.
  */
+async function processOfRun(pid: number, directory: string, name: string): Promise<ProcessFacts | null> {
+  const table = await operatingSystem.processes([pid]);
+  const command = `${table.commandOf(pid)} `;
+  return command.includes(` ${directory} `) && command.includes(` ${name} `) ? table.factsOf(pid) : null;
+}
+
+/** Waits for the process of an orphaned run to end, and kills it if that takes too long. */
 async function endProcess(pid: number, directory: string, name: string): Promise<void> {
-  const isOurs = async (): Promise<boolean> => {
-    const command = `${(await operatingSystem.processes([pid])).commandOf(pid)} `;
-    return command.includes(` ${directory} `) && command.includes(` ${name} `);
-  };
+  const isOurs = async (): Promise<boolean> => (await processOfRun(pid, directory, name)) !== null;
   // An orphan notices the death of its campaign, and stops as after Ctrl-C. A SIGINT now would count as a second
   // Ctrl-C, and make it exit without a verdict. So it gets no signal while it still has time.
   const untilMs = performance.now() + orphanGraceMs;

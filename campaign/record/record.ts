@@ -59,6 +59,7 @@ export const runSchema = (extraFields: v.ObjectEntries): v.GenericSchema =>
     v.check((document) => v.is(withKnownMeasures, document)),
   );
 
+const processId = v.pipe(number, v.integer(), v.minValue(1));
 const exitCodeSchema = v.picklist(Object.values(exitCodes));
 const resultSchema = runSchema({ exit_code: exitCodeSchema, duration_ms: number, summary: text });
 
@@ -66,8 +67,11 @@ const lineSchema = v.object({
   /** The wall time and the processor time since the previous line. */
   elapsed_ms: number,
   processor_ms: number,
-  /** The runs that have started in a process, with its id, by which a resume finds a process that is left over. */
-  started: v.array(v.object({ run: runNumber, pid: v.pipe(number, v.integer(), v.minValue(1)) })),
+  /**
+   * The runs that have started in a process. A resume finds a process that is left over by its id, and tells by the id
+   * of the session's process whether that session still lives.
+   */
+  started: v.array(v.object({ run: runNumber, pid: processId, session_pid: v.optional(processId) })),
   /** What a hunt on real nodes has drawn for these runs. */
   drawn: v.optional(v.array(v.object({ run: runNumber, cell: cellSchema }))),
   /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
@@ -127,7 +131,7 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
 
 function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
   for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
-  for (const { run, pid } of line.started) tally.started(run, pid);
+  for (const { run, pid, session_pid } of line.started) tally.started(run, pid, session_pid);
   for (const { run, final, result } of line.ended) tally.ended(run, withPathsIn(folder.directory, result), final);
   if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
 
@@ -206,8 +210,8 @@ export class BatchRecord {
   }
 
   started(run: number, pid: number): void {
-    this.tally.started(run, pid);
-    this.#line.started.push({ run, pid });
+    this.tally.started(run, pid, process.pid);
+    this.#line.started.push({ run, pid, session_pid: process.pid });
     this.#write();
   }
 

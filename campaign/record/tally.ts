@@ -24,6 +24,8 @@ export interface RunState {
   readonly attempts: number;
   /** The process id of an attempt that has started and has no recorded end. Null if there is no such attempt. */
   readonly openPid: number | null;
+  /** The process id of the session that has started that attempt. */
+  readonly sessionPid?: number | undefined;
   /** The result that counts, or null if no attempt has ended. */
   readonly last: RunSummary | null;
   /** Whether the result in `last` is kept for good. If not, a resume repeats the run. */
@@ -147,9 +149,9 @@ export class Tally {
     return [...this.#runOfRareState.values()];
   }
 
-  started(run: number, pid: number): void {
+  started(run: number, pid: number, sessionPid?: number): void {
     const before = this.state(run);
-    this.#runStates.set(run, { ...before, attempts: before.attempts + 1, openPid: pid });
+    this.#runStates.set(run, { ...before, attempts: before.attempts + 1, openPid: pid, sessionPid });
   }
 
   /** Adds the result of a run. It replaces an earlier result, unless that one is final and at least as bad. */

@@ -13,13 +13,14 @@ import type { Terminal } from "../terminal.js";
 export function registerClean(command: Command, session: Session): void {
   command
     .description(
-      "remove what dead runs left behind (processes, temporary folders, containers, networks, volumes), or old stored runs",
+      "remove what dead runs left behind (processes, temporary folders, containers, networks, volumes, images), or old stored runs",
     )
     .option("--older <age>", "instead, remove stored runs and campaigns that are older, e.g. 7d or 12h")
     .option(
       "--ended <runs...>",
       "also clean up after these runs of another machine or container; Minos cannot see whether they have ended",
     )
+    .option("--keep-images", "keep the images that Minos has built, so that the next run need not build them again")
     .addOption(resultsOption())
     .option("--dry-run", "with --older: only list what would be removed")
     .action(async (options: CleanOptions) => {
@@ -31,7 +32,7 @@ export function registerClean(command: Command, session: Session): void {
         await cleanLocal(options.ended),
         // A draft is a file or folder that a killed process was still writing under a temporary name.
         ...[...privateFolders(), options.results].map(removeDeadDrafts),
-        await cleanContainers(terminal.err, options.ended),
+        await cleanContainers(terminal.err, options),
       ];
       const report = {
         removed: reports.flatMap(({ removed }) => removed),
@@ -51,6 +52,7 @@ export function registerClean(command: Command, session: Session): void {
 interface CleanOptions {
   readonly older?: string;
   readonly ended?: readonly string[];
+  readonly keepImages?: boolean;
   readonly results: string;
   readonly dryRun?: boolean;
 }
@@ -83,11 +85,14 @@ function parseAgeMs(text: string): number {
 }
 
 /** Cleans up Docker. A missing engine is reported, but is not a failure. */
-async function cleanContainers(note: (text: string) => void, ended?: readonly string[]): Promise<CleanReport> {
+async function cleanContainers(
+  note: (text: string) => void,
+  { ended, keepImages }: CleanOptions,
+): Promise<CleanReport> {
   const { cleanDocker, probeEngine } = await import("../../docker/index.js");
   if (!(await probeEngine(note)).works) {
     note("no Docker engine answers; containers were not looked for");
     return { removed: [], kept: [], failed: [] };
   }
-  return cleanDocker(undefined, ended);
+  return cleanDocker({ ended, keepImages });
 }

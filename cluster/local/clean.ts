@@ -3,7 +3,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { mayLive, operatingSystem, reasonToKeepRun, removeDeadFolders, type CleanReport } from "../index.js";
-import { readOwnerFile, removeDeadClaims, storedRuns, survivorsOf } from "./registry.js";
+import { readOwnerFile, removeDeadClaims, storedRuns, survivorsOf, type RunRecord } from "./registry.js";
 import { describeChild, killSurvivors } from "./run-processes.js";
 
 /**
@@ -29,7 +29,7 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
     }
 
     // The `stubborn` processes are those that still live some seconds after SIGKILL.
-    const { killed, stubborn } = await killSurvivors(record, operatingSystem);
+    const { killed, stubborn } = await killSurvivors(withoutStalePids(record), operatingSystem);
     removed.push(...killed.map((child) => `${name}: ${describeChild(child)}`));
     failed.push(...stubborn.map((child) => `${name}: ${describeChild(child)} did not go`));
     if (stubborn.length > 0) continue;
@@ -54,11 +54,20 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
   };
 }
 
+/**
+ * Drops the recorded processes of a run from another boot. Pids and start times begin anew at each boot, so the same
+ * pair may now be a process of somebody else.
+ */
+const withoutStalePids = (record: RunRecord): RunRecord =>
+  record.owner.bootId === operatingSystem.bootId() ? record : { ...record, children: [] };
+
 /** The ids of the runs whose owner is dead while one of their processes lives. */
 export function abandonedRuns(): readonly string[] {
   const records = storedRuns()
     .map(({ record }) => record)
     .filter((record) => record !== null);
-  const abandoned = records.filter((record) => !mayLive(record.owner) && survivorsOf(record).length > 0);
+  const abandoned = records.filter(
+    (record) => !mayLive(record.owner) && survivorsOf(withoutStalePids(record)).length > 0,
+  );
   return abandoned.map(({ runId }) => runId);
 }

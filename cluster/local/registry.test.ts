@@ -1,5 +1,6 @@
 // Shows that records and claims distinguish dead owners from living ones, that a claim has one
 // holder, and that invalid records are rejected. The tests use their own registry.
+import { spawn } from "node:child_process";
 import {
   chmodSync,
   mkdirSync,
@@ -12,8 +13,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { currentOwner, formatOwner, privateFolder } from "../index.js";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { startTimeOf, currentOwner, formatOwner, privateFolder } from "../index.js";
 import { cleanLocal } from "./clean.js";
 import { claimPortBlock, releasePortBlock, RunRegistration, storedRuns } from "./registry.js";
 
@@ -72,6 +73,17 @@ test("cleaning leaves a living owner's run, even when a child's pid was reused",
   // This process has the child's pid but not its start time. A kill would end the test.
   expect((await cleanLocal()).removed).toEqual(["run run-2: its record"]);
   expect(storedRuns()).toHaveLength(1);
+});
+
+test("cleaning spares a process that has the pid and the start time of a node from an earlier boot", async () => {
+  const bystander = spawn("sleep", ["60"]);
+  onTestFinished(() => void bystander.kill("SIGKILL"));
+  const { pid = 0 } = bystander;
+  const children = [{ what: "n1", pid, startTime: startTimeOf(pid) }];
+  const owner = { ...currentOwner(), bootId: "an earlier boot" };
+  store("rebooted", { version: 1, runId: "run-3", token: "1".repeat(24), directory, children, owner });
+
+  expect((await cleanLocal()).removed).toEqual(["run run-3: its record"]);
 });
 
 test("an invalid record is reported and not used", async () => {

@@ -1,7 +1,7 @@
 // Shows that pid, start time and boot id together decide whether an owner is alive.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { currentOwner, fateOf, formatOwner, mayLive, parseOwner, reasonToKeepRun, startTimeOf } from "./ownership.js";
 
 test("this process lives, and another start time or boot of the same pid does not", () => {
@@ -44,4 +44,16 @@ test("an owner on another machine may live, until the user says that its run has
 test("an owner without a place is looked for here", () => {
   const { place: _, ...owner } = currentOwner();
   expect([fateOf(owner).is, fateOf({ ...owner, startTime: "1" }).is]).toEqual(["alive", "dead"]);
+});
+
+test("an owner may live if /proc conceals its process, but the kernel says that another user has its pid", () => {
+  const owner = { ...currentOwner(), pid: 2 ** 30 };
+  expect(fateOf(owner).is).toBe("dead");
+
+  const kill = vi.spyOn(process, "kill").mockImplementation(() => {
+    throw Object.assign(new Error("not permitted"), { code: "EPERM" });
+  });
+  onTestFinished(() => kill.mockRestore());
+
+  expect(fateOf(owner).is).toBe("hidden");
 });

@@ -57,6 +57,18 @@ const rootPidNamespace = "4026531836";
 const namespacedPidsOf = (pid: number | "self"): readonly string[] =>
   /^NSpid:\s*(.*)$/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]?.split(/\s+/) ?? [];
 
+/** Whether another user's process has this pid, but /proc conceals it, as the mount option `hidepid` does. */
+function isConcealed(pid: number): boolean {
+  try {
+    // The signal 0 is not sent. It only asks whether the process exists.
+    process.kill(pid, 0);
+    return false;
+  } catch (error) {
+    const isOfOtherUser = (error as NodeJS.ErrnoException).code === "EPERM";
+    return isOfOtherUser && operatingSystem.processesSync([pid]).factsOf(pid) === null;
+  }
+}
+
 /**
  * Finds out whether a process still runs. `isSame` says whether the process that now has the pid is the same one; it
  * is called only if the pid belongs to our own namespace. If the caller knows no `bootId`, the machine's name in
@@ -77,7 +89,10 @@ export function fateOfProcess(
   }
 
   const alive = (where = ""): Fate => ({ is: "alive", why: `its owner, process ${pid}${where}, lives` });
-  if (namespace === ownNamespace && timeNamespace === ownTimeNamespace) return isSame() ? alive() : { is: "dead" };
+  if (namespace === ownNamespace && timeNamespace === ownTimeNamespace) {
+    if (isSame()) return alive();
+    return isConcealed(pid) ? hidden("of another user") : { is: "dead" };
+  }
 
   // The process is in another namespace. It is dead only if we can see into that namespace and do not find it there.
   // The root namespace sees into all others, and seeing one process of a namespace means seeing them all.

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, type ClientProcess, type StartClient } from "../../cluster/index.js";
-import { connectEngine, newIdentity, removeCluster, startInside } from "../index.js";
+import { connectEngine, leaseImages, leaseOf, newIdentity, readEngine, removeCluster, startInside } from "../index.js";
 import { withFilledCopies } from "./copies.js";
 import { deriveLoneClient, shortNameOf } from "./file/derive.js";
 import type { Project } from "./file/project.js";
@@ -58,8 +58,8 @@ export async function withLoneClient<T>(
   command: string,
   use: (start: StartClient) => Promise<T>,
 ): Promise<T> {
-  await project.build();
   const docker = connectEngine();
+  await readEngine(docker);
   const identity = newIdentity("describe");
   const model = deriveLoneClient({ project, identity, clientCommand: argsOf(command) });
   const name = shortNameOf(identity, "client");
@@ -69,11 +69,14 @@ export async function withLoneClient<T>(
   const volumes = Object.keys(model.volumes ?? {}).map((key) => shortNameOf(identity, `volume-${key}`));
   const removeNow = (): void => {
     spawnSync("docker", ["rm", "--force", "--volumes", name], { timeout: 10_000 });
-    spawnSync("docker", ["volume", "rm", ...volumes], { timeout: 10_000 });
+    spawnSync("docker", ["volume", "rm", leaseOf(identity), ...volumes], { timeout: 10_000 });
   };
   process.once("exit", removeNow);
 
   try {
+    await leaseImages(docker, identity);
+    await project.build();
+
     const args = ["up", "--detach", "--no-build"];
     const { isOk, errors } = await project.call(args, await withFilledCopies(model, project, { docker, identity }));
     if (!isOk)

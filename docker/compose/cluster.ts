@@ -14,7 +14,7 @@ import { ClusterError, requireBooted, RealCluster } from "../../cluster/index.js
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
-import { imageLabelsOf, newIdentity, readEngine, removeCluster } from "../index.js";
+import { newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
 import { startIn, argsOf } from "./client-service.js";
 import { withFilledCopies } from "./copies.js";
@@ -136,7 +136,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const run: RunInEngine = { docker, engine, identity };
     this.#docker = docker;
 
-    const images = new Images(docker, engine, imageLabelsOf(identity), null, signal);
+    const images = await Images.of(run, signal);
     const onEventsLost = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
     this.#events = new EngineEvents(docker, identity.cluster, (event) => void this.#handleEvent(event), onEventsLost);
 

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { scriptText } from "../../common/index.js";
 import { ClusterError, requireBooted } from "../../cluster/index.js";
-import { callEngine, imageLabelsOf, Images, labelsOf, readEngine, type RunInEngine } from "../index.js";
+import { callEngine, Images, labelsOf, readEngine, type RunInEngine } from "../index.js";
 import { maxCopy, statsOf } from "./file/host-paths.js";
 import { escapeDollars, mapValues, type Model, type Mount } from "./file/model.js";
 import { maxQuotedLines, type Project, type ProgressOptions } from "./file/project.js";
@@ -33,7 +33,7 @@ export async function withFilledCopies(
   const partPaths = partialMounts.map((mount) => `/to/${mount.source}/${subpathOf(mount)}`);
 
   const { signal = new AbortController().signal } = progress;
-  const images = new Images(docker, await readEngine(docker), imageLabelsOf(identity), null, signal);
+  const images = await Images.of({ docker, engine: await readEngine(docker), identity }, signal);
   const copyService = {
     image: await images.withOnly("copy", ["/bin/sh", "cp", "du", "realpath"]),
     entrypoint: ["/bin/sh", "-c", escapeDollars(scriptText("docker/scripts/copy-binds.sh")), "sh"],

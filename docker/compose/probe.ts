@@ -1,7 +1,7 @@
 // Checks for `minos doctor` that this machine can test a compose file: Docker Compose is installed, the kernel supports
 // the packet filters, and Minos accepts the user's file.
 import { nodeName } from "../../cluster/index.js";
-import { callEngine, connectEngine, imageLabelsOf, Images, labelsOf, nameOf, newIdentity } from "../index.js";
+import { callEngine, connectEngine, Images, labelsOf, nameOf, newIdentity } from "../index.js";
 import { findingOf, readEngine, removeCluster, type Finding } from "../index.js";
 import { findCompose } from "./file/program.js";
 import { readProject } from "./file/project.js";
@@ -25,24 +25,19 @@ async function tryProject(options: ComposeOptions): Promise<string> {
 async function tryFilter(): Promise<string> {
   const docker = connectEngine();
   const identity = newIdentity("doctor");
-  const images = new Images(
-    docker,
-    await readEngine(docker),
-    imageLabelsOf(identity),
-    null,
-    new AbortController().signal,
-  );
-
-  const options = {
-    name: nameOf(identity, "filter"),
-    Image: await filterImage(images),
-    Entrypoint: filterCommand(),
-    OpenStdin: true,
-    Labels: labelsOf(identity, "filter"),
-    HostConfig: { NetworkMode: "none", CapDrop: ["ALL"], CapAdd: ["NET_ADMIN", "NET_RAW"] },
-  };
+  const engine = await readEngine(docker);
 
   try {
+    const images = await Images.of({ docker, engine, identity }, new AbortController().signal);
+    const options = {
+      name: nameOf(identity, "filter"),
+      Image: await filterImage(images),
+      Entrypoint: filterCommand(),
+      OpenStdin: true,
+      Labels: labelsOf(identity, "filter"),
+      HostConfig: { NetworkMode: "none", CapDrop: ["ALL"], CapAdd: ["NET_ADMIN", "NET_RAW"] },
+    };
+
     const container = await callEngine("create a filter", (abortSignal) =>
       docker.createContainer({ ...options, abortSignal }),
     );

@@ -52,7 +52,7 @@ export interface Project {
   call(args: readonly string[], derived: Model, progress?: ProgressOptions): Promise<ComposeResult>;
   /**
    * Builds the project's images, even if they exist, so that no test runs old code. After one call has succeeded, later
-   * ones do nothing. Rejects with ClusterError.
+   * ones do nothing, unless an image has been removed since. Rejects with ClusterError.
    */
   build(progress?: ProgressOptions): Promise<void>;
 }
@@ -152,7 +152,12 @@ export async function readProject(
       const { output } = await readConfig(choice.profiles ?? [], "--no-interpolate");
       return absentFrom(output, absent);
     },
-    build: (progress) => {
+    build: async (progress) => {
+      // `minos clean` may have removed the images between two runs, when no run had a lease on them.
+      const earlier = built;
+      await earlier;
+      if (earlier !== null && !(await hasBuiltImages(model)) && built === earlier) built = null;
+
       built ??= buildImages(call, model, progress);
       built.catch(() => {
         built = null;
@@ -255,10 +260,21 @@ function withOwnImages(model: Model): Model {
   return { ...model, services };
 }
 
+/** Resolves to null if the image is not on this machine. */
+const inspectImage = (image: string) =>
+  callEngine(`inspect ${image}`, () => connectEngine().getImage(image).inspect()).catch(() => null);
+
 /** Returns the `VOLUME` paths of an image, or none if the image is not on this machine. */
 async function volumesOfImage(image: string): Promise<string[]> {
-  const found = await callEngine(`inspect ${image}`, () => connectEngine().getImage(image).inspect()).catch(() => null);
+  const found = await inspectImage(image);
   return Object.keys(found?.Config.Volumes ?? {});
+}
+
+/** Whether all images that the project builds are on this machine. */
+async function hasBuiltImages(model: Model): Promise<boolean> {
+  const builders = Object.values(model.services).filter(({ build }) => build !== undefined);
+  const found = await Promise.all(builders.map(({ image = "" }) => inspectImage(image)));
+  return !found.includes(null);
 }
 
 async function buildImages(call: Project["call"], model: Model, progress?: ProgressOptions): Promise<void> {
