@@ -44,7 +44,7 @@ async function atOwnName(
 ): Promise<boolean> {
   const parent = dirname(path);
   if (parent !== "." && !existsSync(join(directory, parent)))
-    await atOwnName(directory, parent, async (namePath) => void (await mkdir(namePath)));
+    await atOwnName(directory, parent, (namePath) => mkdir(namePath));
 
   const parentId = fileIdAt(join(directory, parent));
   const isWanted = (_: string, stats: BigIntStats): boolean => stats.isDirectory() && fileIdOf(stats) === parentId;
