@@ -2,7 +2,7 @@
 export { batch } from "./batch/batch.js";
 export { assertTerminates, needsWatchdog, withWatchdog, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
-export { classesOf, labelOf, withLogTail, type Labelled, type RunSummary } from "./batch/run-summary.js";
+export { classesOf, labelOf, suspicionOf, withLogTail, type Labelled, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export * from "./many-runs/campaign-file.js";
 export { argsOfOptions, campaignRunner } from "./many-runs/campaign-runs.js";

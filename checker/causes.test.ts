@@ -18,7 +18,17 @@ import {
   withRequirements,
   type Change,
 } from "./testing/changed-runs.js";
+import { steadyRun, timedOut } from "./testing/steady-run.js";
 import { wholeRun } from "./testing/run-events.js";
+
+const readOnlyForGood = steadyRun({
+  outcomeOf: ({ function: name, atS }) => (name === "put" && atS > 2 ? ["fail", "read-only"] : "ok"),
+});
+const pausedNearlyAlways = steadyRun({
+  nodes: ["n1"],
+  faults: [{ kind: "pause", targets: ["n1"], fromS: 0.2, untilS: 19.5 }],
+  outcomeOf: ({ atS }) => (atS > 0.2 && atS < 19.5 ? timedOut : "ok"),
+});
 
 const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp]> = {
   "test-failed": [withEvent(noting("proxy-died", "exit 137")), /proxy died/, /doctor shows which part of the test/],
@@ -37,6 +47,16 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     ),
     /n1 did not come back after its restart at .*: it runs.*"refused"/,
     /why that node/,
+  ],
+  "stopped-working": [
+    { ...readOnlyForGood, requirements: { completed_operations: 1000 } },
+    /put worked at first, but 0 of \d+ operations succeeded from .* ended with "read-only"/,
+    /why the system no longer serves/,
+  ],
+  "no-quorum": [
+    { ...pausedNearlyAlways, requirements: { max_info_share: 0.1 } },
+    /for 9\d % of the load, the faults left no quorum/,
+    /fewer or shorter ones/,
   ],
   "not-simulated": [
     {
@@ -241,7 +261,7 @@ test.each(Object.entries(cases))("%s comes first, with advice that names it", (c
 
 test("only causes that a longer run removes advise one", () => {
   const longer = Object.entries(causes).filter(([, { advice }]) => advice.includes("--time-limit"));
-  expect(longer.map(([cause]) => cause)).toEqual(["keys-untouched", "no-observation", "too-short"]);
+  expect(longer.map(([cause]) => cause)).toEqual(["no-quorum", "keys-untouched", "no-observation", "too-short"]);
 });
 
 test("errors alone leave a run valid that has shown enough", () => {

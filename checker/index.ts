@@ -67,7 +67,7 @@ export { consistencyNamed, isolationLevelNamed, whyNoLevel } from "./common/leve
 export { implies } from "./transactions/common/levels.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";
-export { adviceOf, causeOf, causes, unknownReason, type Cause } from "./common/causes.js";
+export { adviceOf, causeOf, causes, ownerOf, unknownReason, type Cause, type Owner } from "./common/causes.js";
 export { withCommonestError } from "./common/errors.js";
 export { withoutSymptoms } from "./strength/diagnosis.js";
 export { inferInitialValue } from "./observation/first-reads.js";

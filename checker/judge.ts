@@ -18,7 +18,7 @@ import { checkCrashes } from "./checkers/crash.js";
 import { endsUnsettled, whyNotSettled } from "./checkers/not-settled.js";
 import { checkStats } from "./checkers/stats.js";
 import type { DecidedLogs } from "./checkers/decided-logs.js";
-import { causesFirst, unknownReason } from "./common/causes.js";
+import { causesFirst, ownerOf, unknownReason } from "./common/causes.js";
 import { all, withDeadline, resultsOf, type Checker } from "./common/checker.js";
 import { Deadline } from "./common/deadline.js";
 import { countErrors } from "./common/errors.js";
@@ -51,6 +51,7 @@ import { brokenClient, diagnose, hasAnswer } from "./strength/diagnosis.js";
 import { answersOfDownNodes } from "./strength/down-nodes.js";
 import { functionsWithoutEffect } from "./strength/effects.js";
 import type { Measure } from "./strength/measure.js";
+import { findOutages, noOutages } from "./strength/outages.js";
 import { measureStrength, missedRequirements } from "./strength/test-strength.js";
 import { findVacuity } from "./strength/vacuity.js";
 import { limitationsOfHistories, summarise, warningsOf } from "./verdict-text.js";
@@ -105,11 +106,12 @@ export function judge(input: JudgeInput): Verdict {
   // Step 2: ask whether the run could have shown a bug.
   const endedEarly = run.endedByViolation === true || interruptionsOf(run).length > 0;
   const clientProblem = isRun ? brokenClient(history) : null;
+  const outages = isRun ? findOutages(run) : noOutages;
   let strength: readonly Measure[] = [];
   const checkStrength = (): Result => {
-    strength = [...measureStrength(run), ...safetyResults.flatMap(({ measures = [] }) => measures)];
+    strength = [...measureStrength({ ...run, outages }), ...safetyResults.flatMap(({ measures = [] }) => measures)];
     // A run that ended early misses most requirements. They are not listed, so that the verdict names why it ended.
-    return resultOfReasons(endedEarly ? [] : missedRequirements(strength, run));
+    return resultOfReasons(endedEarly ? [] : missedRequirements(strength, { ...run, outages }));
   };
   const strengthResults = runChecker({ name: "strength", check: checkStrength });
   // Each function of the workload must have had an effect (strength/effects.ts), unless the run ended early or has a
@@ -132,7 +134,8 @@ export function judge(input: JudgeInput): Verdict {
     rank < maxViolationsWithCircumstances ? withCircumstances(violation, history) : violation,
   );
   const reasons = withoutDuplicates(results.flatMap((result) => result.unknown));
-  const unknown = isRun ? diagnose(reasons, run) : causesFirst(reasons);
+  const unknown = isRun ? diagnose(reasons, run, outages) : causesFirst(reasons);
+  const decisiveReason = isRun && valid === "unknown" ? unknown[0] : undefined;
 
   return {
     version: verdictVersion,
@@ -141,6 +144,7 @@ export function judge(input: JudgeInput): Verdict {
     summary: summarise(run, valid, violations, unknown, results),
     violations,
     unknown,
+    ...(decisiveReason && { owner: ownerOf(decisiveReason) }),
     warnings: warningsOf(run, logs, violations, results),
     checkers: results,
     strength,

@@ -8,6 +8,7 @@ import {
   summaryPage,
   timeIsUp,
   labelOf,
+  suspicionOf,
   type Summary,
   type SummaryRow,
 } from "../campaign/index.js";
@@ -19,21 +20,21 @@ import type { Terminal } from "./terminal.js";
 const maxRowsOfHunt = 10;
 
 /**
- * Whether the terminal names this run of a simulated hunt. Violations and errors are named. Other unknown runs are not,
- * because the harsh faults of a hunt cause many of them.
+ * Whether the terminal names this run of a simulated hunt. Violations and errors are named. Suspects get lines of their
+ * own, and other unknown runs are left out, because the harsh faults of a hunt cause many of them.
  */
 const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || row.error !== undefined;
 
 /** The runs of a hunt that the terminal names. */
 function rowsOfHunt({ results, finds, counts }: Summary): readonly SummaryRow[] {
-  // A hunt on real nodes prints its violations elsewhere, grouped by kind (`finds`). So only its runs without a
-  // violation are named here.
-  if (finds !== null) return results.filter((row) => row.valid !== false).slice(0, maxRowsOfHunt);
+  // Suspects are printed elsewhere, in groups. So are the violations of a hunt on real nodes (`finds`).
+  const ungrouped = results.filter((row) => suspicionOf(row) === null);
+  if (finds !== null) return ungrouped.filter((row) => row.valid !== false).slice(0, maxRowsOfHunt);
 
   const notable = results.filter(isNotable).slice(0, maxRowsOfHunt);
   const { valid = 0, unknown = 0 } = counts;
   // If most runs are unknown and nothing else is shown, the first run serves as an example of why.
-  return notable.length === 0 && unknown > valid ? results.slice(0, 1) : notable;
+  return notable.length === 0 && unknown > valid ? ungrouped.slice(0, 1) : notable;
 }
 
 /**

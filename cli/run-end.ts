@@ -1,7 +1,7 @@
 // Formats the closing lines of a run. They begin with the verdict, and end with the report and the command that repeats
 // the run. In between, a valid run says what it has not tested, a violation says how to look into it, and an unknown
 // run says why and what to change.
-import { describeKnown, quoted } from "../run/index.js";
+import { describeKnown, knownBugsIn, quoted } from "../run/index.js";
 import {
   adviceOf,
   causeOf,
@@ -12,7 +12,7 @@ import {
   type FaultSpan,
   type Verdict,
 } from "../checker/index.js";
-import { figuresOf, isolationOf, meaningOf, stillHolding } from "../reports/index.js";
+import { figuresOf, isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
 import type { SystemSource } from "../plan/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import { folded, labelled } from "./labelled.js";
@@ -149,8 +149,10 @@ function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly st
   const [first, ...others] = causes;
   return [
     ...folded(label, withModel(verdict, meaningOf(verdict))),
+    ...(verdict.owner === undefined ? [] : folded("problem", ownerSentences[verdict.owner])),
     ...(first === undefined ? [] : [...folded("why", first.why), ...folded("advice", first.next)]),
     ...others.flatMap(({ why }) => folded("also", why)),
+    ...[...knownBugsIn(verdict.unknown)].flatMap((bug) => folded("known", bug)),
     ...folded("stats", statsText(verdict, faults)),
     ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", line)),
   ];

@@ -4,7 +4,7 @@ import { asWritten } from "../history/index.js";
 import { canaryOf } from "../run/canary/index.js";
 import type { Run } from "../run/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
-import { isolationOf, meaningOf, stillHolding } from "../reports/index.js";
+import { isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
 import { syncedCopiesOf } from "../run/synced-copies/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import type { Terminal } from "./terminal.js";
@@ -41,6 +41,7 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   // Next to a violation, the reasons why parts of the run are unknown would only distract. The verdict file keeps them.
   if (verdict.valid !== false) {
     for (const reason of verdict.unknown) lines.push(`${colors.yellow(reason.code)}: ${reason.message}`);
+    if (verdict.owner !== undefined) lines.push(`problem: ${ownerSentences[verdict.owner]}`);
     if (advice !== undefined) lines.push(`advice: ${advice}`);
   }
 
@@ -68,9 +69,14 @@ export function violationTitle(violation: Violation, paint: (name: string) => st
 
 /**
  * The measures that are shown even if nothing is required of them, because they say the most about test strength: the
- * share of reads that could have exposed a bug, and the share of deliberately corrupted histories that were caught.
+ * share of reads that could have exposed a bug, the share of deliberately corrupted histories that were caught, and the
+ * operations that the other measures leave out.
  */
-const alwaysShown: readonly MeasureId[] = ["exposing_read_share", "corruptions_caught_share"];
+const alwaysShown: readonly MeasureId[] = [
+  "exposing_read_share",
+  "corruptions_caught_share",
+  "operations_without_quorum",
+];
 
 /** Prints the test strength: measures of how much the run could have shown, each with what is required of it. */
 export function printStrength(verdict: Verdict, terminal: Terminal): void {
@@ -123,6 +129,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     errors: verdict.errors ?? [],
     violations: verdict.violations,
     unknown: verdict.unknown,
+    owner: verdict.owner,
     warnings: verdict.warnings,
     strength: verdict.strength,
     not_tested: verdict.notTested ?? [],

@@ -12,7 +12,15 @@ export { findBreaches } from "./trace/breaches.js";
 export { buildDiagram } from "./trace/diagram.js";
 export { filterTrace, type TraceFilter } from "./trace/filter.js";
 export { traceText } from "./trace/text.js";
-export { figuresOf, isolationOf, meaningOf, stillHolding, verdictNames, systemOfPlan } from "./verdict-labels.js";
+export {
+  figuresOf,
+  isolationOf,
+  meaningOf,
+  ownerSentences,
+  stillHolding,
+  verdictNames,
+  systemOfPlan,
+} from "./verdict-labels.js";
 export { reportOfHistory } from "./recorded-history.js";
 export type { LogExcerpt, ReportPlan, ReportSubject } from "./payload.js";
 export { PackedHistory } from "./encoding/pack-events.js";

@@ -1,5 +1,5 @@
 // The words and signs for verdicts. The report, the pictures and the terminal share them, so that all say the same.
-import type { CheckerResult, UnknownReason, Verdict, Violation } from "../checker/index.js";
+import type { CheckerResult, Owner, UnknownReason, Verdict, Violation } from "../checker/index.js";
 import type { ReportPlan } from "./payload.js";
 
 /** The headline for each reason of an unknown verdict. */
@@ -16,6 +16,13 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
   malformed: "The history is malformed and cannot be judged.",
   "not-applicable": "The model does not fit this history.",
   "node-ended": "A node ended by itself, and Minos cannot tell whether that is its design or a crash.",
+};
+
+/** The answers to the question whose problem an unknown run is. */
+export const ownerSentences: Readonly<Record<Owner, string>> = {
+  machine: "the machine's: it was too busy, or something disturbed the run",
+  setup: "the set-up's: the client, the load, the faults or the options must change",
+  system: "the system's: it may have a bug, although this run does not prove one",
 };
 
 /** The result of the checker of transactions, if it ran. Only that checker's result has an isolation `level`. */

@@ -58,7 +58,7 @@ async function runnerOf({ build, plan: { on } }: ThreadRequest): Promise<PlanRun
     if (notSimulated !== undefined && judged.verdict.valid !== false)
       throw new SystemFailed(notSimulated.message, inRealTime(plan));
 
-    const bugs = judged.verdict.valid === false ? knownBugsOf({ system, plan }, knownBugs) : [];
+    const bugs = judged.verdict.valid === true ? [] : knownBugsOf({ system, plan }, knownBugs);
     const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history.others);
     return { ...figuresOf({ ...judged, verdict }), ...(isHashed ? detailsOf(judged) : {}) };
   };
@@ -130,9 +130,8 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     const moduleError = takeModuleError();
     if (moduleError !== null) throw moduleError;
 
-    const { valid, summary, counts } = verdict;
+    const { valid, summary, counts, unknown } = verdict;
     const violations = verdict.violations.map(withoutProof);
-    const unknown = verdict.unknown.map(({ code, message }) => ({ code, message }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };
     return {

@@ -1,6 +1,6 @@
 // The summary of one run that has ended. A run in a process and a run in a thread give the same kind of summary, so
 // callers need not know which it was. The keys are those of `minos run --json`, and a campaign stores them as they are.
-import type { Cause, NotTested, UnknownReason, Validity, Violation } from "../../checker/index.js";
+import { ownerOf, type NotTested, type UnknownReason, type Validity, type Violation } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { exitCodes, failureOf, moduleErrorOf, type Coverage, type ExitCode, type Sizes } from "../../run/index.js";
 import type { MachineLoad } from "../../reports/index.js";
@@ -25,8 +25,8 @@ export interface RunSummary {
   /** How many operations had each outcome. */
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly violations?: readonly SeenViolation[];
-  /** The reasons why the verdict is unknown. */
-  readonly unknown?: readonly { readonly code: string; readonly cause?: Cause; readonly message: string }[];
+  /** The reasons why the verdict is unknown. The first one decides whose problem that is. */
+  readonly unknown?: readonly UnknownReason[];
   /** What a valid verdict of this run does not cover, such as a kind of fault that never came. */
   readonly not_tested?: readonly Untested[];
   /** The path of the report. Only a run in a process has `report`, `coverage` and `machine`. */
@@ -72,12 +72,28 @@ export function withoutProof({ class: name, checker, fingerprint, message, docum
 /** The label for each exit code of a run. */
 export const exitLabels = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
 
-/** What `labelOf` reads. The exit code is null for a run that was not made. */
-export type Labelled = Pick<RunSummary, "violations"> & { readonly exit_code: ExitCode | null };
+/**
+ * The reason in the system for which a run is unknown, such as a node that did not come back. Null for any other run.
+ * Such a run is a *suspect*: it proves no bug, but hunts, campaigns and `minos ci` do not pass with it.
+ */
+export function suspicionOf({ valid, unknown: [reason] = [] }: Pick<RunSummary, "valid" | "unknown">) {
+  return valid === "unknown" && reason !== undefined && ownerOf(reason) === "system" ? reason : null;
+}
 
-/** The word for a run's result. It is `known bug` if each violation is a known bug that the user has accepted. */
-export function labelOf({ exit_code: code, violations = [] }: Labelled) {
+/** What `labelOf` reads. The exit code is null for a run that was not made. */
+export type Labelled = Pick<RunSummary, "valid" | "violations" | "unknown"> & { readonly exit_code: ExitCode | null };
+
+/**
+ * The word for a run's result. It is `known bug` if each violation, or the suspicion, is a known bug that the user has
+ * accepted.
+ */
+export function labelOf(run: Labelled) {
+  const { exit_code: code, violations = [] } = run;
   if (code === null) return "not run";
+
+  const suspicion = code === exitCodes.unknown ? suspicionOf(run) : null;
+  if (suspicion !== null) return suspicion.known?.isAccepted === true ? "known bug" : "suspect";
+
   const isAccepted = violations.length > 0 && violations.every(({ known }) => known?.isAccepted === true);
   return code === exitCodes.violation && isAccepted ? "known bug" : exitLabels[code];
 }
@@ -90,9 +106,11 @@ export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): 
 /** The reasons for an unknown verdict that only mean that the run had too few operations or faults to prove much. */
 export const smallRunCodes: ReadonlySet<string> = new Set<UnknownReason["code"]>(["vacuous", "nothing-to-judge"]);
 
-/** Whether the verdict is unknown only because the run is small. */
-export function isOnlySmall({ valid, unknown = [] }: Pick<RunSummary, "valid" | "unknown">): boolean {
-  return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => smallRunCodes.has(code));
+/** Whether the verdict is unknown only because the run is small. A suspect never is, whatever its codes. */
+export function isOnlySmall(run: Pick<RunSummary, "valid" | "unknown">): boolean {
+  const { valid, unknown = [] } = run;
+  if (valid !== "unknown" || suspicionOf(run) !== null) return false;
+  return unknown.length > 0 && unknown.every(({ code }) => smallRunCodes.has(code));
 }
 
 /** Appends to `message` the last line of a node's log that mentions an error, or else its very last line. */

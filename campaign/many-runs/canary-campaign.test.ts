@@ -1,5 +1,6 @@
 // Tests the plans of canary runs. An unfinished run makes the campaign unknown.
 import { expect, test } from "vitest";
+import type { UnknownReason } from "../../checker/index.js";
 import type { CanaryOutcome } from "../../run/canary/canary.js";
 import { whyNotApplicable } from "../../run/canary/kinds.js";
 import { planCanary } from "./canary-campaign.js";
@@ -22,7 +23,7 @@ const outcome = (caught: boolean): CanaryOutcome => ({
 const ended = (exitCode: ExitCode, document: Partial<RunSummary> | null) =>
   summariseCanary([canaryResult("late-put", resultOf(exitCode, document ?? {}))], []);
 
-const reason = (code: string): Partial<RunSummary> => ({
+const reason = (code: UnknownReason["code"]): Partial<RunSummary> => ({
   valid: "unknown",
   canary: outcome(false),
   unknown: [{ code, message: "why" }],

@@ -1,7 +1,8 @@
 // Makes the runs of a hunt on real nodes. This runner draws each run (`draw.ts`), and fits its length and its rate to
 // what it has learnt about the system and the machine. Starting the run is left to a campaign's runner.
+import { causeOf } from "../../checker/index.js";
 import { exitCodes, kindOfLine, knownBugsIn, trimData } from "../../run/index.js";
-import { isOnlySmall, type RunSummary } from "../batch/run-summary.js";
+import { isOnlySmall, suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";
@@ -12,7 +13,7 @@ import { drawRun } from "./draw.js";
 
 /**
  * The nodes' data can take hundreds of megabytes. So only the first this many runs of each distinct failure keep it.
- * The runs that are neither valid nor have a violation count as one such failure.
+ * Each cause in the system counts as one such failure, and so do all other unknown runs together.
  */
 const maxRunsKeepingData = 2;
 /**
@@ -33,7 +34,11 @@ const rateStep = 0.6;
  * A key that is equal for runs with the same failure, and empty for a run without one. A violation that is a known bug,
  * or that the system's documentation allows, decides the key only if the run has no other.
  */
-export function failureKeyOf({ violations = [] }: Pick<RunSummary, "violations">): string {
+export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unknown">): string {
+  const suspicion = suspicionOf(run);
+  if (suspicion !== null) return [causeOf(suspicion), ...knownBugsIn([suspicion])].join();
+
+  const { violations = [] } = run;
   // The worst violation that is neither a known bug nor allowed by the system's documentation.
   const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
   const documentedMessage = violations.find(({ known }) => known === undefined)?.documented?.message;

@@ -1,11 +1,13 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
 // failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which failures
 // are the same, and each run stores that key in its field `find`.
-import { groupBy } from "../../checker/index.js";
+//
+// The runs that are unknown for a reason in the system, the *suspects*, are grouped too: by their cause.
+import { adviceOf, causeOf, getOrCreate, groupBy, type Cause } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
-import { classesOf, labelOf } from "../batch/run-summary.js";
+import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
 import type { SummaryRow } from "./summary.js";
 
 /** One distinct failure. Apart from `classes` and `runs`, the fields describe its first run. */
@@ -33,7 +35,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
     const [first] = sameRuns;
     if (first === undefined) continue;
     const { summary = "", report, again, find, violations = [] } = first;
-    const directory = typeof first["directory"] === "string" ? first["directory"] : undefined;
+    const directory = directoryOf(first);
 
     const isShrinkable = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
     // `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`.
@@ -56,14 +58,57 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
   return finds;
 }
 
+const directoryOf = ({ directory }: SummaryRow): string | undefined =>
+  typeof directory === "string" ? directory : undefined;
+
+/** The suspects that have one cause. Apart from `cause` and `runs`, the fields describe the first of them. */
+export interface SuspectGroup extends Omit<Find, "classes" | "shrink"> {
+  readonly cause: Cause;
+  readonly advice: string;
+  /** The command that shows the errors in the logs of the nodes. A simulated run has none. */
+  readonly logs: string | undefined;
+}
+
+/** Groups the suspects that the user has not accepted as known bugs, in the order in which they came. */
+export function suspectGroupsOf(rows: readonly SummaryRow[]): readonly SuspectGroup[] {
+  const groups = new Map<Cause, SuspectGroup & { readonly runs: number[] }>();
+  for (const row of rows) {
+    const suspicion = suspicionOf(row);
+    if (suspicion === null || labelOf(row) !== "suspect") continue;
+
+    const cause = causeOf(suspicion);
+    const { summary = "", report, again } = row;
+    const directory = directoryOf(row);
+    const logs = directory === undefined ? undefined : `minos logs ${quoted(directory)} --errors`;
+    const advice = adviceOf(suspicion);
+    const group = getOrCreate(groups, cause, () => ({
+      cause,
+      runs: [],
+      summary,
+      advice,
+      directory,
+      report,
+      logs,
+      again,
+    }));
+    group.runs.push(row.run);
+  }
+  return [...groups.values()];
+}
+
 /** The terminal lines of a find. */
 export function findLines({ classes, runs, summary, report, again, shrink }: Find): readonly string[] {
-  const lines = [
-    `found    ${classes.join(", ")} in ${plural(runs.length, "run")}, first in run ${runs[0]}`,
-    `  ${summary}`,
-  ];
-  for (const [label, text] of Object.entries({ report, again, shrink })) {
-    if (text) lines.push(`  ${label.padEnd(7)}${text}`);
-  }
-  return lines;
+  const heading = `found    ${classes.join(", ")} in ${describeRuns(runs)}`;
+  return [heading, `  ${summary}`, ...detailLines({ report, again, shrink })];
 }
+
+/** The terminal lines of a group of suspects. */
+export function suspectLines({ cause, runs, summary, advice, report, logs, again }: SuspectGroup): readonly string[] {
+  const heading = `suspect  ${cause} in ${describeRuns(runs)}`;
+  return [heading, `  ${summary}`, ...detailLines({ advice, report, logs, again })];
+}
+
+const describeRuns = (runs: readonly number[]): string => `${plural(runs.length, "run")}, first in run ${runs[0]}`;
+
+const detailLines = (details: Readonly<Record<string, string | undefined>>): readonly string[] =>
+  Object.entries(details).flatMap(([label, text]) => (text ? [`  ${label.padEnd(7)}${text}`] : []));

@@ -47,10 +47,11 @@ export function rowsToList(rows: readonly SummaryRow[]): readonly SummaryRow[] {
     return times;
   };
 
-  return rows.filter(({ exit_code: code, violations = [] }) => {
+  return rows.filter((row) => {
+    const { exit_code: code, violations = [] } = row;
     if (code === null || code === exitCodes.valid) return false;
     const newViolations = violations.filter(({ fingerprint }) => countAnother(fingerprint) === 1);
-    const rankInLabel = countAnother(labelOf({ exit_code: code, violations }));
+    const rankInLabel = countAnother(labelOf(row));
     return rankInLabel <= maxListed || newViolations.length > 0;
   });
 }

@@ -8,6 +8,7 @@ import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
+import { unknownCodes } from "../../checker/index.js";
 import { maskedValue, maxBytesOf } from "../../history/index.js";
 import {
   DamagedFile,
@@ -45,7 +46,7 @@ export const runSchema = (extraFields: v.ObjectEntries): v.GenericSchema =>
       report: v.optional(text),
       counts: v.optional(v.object({ ok: number, fail: number, info: number })),
       violations: v.optional(v.array(v.object({ class: text, fingerprint: text, message: text }))),
-      unknown: v.optional(v.array(v.object({ code: text, message: text }))),
+      unknown: v.optional(v.array(v.object({ code: v.picklist(unknownCodes), message: text }))),
       coverage: v.optional(v.object({ seen: v.array(text), possible: v.array(text) })),
       machine: v.optional(
         v.object({ name: text, processors: number, busy_share: v.nullable(number), load_average: number }),

@@ -3,17 +3,30 @@
 import { topicsOf } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { coverageLines } from "./coverage.js";
-import { findLines } from "./finds.js";
+import { findLines, suspectLines } from "./finds.js";
 import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
 
-/** The heading that replaces "Valid" if there are violations, and all are accepted known bugs. Otherwise null. */
-export const headingOf = ({ valid, accepted }: Summary) => (valid === true && accepted > 0 ? "Only known bugs" : null);
+/** How many runs show nothing but known bugs that the user has accepted, as violations or as suspects. */
+const knownRunsOf = ({ accepted, suspects }: Summary): number => accepted + suspects.accepted;
+
+/** The heading that replaces "Valid" if some runs show bugs, and all are accepted known bugs. Otherwise null. */
+export const headingOf = (summary: Summary) =>
+  summary.valid === true && knownRunsOf(summary) > 0 ? "Only known bugs" : null;
 
 /** The counts in one line, as in `24 runs: 23 valid, 1 violation`. */
-export function describeSummary({ runs, counts, starved, accepted, not_run: notRun }: Summary): string {
-  // Runs that have only accepted known bugs are counted apart from the other violations.
-  const shown = accepted === 0 ? counts : { ...counts, violation: (counts.violation ?? 0) - accepted, known: accepted };
+export function describeSummary(summary: Summary): string {
+  const { runs, counts, starved, accepted, suspects, not_run: notRun } = summary;
+  // Suspects, and runs that have only accepted known bugs, are counted apart from the others with their exit code.
+  const { valid = 0, violation = 0, unknown = 0, ...withoutVerdict } = counts;
+  const shown = {
+    valid,
+    violation: violation - accepted,
+    suspect: suspects.runs,
+    unknown: unknown - suspects.runs - suspects.accepted,
+    ...withoutVerdict,
+    known: knownRunsOf(summary),
+  };
 
   const parts: string[] = [];
   for (const [label, count] of Object.entries(shown)) {
@@ -118,23 +131,32 @@ export function confidenceLines(summary: Summary): readonly string[] {
   ];
 }
 
-/** The lines that campaigns and hunts share: known bugs, distinct failures, what is untested, coverage, and damage. */
+/** The lines that campaigns and hunts share: known bugs, finds, suspects, what is untested, coverage, and damage. */
 function findingLines(summary: Summary): readonly string[] {
-  const { hunt, pairs, runs, damaged, accepted } = summary;
+  const { hunt, pairs, runs, damaged, accepted, suspects } = summary;
   const { valid = 0, violation = 0 } = summary.counts;
   // The valid runs that were large enough to have shown a bug.
   const clean = valid - (hunt?.void ?? 0);
 
   const lines = summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`);
-  lines.push(...(summary.finds ?? []).flatMap(findLines));
+  lines.push(...(summary.finds ?? []).flatMap(findLines), ...suspects.groups.flatMap(suspectLines));
+  if (suspects.runs > 0) {
+    lines.push(
+      `unknown  the system may have a bug in ${plural(suspects.runs, "run")}, so this ${summary.kind} does not pass`,
+      "  Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).",
+    );
+  }
+
   const untested = violation > accepted ? "" : topicsOf(summary.not_tested);
   if (untested !== "") lines.push(`untested ${untested}`);
-  // A damaged record may have held a violation, so the valid runs then give no bound on the rate.
-  lines.push(...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation), ...damageLines(summary));
+  // A damaged record may have held a violation, and a suspect may have met one. The valid runs then give no bound.
+  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted === 0;
+  lines.push(...coverageLines(pairs, givesBound ? clean : 0, violation), ...damageLines(summary));
 
   const hasNoNewViolation = violation === accepted;
-  if (hasNoNewViolation && (hunt !== null || accepted > 0) && isMostlyInconclusive(clean, runs)) {
-    const orKnown = accepted > 0 ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
+  const hasKnownBugs = knownRunsOf(summary) > 0;
+  if (hasNoNewViolation && (hunt !== null || hasKnownBugs) && isMostlyInconclusive(clean, runs)) {
+    const orKnown = hasKnownBugs ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
     lines.push(
       `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`,
     );

@@ -13,7 +13,7 @@ import {
   type CanarySummary,
 } from "./canary-summary.js";
 import { sumCoverage, type CampaignCoverage } from "./coverage.js";
-import { findsOf, type Find } from "./finds.js";
+import { findsOf, suspectGroupsOf, type Find, type SuspectGroup } from "./finds.js";
 import type { BatchFolder } from "./folder.js";
 import { cellFlags, cellTitle, isJob, isCanaryRun, isSimulatedHunt, runsOf, shardsOf, type Cell } from "./header.js";
 import { combinationsOf, isLarge, rowsToList, type Combination } from "./large-campaign.js";
@@ -78,6 +78,14 @@ export interface Summary {
   readonly counts: Counts;
   /** How many of the runs with a violation have only known bugs that the user has accepted. */
   readonly accepted: number;
+  /** The unknown runs whose reason lies in the system. */
+  readonly suspects: {
+    /** How many of them the user has not accepted as known bugs. A single one makes the whole unknown. */
+    readonly runs: number;
+    readonly accepted: number;
+    /** The listed runs that are not accepted, by their cause. */
+    readonly groups: readonly SuspectGroup[];
+  };
   /** Each known bug that came up, and the number of its runs. */
   readonly known_bugs: readonly { readonly bug: string; readonly runs: number }[];
   /** How many runs are unknown because the machine was overloaded. */
@@ -180,11 +188,13 @@ const cleanRunsOf = ({ counts, tooSmallRuns }: Tally): number => counts[exitCode
 
 /** Whether some run lacks a verdict that the campaign or the hunt needs in order to be valid. */
 function isIncomplete(tally: Tally, stopped: string | null, notRun: number): boolean {
-  // A campaign promises a verdict for each of its runs.
-  if (tally.header.work.kind === "campaign") return notRun > 0 || tally.counts[exitCodes.unknown] > 0;
+  // A campaign promises a verdict for each of its runs, unless a known bug has prevented it.
+  if (tally.header.work.kind === "campaign")
+    return notRun > 0 || tally.counts[exitCodes.unknown] > tally.acceptedSuspects;
 
-  // A hunt may run out of time before it runs out of seeds, and its harsh faults leave some runs unknown. Neither makes
-  // it incomplete. It is incomplete only if a run ended with an error, or if it gave up because runs kept failing.
+  // A hunt may run out of time before it runs out of seeds, and its harsh faults or a busy machine leave some runs
+  // unknown. Neither makes it incomplete. It is incomplete only if a run ended with an error, or if it gave up because
+  // runs kept failing.
   const hasGivenUp = ![null, timeIsUp, "interrupted"].includes(stopped);
   return tally.runsWithErrors > 0 || hasGivenUp;
 }
@@ -205,13 +215,17 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
 
   const hasTooFewCleanRuns = clean <= 0 || isMostlyInconclusive(clean, runs);
   const provesTooLittle = isIncomplete(tally, stopped, notRun) || hasTooFewCleanRuns || missing.length > 0;
-  // The exit code of any single run carries over to the whole, with two exceptions. An unknown run matters only by its
-  // effect on `provesTooLittle`. Violations carry over only if some of them are not accepted known bugs.
+  // The exit code of any single run carries over to the whole, with two exceptions. An unknown run matters only as a
+  // suspect, or by its effect on `provesTooLittle`. Violations carry over only if some of them are not accepted known bugs.
   const carriesOver = (code: ExitCode): boolean =>
     code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted);
+  // A suspect may have met a bug, so the other runs then give no bound on the rate of bugs.
+  const mayHaveBug =
+    counts[exitCodes.violation] + tally.suspects + tally.acceptedSuspects > 0 || tally.damaged.length > 0;
   const exitCode = combineExitCodes([
     ...seenCodes.filter(carriesOver),
     provesTooLittle ? exitCodes.unknown : exitCodes.valid,
+    tally.suspects > 0 ? exitCodes.unknown : exitCodes.valid,
     // A damaged line of a record may have held a violation, even if its run was repeated and is valid by now.
     tally.damaged.length > 0 ? exitCodes.unknown : exitCodes.valid,
     canary === null ? exitCodes.valid : canaryExitCode(canary),
@@ -231,13 +245,14 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     damaged: [...tally.damaged],
     counts: Object.fromEntries(seenCodes.map((code) => [exitLabels[code], counts[code]])) as Counts,
     accepted,
+    suspects: { runs: tally.suspects, accepted: tally.acceptedSuspects, groups: suspectGroupsOf(rows) },
     known_bugs: [...tally.knownBugs].map(([bug, count]) => ({ bug, runs: count })),
     starved: rows.filter((row) => isStarved(row)).length,
     results: isLarge(header) ? rowsToList(rows) : rows,
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     pairs: sumCoverage(rows.map(({ coverage }) => coverage).filter((coverage) => coverage !== undefined)),
     not_tested: tally.notTested ?? [],
-    violation_rate_below: counts[exitCodes.violation] > 0 || tally.damaged.length > 0 ? null : violationBound(clean),
+    violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,
     elapsed_ms: tally.spent.elapsedMs,
     finds: isHunt && work.words !== undefined ? findsOf(rows, work.words) : null,

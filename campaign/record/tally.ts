@@ -83,6 +83,10 @@ export class Tally {
   tooSmallRuns = 0;
   /** How many of the runs with a violation have only known bugs that the user has accepted. */
   accepted = 0;
+  /** How many runs are unknown for a reason in the system, apart from those that `acceptedSuspects` counts. */
+  suspects = 0;
+  /** How many runs are unknown because of a known bug that the user has accepted. */
+  acceptedSuspects = 0;
   /** How many runs show each known bug, by its title and link. */
   readonly knownBugs = new Map<string, number>();
   /** The wall time and the processor time of all processes that have worked on the runs. */
@@ -158,8 +162,8 @@ export class Tally {
   ended(run: number, { states = [], ...result }: RunSummary, final: boolean): void {
     const before = this.state(run);
     // Two workers can make the same run, and a later result must not hide a violation. So results are ranked: a
-    // violation is worse than a known bug, and that is worse than any other label, for which `indexOf` gives -1.
-    const badnessOf = (summary: RunSummary) => ["known bug", "violation"].indexOf(labelOf(summary));
+    // violation is worst, and any label that is not listed here, for which `indexOf` gives -1, is least bad.
+    const badnessOf = (summary: RunSummary) => ["known bug", "suspect", "violation"].indexOf(labelOf(summary));
     const earlier = before.last ?? result;
     const keepsEarlier = before.final && badnessOf(earlier) >= badnessOf(result);
     // Of the earlier and the new result, `last` is the one that counts from now on, and `discarded` is the other.
@@ -230,8 +234,14 @@ export class Tally {
     // start, which can happen once by chance.
     const isTolerated = result.error?.code === "system" && !isSimulatedHunt(this.header);
     if (result.error !== undefined && !isTolerated) this.runsWithErrors += step;
-    if (labelOf(result) === "known bug") this.accepted += step;
-    for (const bug of knownBugsIn(result.violations)) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
+
+    const isKnownBug = labelOf(result) === "known bug";
+    if (isKnownBug && result.exit_code === exitCodes.violation) this.accepted += step;
+    else if (isKnownBug) this.acceptedSuspects += step;
+    else if (labelOf(result) === "suspect") this.suspects += step;
+
+    const bugs = knownBugsIn([...(result.violations ?? []), ...(result.unknown ?? [])]);
+    for (const bug of bugs) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
   }
 
   /** Adds the warnings, sizes and states of a run's first result. */

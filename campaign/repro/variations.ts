@@ -3,7 +3,7 @@
 // runs variations: the same requests and faults with other seeds, which give the nodes and links other random numbers.
 import { noRequirements, type Plan } from "../../run/index.js";
 import { assertHasVerdict, type TryRun } from "../batch/guard.js";
-import { isOnlySmall } from "../batch/run-summary.js";
+import { isOnlySmall, suspicionOf } from "../batch/run-summary.js";
 import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repeat.js";
 import type { ReplayFile } from "./replay-file.js";
 import { noFailure } from "./signature.js";
@@ -42,11 +42,14 @@ const withoutFaults = (plan: Plan): Plan => ({
   rate_per_s: 20,
 });
 
-/** The result of running a case again. `undecided` means that there was no violation, but some run was unknown. */
+/**
+ * The result of running a case again. `undecided` means that there was no violation, but some run was unknown. If that
+ * was for a reason in the system, the result is `suspect`.
+ */
 export type Retried =
   /** `plan` has failed. With `isWithoutFaults`, it is no variation of the case, but the extra run without faults. */
   | { readonly kind: "violated"; readonly plan: Plan; readonly isWithoutFaults: boolean }
-  | { readonly kind: "passed" | "undecided"; readonly why: string };
+  | { readonly kind: "passed" | "undecided" | "suspect"; readonly why: string };
 
 /** Runs a case and its variations up to the first violation. Throws SystemFailed if a run has no verdict. */
 export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, tryRun: TryRun): Promise<Retried> {
@@ -54,6 +57,7 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   let plan = { ...file.plan, requirements: noRequirements };
   // The first reason for an unknown verdict. A run that is unknown only because it is small does not count.
   let unknownReason = null as string | null;
+  let suspectSummary = null as string | null;
   const runner = oneByOne(async (_, seed) => {
     plan = { ...plan, seed };
     return assertHasVerdict(await tryRun(plan));
@@ -67,6 +71,7 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
       until: (soFar) => violatedRuns(soFar) > 0,
       onRun: (run) => {
         if (run.valid !== true && !isOnlySmall(run)) unknownReason ??= run.summary;
+        if (suspicionOf(run) !== null) suspectSummary ??= run.summary;
       },
     },
   );
@@ -78,6 +83,8 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   const faultlessPlan = withoutFaults(file.plan);
   const faultless = assertHasVerdict(await tryRun(faultlessPlan));
   if (faultless.valid === false) return { kind: "violated", plan: faultlessPlan, isWithoutFaults: true };
+  if (suspicionOf(faultless) !== null) suspectSummary ??= faultless.summary;
+  if (suspectSummary !== null) return { kind: "suspect", why: suspectSummary };
   if (faultless.valid !== true)
     unknownReason ??= `no violation in ${tried}, but a run without faults is not valid. ${faultless.summary}`;
   if (unknownReason !== null) return { kind: "undecided", why: unknownReason };

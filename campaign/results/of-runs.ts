@@ -1,18 +1,27 @@
 // Turns the end of one run, or the summary of a campaign or a hunt, into the `Results` that the tools of CI get.
 import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
-import { topicsOf } from "../../checker/index.js";
+import { causeOf, topicsOf } from "../../checker/index.js";
 import { formatDuration } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
-import { exitLabels, labelOf } from "../batch/run-summary.js";
+import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";
 import { describeMissingShards } from "../record/shards.js";
 import { confidenceLines, describeSummary, headingOf } from "../record/summary-text.js";
 import type { Summary, SummaryRow } from "../record/summary.js";
-import { stateOf, wholeCase, type Case, type Results } from "./results.js";
+import { adviceForSuspects, stateOf, wholeCase, type Case, type Results } from "./results.js";
 
 type EndedRun = Pick<
   SummaryRow,
-  "exit_code" | "summary" | "violations" | "duration_ms" | "report" | "again" | "error" | "not_tested"
+  | "exit_code"
+  | "summary"
+  | "violations"
+  | "duration_ms"
+  | "report"
+  | "again"
+  | "error"
+  | "not_tested"
+  | "valid"
+  | "unknown"
 >;
 
 /** The test case for one run. `file` is where GitHub shows its annotation. A known bug counts as skipped. */
@@ -27,12 +36,14 @@ function caseOf(name: string, file: string | null, run: EndedRun, isKnownBug = f
   if (code === null) return { ...common, state: "skipped", label: "not run", why: "it was not run" };
   if (isKnownBug) return { ...common, state: "skipped", label: "known bug", why: summary };
   const state = code !== exitCodes.violation && run.error !== undefined ? "failed" : stateOf(code);
-  const label = violation?.class ?? exitLabels[code];
+  const suspicion = suspicionOf(run);
+  const label = suspicion === null ? (violation?.class ?? exitLabels[code]) : causeOf(suspicion);
   return { ...common, state, label, why: summary, fingerprint: violation?.fingerprint };
 }
 
-function adviceOf(exitCode: ExitCode): string | null {
+function adviceOf(exitCode: ExitCode, hasSuspect: boolean): string | null {
   if (exitCode === exitCodes.valid) return null;
+  if (exitCode === exitCodes.unknown && hasSuspect) return adviceForSuspects;
   return exitCode === exitCodes.violation
     ? "take the folder `store` from this job's artifacts, and open the report. `minos ci add` keeps the run as a regression. Do not only run the job again: a violation stays a violation."
     : "nothing was shown to be wrong or right. Read the reason above, and see `docs/verdict.md#unknown`.";
@@ -49,7 +60,8 @@ export function resultsOfRun(
 ): Results {
   const name = [plan.workload.name, plan.nemesis.name, plan.settings ?? []].flat().join(" ");
   const { exit_code: exitCode } = run;
-  return { exitCode, lines, advice: adviceOf(exitCode), cases: [caseOf(name, sourceOf(plan).file ?? null, run)] };
+  const advice = adviceOf(exitCode, suspicionOf(run) !== null);
+  return { exitCode, lines, advice, cases: [caseOf(name, sourceOf(plan).file ?? null, run)] };
 }
 
 /** The most runs that `Results.lines` lists. There is a limit, because GitHub refuses a job summary above 1 MiB. */
@@ -65,9 +77,9 @@ const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitC
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
   const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
   // The harsh faults of a hunt leave many runs unknown, and these do not make the hunt unknown. So only the runs with a
-  // violation become cases, and also the runs with an error if the hunt as a whole is not valid.
+  // violation and the suspects become cases, and also the runs with an error if the hunt as a whole is not valid.
   const mattersInHunt = (row: SummaryRow) =>
-    row.valid === false || (row.error !== undefined && exitCode !== exitCodes.valid);
+    row.valid === false || suspicionOf(row) !== null || (row.error !== undefined && exitCode !== exitCodes.valid);
   const rows = summary.results.filter((row) => summary.hunt === null || mattersInHunt(row));
   const rank = ({ exit_code: code }: SummaryRow): number => worstFirst.indexOf(code);
   const runs = rows
@@ -90,7 +102,7 @@ export function resultsOfSummary(summary: Summary, file: string | null): Results
       ...listed.flatMap(({ name, why, more }) => [`${name}: ${why}`, ...more.map((line) => `  ${line}`)]),
       ...notes,
     ],
-    advice: adviceOf(exitCode),
+    advice: adviceOf(exitCode, summary.suspects.runs > 0),
     cases: [{ ...wholeCase(exitCode, head, notes), file }, ...runs],
   };
 }

@@ -3,6 +3,7 @@ import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import type { UnknownReason } from "../../checker/index.js";
 import type { ExitCode } from "../../run/exit-code.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { defaultLoad } from "../hunt/hunt-plan.js";
@@ -67,5 +68,5 @@ export function resultOf(code: ExitCode, more: Partial<RunSummary> = {}): RunSum
 }
 
 /** An unknown result with this reason. */
-export const unknownFor = (code: string, more: Partial<RunSummary> = {}): RunSummary =>
+export const unknownFor = (code: UnknownReason["code"], more: Partial<RunSummary> = {}): RunSummary =>
   resultOf(2, { unknown: [{ code, message: "why" }], ...more });

@@ -115,7 +115,7 @@ type KnownOutsideCause = OutsideCause & { readonly cause: Cause };
 /** A file may name any cause. One that Minos does not know counts as a failure of the infrastructure. */
 function withKnownCause(stored: OutsideCause): KnownOutsideCause {
   const why = shorten(stored.why);
-  return { cause: causeOf({ code: "infrastructure", cause: stored.cause as Cause, message: why }), why };
+  return { cause: causeOf({ code: "infrastructure", cause: stored.cause as Cause }), why };
 }
 
 /** An indented line or a closing bracket of a stack trace, or what Node.js, Rust and Go print after one. */

@@ -26,7 +26,7 @@ interface CauseRow {
  * Every cause, with its owner, its default code, its meaning and its advice.
  *
  * The order of the rows matters. A cause stands above every cause that can be its consequence, and a verdict lists its
- * reasons in this order. Few rows advise a longer run: most minimums that a run must reach (strength/requirements.ts)
+ * reasons in this order, except that it may move one to the front (`withDecisiveFirst` in strength/diagnosis.ts). Few rows advise a longer run: most minimums that a run must reach (strength/requirements.ts)
  * grow with the time limit, so a longer run would miss them again.
  */
 export const causes = {
@@ -94,6 +94,13 @@ export const causes = {
     meaning: "a node was started again, and never served afterwards",
     advice: "minos logs shows why that node did not come back; if it only needs more time, raise --recovery-bound",
   },
+  "stopped-working": {
+    owner: "system",
+    code: "not-settled",
+    meaning: "a function or a node worked at first, and failed at the end although no fault was active",
+    advice:
+      "minos logs --errors shows why the system no longer serves; if it only needs more time, raise --recovery-bound",
+  },
   "client-broke-contract": {
     owner: "setup",
     code: "malformed",
@@ -146,10 +153,16 @@ export const causes = {
       "priority, or run fewer nodes",
   },
   "runner-busy": {
-    owner: "machine",
+    owner: "setup",
     code: "weak",
     meaning: "Minos itself could not keep up with the rate, so many operations were never sent",
     advice: "use --rate max, which sends as much as Minos and the system can; or lower --rate",
+  },
+  "no-quorum": {
+    owner: "setup",
+    code: "weak",
+    meaning: "the faults left the clients without a quorum for nearly the whole run",
+    advice: "give the system time to serve between the faults: use fewer or shorter ones, or raise --time-limit",
   },
   "operations-time-out": {
     owner: "setup",
@@ -367,8 +380,11 @@ export function unknownReason(cause: Cause, message: string, code?: UnknownReaso
 }
 
 /** The cause of any reason, also of one from a user's checker or from a stored file. */
-export const causeOf = ({ cause, code }: UnknownReason): Cause =>
+export const causeOf = ({ cause, code }: Pick<UnknownReason, "cause" | "code">): Cause =>
   cause !== undefined && Object.hasOwn(causes, cause) ? cause : causeOfCode[code];
+
+/** Who must act on this reason. The owner of a run's first reason is the owner of the run. */
+export const ownerOf = (reason: Pick<UnknownReason, "cause" | "code">): Owner => causes[causeOf(reason)].owner;
 
 /** What a user can do so that the next run does not have this reason. */
 export function adviceOf(reason: UnknownReason): string {
@@ -377,6 +393,9 @@ export function adviceOf(reason: UnknownReason): string {
 
 const causeOrder = Object.keys(causes);
 const rankOf = (reason: UnknownReason): number => causeOrder.indexOf(causeOf(reason));
+
+/** Whether the reason stands above this cause in the table, so that the cause can be its consequence. */
+export const ranksAbove = (reason: UnknownReason, cause: Cause): boolean => rankOf(reason) < causeOrder.indexOf(cause);
 
 /** Sorts reasons, so that a cause comes before its symptoms. */
 export const causesFirst = (reasons: readonly UnknownReason[]): readonly UnknownReason[] =>

@@ -112,6 +112,8 @@ export interface Observed {
   readonly setup?: WorkloadSetup | undefined;
   /** The replication groups of the system. */
   readonly groups?: readonly JudgeGroup[];
+  /** The service that each node runs, if the system has several. Only nodes of one service are replicas of each other. */
+  readonly services?: { readonly [node: string]: string } | undefined;
   /** The group that serves a key. Without this function, availability and the decided logs are not judged. */
   readonly groupOfKey?: (key: JsonValue) => number;
   /** In a run, the time within which each group must serve again after the last fault is healed. */

@@ -5,7 +5,7 @@
 // outranks unknown, and unknown outranks valid. Wherever a field here is a number that names an operation, it is that
 // operation's `index`.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { unknownReason, type Cause } from "./causes.js";
+import { unknownReason, type Cause, type Owner } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
 import type { Counterexample, IsolationLevel } from "./isolation.js";
@@ -192,6 +192,8 @@ export interface UnknownReason {
   readonly brief?: string;
   /** What to do next. Default: the advice for its cause. */
   readonly advice?: string;
+  /** The entry in the user's list of known bugs that explains this reason, as in `Violation`. */
+  readonly known?: NonNullable<Violation["known"]>;
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */
@@ -360,6 +362,8 @@ export interface Verdict {
   readonly summary: string;
   readonly violations: readonly Violation[];
   readonly unknown: readonly UnknownReason[];
+  /** Only for an unknown run: who must act. This is the owner of the first reason. */
+  readonly owner?: Owner;
   readonly warnings: readonly string[];
   readonly checkers: readonly CheckerResult[];
   /** The measures of *test strength*, which say how likely the run was to show a bug (docs/test-strength.md). */

@@ -4,21 +4,30 @@
 // problem is that every request times out. So this file looks in the history for what lies behind the symptoms: nodes
 // that *starved* (waited long for a processor), a node that did not come back, a broken client, a common error, or a
 // rate that the clients could not keep. The causes that it finds are added to the verdict, and listed first.
+//
+// The first reason also says whose problem the run is: the machine's, the set-up's or the system's. A starved machine
+// explains a system that looks stuck. But a symptom, such as "most operations ended with an error", must not hide a
+// stuck system behind the set-up. `withDecisiveFirst` has that rule.
 import {
   brokenContractIn,
   filter,
   runnerEvents,
+  some,
   type CountedReason,
   type History,
+  type Operation,
   type TimeNs,
 } from "../../history/index.js";
 import { nodesNotBack } from "../checkers/not-back.js";
-import { adviceOf, causeOf, causesFirst, unknownReason, type Cause } from "../common/causes.js";
+import { keysWritten } from "../common/access.js";
+import { adviceOf, causeOf, causesFirst, ownerOf, ranksAbove, unknownReason, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
 import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
+import type { Outages } from "./outages.js";
 import { runnerLag } from "./runner-lag.js";
+import { expectsEachNodeToServe, whatStoppedWorking } from "./stopped-working.js";
 
 /** The causes (see common/causes.ts) that may be mere symptoms: they also appear if too few operations succeed. */
 const symptoms: ReadonlySet<Cause> = new Set([
@@ -50,10 +59,12 @@ const symptomsOfSlowNodes: ReadonlySet<Cause> = new Set([
 /** The causes that explain a lack of answers. */
 const causesOfFewAnswers: ReadonlySet<Cause> = new Set([
   "node-not-back",
+  "stopped-working",
   "client-broke-contract",
   "runner-starved",
   "nodes-starved",
   "runner-busy",
+  "no-quorum",
   "operations-time-out",
   "operations-fail",
 ]);
@@ -70,7 +81,7 @@ function followsFrom(root: Cause, cause: Cause): boolean {
   if (symptoms.has(cause) || cause === "clients-busy") return true;
 
   const isAboutErrors = cause === "operations-time-out" || cause === "operations-fail";
-  if (root === "node-not-back") return isAboutErrors || cause === "client-broke-contract";
+  if (root === "node-not-back" || root === "stopped-working") return isAboutErrors || cause === "client-broke-contract";
   return root === "client-broke-contract" && isAboutErrors;
 }
 
@@ -99,15 +110,52 @@ export const hasAnswer = (history: History): boolean =>
 const timeoutPattern = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
 
 /**
- * Adds the causes behind the reasons of a run, and sorts all reasons so that the deepest cause comes first. Only the
+ * Adds the causes behind the reasons of a run, and sorts all reasons so that the decisive one comes first. Only the
  * first reason gets advice, because the later ones may vanish once the first is removed.
  */
-export function diagnose(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
-  return causesFirst([...reasons, ...causesBehind(reasons, run)]).map((reason, rank) => ({
+export function diagnose(
+  reasons: readonly UnknownReason[],
+  run: PackedRun,
+  outages: Outages,
+): readonly UnknownReason[] {
+  const sorted = causesFirst([...reasons, ...causesBehind(reasons, run, outages)]);
+  return withDecisiveFirst(sorted, run).map((reason, rank) => ({
     ...reason,
     cause: causeOf(reason),
     ...(rank === 0 ? { advice: adviceOf(reason) } : {}),
   }));
+}
+
+/**
+ * Moves the reason that decides whose problem the run is to the front. That is the deepest cause, unless some reason
+ * points to the system. Such a reason then leads, but not if the system never worked, or something else explains it.
+ */
+function withDecisiveFirst(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
+  // An upgrade ends when the node names its new version, so a wrong version is enough to keep that fault from ending.
+  const hasOldVersion = reasons.some((reason) => causeOf(reason) === "old-version");
+  const suspicion = reasons.find(
+    (reason) => ownerOf(reason) === "system" && !(hasOldVersion && causeOf(reason) === "fault-not-ended"),
+  );
+  if (suspicion === undefined) return reasons;
+
+  const isClientToBlame = run.interruptedByClient === true || brokenClient(run.history) !== null;
+  const hasWorked = hasEverWorked(run);
+  const explainsSuspicion = (reason: UnknownReason): boolean => {
+    if (ownerOf(reason) !== "setup") return ownerOf(reason) === "machine";
+    if (causeOf(reason) === "client-broke-contract" && isClientToBlame) return true;
+    // Some mistakes of a set-up keep a correct node from coming back. The table of causes lists those above that one.
+    return !hasWorked || ranksAbove(reason, "node-not-back");
+  };
+
+  const decisive = reasons.find(explainsSuspicion) ?? suspicion;
+  return [decisive, ...reasons.filter((reason) => reason !== decisive)];
+}
+
+/** Whether a write has succeeded, or in a workload without writes, any operation. */
+function hasEverWorked({ history, setup }: PackedRun): boolean {
+  const isWrite = (operation: Operation): boolean => keysWritten(operation, setup?.declared?.reads).length > 0;
+  if (!some(history, isWrite)) return hasAnswer(history);
+  return some(history, (operation) => operation.outcome === "ok" && isWrite(operation));
 }
 
 type Code = UnknownReason["code"];
@@ -116,12 +164,14 @@ type Code = UnknownReason["code"];
  * Finds the deeper causes of these reasons. It finds none unless some reason is a symptom, so a diagnosis never makes a
  * valid run unknown.
  */
-function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
+function causesBehind(reasons: readonly UnknownReason[], run: PackedRun, outages: Outages): readonly UnknownReason[] {
   const { history } = run;
   const causes = new Set(reasons.map(causeOf));
   const hasAnyOf = (wanted: ReadonlySet<Cause>): boolean => [...causes].some((cause) => wanted.has(cause));
 
-  const mayHaveStarved = (hasAnyOf(symptoms) || hasAnyOf(symptomsOfSlowNodes)) && !causes.has("nodes-starved");
+  const hasSuspicion = reasons.some((reason) => ownerOf(reason) === "system");
+  const mayBeSlow = hasSuspicion || hasAnyOf(symptoms) || hasAnyOf(symptomsOfSlowNodes);
+  const mayHaveStarved = mayBeSlow && !causes.has("nodes-starved");
   const starvation = mayHaveStarved ? diagnoseStarvation(run) : null;
   if (!hasAnyOf(symptoms)) return starvation === null ? [] : [starvation];
 
@@ -131,14 +181,17 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const code = reasons.some((reason) => reason.code === "weak") ? "weak" : "vacuous";
 
   const isStarved = starvation !== null || reasons.some((reason) => reason.code === "starved");
-  const notBack = isStarved || brokenClient(history) !== null ? null : nodesNotBack(run);
-  if (notBack !== null)
-    return [unknownReason("node-not-back", notBack, causes.has("not-settled") ? "not-settled" : code)];
+  const maySuspectSystem = !isStarved && brokenClient(history) === null;
+  const notBack = maySuspectSystem && expectsEachNodeToServe(run) ? nodesNotBack(run) : null;
+  if (notBack !== null) return [unknownReason("node-not-back", notBack)];
+
+  const stoppedWorking = maySuspectSystem && !hasSuspicion ? whatStoppedWorking(run) : null;
+  if (stoppedWorking !== null) return [unknownReason("stopped-working", stoppedWorking)];
 
   const isExplained = starvation !== null || hasAnyOf(causesOfFewAnswers);
   return [
     starvation,
-    diagnoseErrors(history, code),
+    diagnoseLongOutages(outages, code) ?? diagnoseErrors(history, outages, code),
     causes.has("unknown-outcomes") && !isExplained ? diagnoseIndeterminate(history) : null,
     diagnoseDroppedOperations(history, code),
   ].filter((reason) => reason !== null);
@@ -152,11 +205,19 @@ function diagnoseStarvation(run: PackedRun): UnknownReason | null {
   return description === null ? null : unknownReason("nodes-starved", description);
 }
 
-/** Names the commonest error, if most operations of the load did not succeed. */
-function diagnoseErrors(history: History, code: Code): UnknownReason | null {
+/** Says that outages took nearly the whole run, if they did. */
+function diagnoseLongOutages({ excessiveShare }: Outages, code: Code): UnknownReason | null {
+  if (excessiveShare === undefined) return null;
+  const percent = Math.floor(100 * excessiveShare);
+  const message = `for ${percent} % of the load, the faults left no quorum or the system was still recovering from that`;
+  return unknownReason("no-quorum", message, code);
+}
+
+/** Names the commonest error, if most operations of the load did not succeed although they had a quorum. */
+function diagnoseErrors(history: History, { excused }: Outages, code: Code): UnknownReason | null {
   // The final reads are left out. Each repeats until its node answers, so the tries at one stuck node can outnumber all
   // other operations.
-  const isOfLoad = (index: number): boolean => history.phase(index) !== "final-read";
+  const isOfLoad = (index: number): boolean => history.phase(index) !== "final-read" && !excused.has(index);
   const isUnanswered = (index: number): boolean => isOfLoad(index) && history.outcome(index) !== "ok";
   const total = history.count(isOfLoad);
   const unanswered = history.count(isUnanswered);

@@ -25,7 +25,7 @@ const downStates: readonly NodeEvidence["state"][] = ["exited", "never-started",
  * Whether the evidence of a fault shows that the node's process was not running. This looks at the observed state and
  * not at the fault's kind, so it covers any fault that stops nodes.
  */
-const showsDown = (evidence: FaultEvidence, node: string): boolean =>
+export const showsDown = (evidence: FaultEvidence, node: string): boolean =>
   downStates.includes(evidence.nodes?.[node]?.state);
 
 /**

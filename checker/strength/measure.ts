@@ -18,6 +18,11 @@ const measures = {
     "most concurrent operations on a key",
     "without concurrency only one order is possible",
   ],
+  operations_without_quorum: [
+    "operations",
+    "operations without a quorum",
+    "they did not succeed while the faults left no quorum, and do not count against the run",
+  ],
   leader_changes: ["changes", "leader changes", "seen in the nodes' status"],
   runner_throttled_ms: [
     "ms",

@@ -10,6 +10,7 @@ import type { WorkloadSetup } from "../common/judge-input.js";
 import { hasKey, keysRead, keysWritten, touchedKeys } from "../common/access.js";
 import { quantile } from "../common/quantile.js";
 import { droppedOperationsIn } from "./diagnosis.js";
+import { noOutages, type Outages } from "./outages.js";
 import { sweepOverlaps } from "./overlaps.js";
 import { getOrCreate, arrayOrEmpty, roundedRatio } from "../common/values.js";
 
@@ -19,6 +20,8 @@ export interface MeasuredRun {
   /** The nodes that get clients. Empty if the clients choose their nodes. */
   readonly nodes: readonly string[];
   readonly setup?: WorkloadSetup | undefined;
+  /** What the faults excuse because they left no quorum. Default: nothing. */
+  readonly outages?: Outages;
 }
 
 /** The number of operations that were in flight at a time. */
@@ -28,11 +31,16 @@ export const inFlightAt = (history: History, timeNs: number): number => history.
 export const servedBy = (history: History, node: string): number =>
   history.count((index) => history.node(index) === node && history.outcome(index) === "ok");
 
-/** The share of all operations that are indeterminate. */
-export function infoShare({ history }: MeasuredRun): number {
-  const indeterminate = history.count((index) => history.outcome(index) === "info");
-  return roundedRatio(indeterminate, history.length);
+/** The share of the operations that are indeterminate. Those that an outage excuses are left out altogether. */
+export function infoShare({ history, outages = noOutages }: MeasuredRun): number {
+  const isIndeterminate = (index: number): boolean => history.outcome(index) === "info";
+  const excused = [...outages.excused].filter(isIndeterminate).length;
+  return roundedRatio(history.count(isIndeterminate) - excused, history.length - excused);
 }
+
+/** The rate of the load. It includes the operations that were due, but never sent because all clients were busy. */
+const offeredPerNs = (history: History): number =>
+  (history.length + droppedOperationsIn(history)) / (history.endNs - history.callNs(0));
 
 /**
  * The number of evenly spaced moments at which `completedShare` looks whether a fault is active. Faults may overlap, so
@@ -41,7 +49,7 @@ export function infoShare({ history }: MeasuredRun): number {
 const sampledMoments = 100;
 
 /** The successful operations, as a share of those that could have succeeded in the time between the faults. */
-export function completedShare({ history, faults }: MeasuredRun): number {
+export function completedShare({ history, faults, outages = noOutages }: MeasuredRun): number {
   const succeeded = history.where((index) => history.outcome(index) === "ok");
   const latenciesNs = Float64Array.from(succeeded, ({ callNs, returnNs }) => (returnNs ?? callNs) - callNs);
   if (latenciesNs.length === 0) return 0;
@@ -49,10 +57,8 @@ export function completedShare({ history, faults }: MeasuredRun): number {
   const fromNs = history.callNs(0);
   const durationNs = history.endNs - fromNs;
   const clients = history.others.find((event) => event.type === "header")?.concurrency ?? Infinity;
-  // The offered rate includes the operations that were due, but never sent because all clients were busy.
-  const offeredPerNs = (history.length + droppedOperationsIn(history)) / durationNs;
   // By Little's law, each client completes at most one operation per median latency.
-  const possiblePerNs = Math.min(offeredPerNs, clients / (quantile(latenciesNs, 0.5) ?? 0));
+  const possiblePerNs = Math.min(offeredPerNs(history), clients / (quantile(latenciesNs, 0.5) ?? 0));
 
   // A system need not serve during a fault, so only the time without any fault counts.
   const stepNs = durationNs / sampledMoments;
@@ -60,7 +66,9 @@ export function completedShare({ history, faults }: MeasuredRun): number {
   const healthyMoments = moments.filter((timeNs) =>
     faults.every((fault) => timeNs < startOf(fault) || timeNs > (fault.confirmedOff ?? 0)),
   );
-  return Math.min(1, latenciesNs.length / (possiblePerNs * healthyMoments.length * stepNs));
+  // An outage lasts beyond its fault, until the system can serve again.
+  const servingMoments = healthyMoments.reduce((sum, timeNs) => sum + 1 - outages.shareAt(timeNs), 0);
+  return Math.min(1, latenciesNs.length / (possiblePerNs * servingMoments * stepNs));
 }
 
 /** The share of all operations that went to the least used node. */
@@ -148,13 +156,17 @@ function deposes(fault: FaultSpan, { time, from, to }: LeaderChange): boolean {
 
 /**
  * The fewest operations that were called during a disturbance, from its first confirmation to its last heal. Only the
- * best ten disturbances count (see `bestFaultCount`).
+ * best ten disturbances count (see `bestFaultCount`). Without a quorum, all clients soon hang in their calls, and can
+ * make no further ones. The operations that were due then count too.
  */
-export function fewestCalled({ faults, history }: MeasuredRun): number {
+export function fewestCalled({ faults, history, outages = noOutages }: MeasuredRun): number {
   const counts = confirmedDisturbances(faults).map((disturbance) => {
     const fromNs = Math.min(...disturbance.map(({ confirmedOn }) => confirmedOn ?? Infinity));
     const untilNs = Math.max(...disturbance.map((fault) => fault.healRequested ?? fault.confirmedOff ?? Infinity));
-    return Math.max(0, history.calledBy(untilNs) - history.calledBy(fromNs - 1));
+    const called = Math.max(0, history.calledBy(untilNs) - history.calledBy(fromNs - 1));
+    const hasOutage = outages.shareAt(fromNs) > 0 && history.openBetween(fromNs, untilNs) > 0;
+    const due = Math.floor(offeredPerNs(history) * (Math.min(untilNs, history.endNs) - fromNs));
+    return hasOutage ? Math.max(called, due) : called;
   });
   return minOfBest(counts);
 }
@@ -231,9 +243,9 @@ export function contendedTransactions(history: History): number {
 /** Why a run missed a requirement, and the evidence that ends the message. */
 export type Diagnosis = readonly [cause: Cause, evidence?: string];
 
-export const whyIndeterminate = ({ history }: MeasuredRun): Diagnosis => [
+export const whyIndeterminate = ({ history, outages = noOutages }: MeasuredRun): Diagnosis => [
   "unknown-outcomes",
-  withCommonestError(history.where((index) => history.outcome(index) === "info")),
+  withCommonestError(history.where((index) => history.outcome(index) === "info" && !outages.excused.has(index))),
 ];
 
 /** Blames the node that completed the fewest operations, if it completed less than half as many as the busiest one. */

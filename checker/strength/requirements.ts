@@ -77,6 +77,8 @@ export interface Requirement {
   readonly waiver?: (test: PlannedTest) => string | false;
   /** The requirement cannot be measured if the clients choose their nodes. */
   readonly isPerNode?: true;
+  /** The minimum counts successes over the whole load, so it falls by the share that outages took (outages.ts). */
+  readonly excusesOutages?: true;
 }
 
 /** The default limit for the longest time that Minos itself may wait for a processor. */
@@ -107,6 +109,7 @@ export const requiredRequirements = {
       return test.scripted?.completedOperations ?? Math.max(1, Math.floor(test.operations / offeredPerCompleted));
     },
     cause: "too-short",
+    excusesOutages: true,
   },
   confirmed_faults: {
     description: ["faults", "confirmed faults", "observed to take effect, and observed to end"],
@@ -130,9 +133,14 @@ export const requiredRequirements = {
     },
     cause: measure.whyNodeIsIdle,
     isPerNode: true,
+    excusesOutages: true,
   },
   max_info_share: {
-    description: ["share", "share of indeterminate operations", "an info operation can explain almost any answer"],
+    description: [
+      "share",
+      "share of indeterminate operations",
+      "an info operation can explain almost any answer; those without a quorum do not count",
+    ],
     measure: measure.infoShare,
     default({ isPaced, mustRecover }) {
       if (isPaced) return 0.5;
@@ -191,6 +199,7 @@ export const optionalRequirements = {
       return mustRecover ? Math.max(5, Math.floor(((timeLimitMs / 1000) * ratePerS) / 200)) : undefined;
     },
     cause: "no-contention",
+    excusesOutages: true,
   },
   in_flight_at_fault: {
     description: [
@@ -222,7 +231,7 @@ export const optionalRequirements = {
     ],
     measure: measure.fewestReadsAfter,
     default: ({ isPaced, needsReads }) => (isPaced && needsReads ? 1 : undefined),
-    cause: "not-settled",
+    cause: "reads-show-little",
   },
   leader_changes_open: {
     description: ["changes", "leader changes with operations in flight", "a new leader could lose these operations"],

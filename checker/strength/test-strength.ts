@@ -18,15 +18,19 @@ import {
   measureIdOf,
   optionalRequirements,
   requiredRequirements,
+  type RequirementName,
+  type Requirements,
 } from "./requirements.js";
 import { inFlightAt, servedBy, type MeasuredRun } from "./measurements.js";
+import { noOutages } from "./outages.js";
 import { sweepOverlaps } from "./overlaps.js";
 import { runnerLag } from "./runner-lag.js";
 
 type StrengthInput = Pick<
   PackedRun,
   "mode" | "history" | "faults" | "requirements" | "waivedRequirements" | "nodes" | "setup"
->;
+> &
+  Pick<MeasuredRun, "outages">;
 type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waivedRequirements">;
 
 /**
@@ -35,7 +39,7 @@ type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waive
  */
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, mode, nodes = [] } = input;
-  const run = { ...input, nodes };
+  const run = { ...input, nodes, requirements: requirementsAfterOutages(input) };
   const { concurrentShare, maxConcurrent } = concurrencyByKey(history);
   const measures = [
     measureRequired("completed_operations", run),
@@ -44,6 +48,17 @@ export function measureStrength(input: StrengthInput): readonly Measure[] {
     measureRun("most_concurrent", maxConcurrent),
   ];
   return mode === "history" ? measures : [...measures, ...measuresOfRun(run)];
+}
+
+/** The plan's requirements, with lower minimums for what the system could not do while it had no quorum. */
+function requirementsAfterOutages({ requirements = {}, outages = noOutages }: StrengthInput): Partial<Requirements> {
+  const lowered: Partial<Record<RequirementName, number>> = {};
+  for (const name of requirementNames) {
+    const minimum = requirements[name];
+    if (minimum !== undefined && requirementTable[name].excusesOutages === true)
+      lowered[name] = Math.ceil(minimum * (1 - outages.share));
+  }
+  return { ...requirements, ...lowered };
 }
 
 function measuresOfRun(run: RunWithRequirements): readonly Measure[] {
@@ -55,6 +70,9 @@ function measuresOfRun(run: RunWithRequirements): readonly Measure[] {
 
   if (nodes.length > 0) measures.push(measureRequired("operations_per_node", run));
   for (const node of nodes) measures.push(measurePart({ node }, "completed_operations", servedBy(history, node)));
+
+  const excused = run.outages?.excused.size ?? 0;
+  if (excused > 0) measures.push(measureRun("operations_without_quorum", excused));
 
   const changes = leaderChanges(history.others);
   measures.push(measureRun("leader_changes", changes.length));
@@ -145,7 +163,10 @@ function concurrencyByKey(history: History): { readonly concurrentShare: number;
 /** One reason for an unknown verdict for each missed requirement: the run was too weak, or its runner too slow. */
 export function missedRequirements(
   strength: readonly Measure[],
-  run: Pick<PackedRun, "history" | "faults" | "nodes"> = { history: new History(), faults: [] },
+  run: Pick<PackedRun, "history" | "faults" | "nodes"> & Pick<MeasuredRun, "outages"> = {
+    history: new History(),
+    faults: [],
+  },
 ): readonly UnknownReason[] {
   const throttledMs = strength.find(({ id }) => id === "runner_throttled_ms")?.value ?? 0;
   const throttleNote = throttledMs === 0 ? "" : `; its processor quota held it back for ${throttledMs} ms`;

@@ -16,11 +16,18 @@ import {
   type ShrinkOptions,
   type TryRun,
 } from "../../campaign/index.js";
-import { allowingCode, knownBadOf, simulateAndJudge, sourceOf, type JudgedSimulation } from "../../plan/index.js";
-import { makeResultsFolder, quoted, silentObserver, writeJson, type SimulatedRun } from "../../run/index.js";
+import {
+  allowingCode,
+  knownBadOf,
+  simulateAndJudge,
+  sourceOf,
+  storedTest,
+  type JudgedSimulation,
+} from "../../plan/index.js";
+import { makeResultsFolder, quoted, run, silentObserver, writeJson, type SimulatedRun } from "../../run/index.js";
 import { fromHere, runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
-import { faultSpans } from "../../checker/index.js";
+import { faultSpans, type Cause } from "../../checker/index.js";
 import { callText } from "../explanation-text.js";
 import { visible } from "../visible.js";
 
@@ -33,7 +40,10 @@ interface Found extends Omit<ShrinkOptions, "onProgress"> {
   readonly resultsFolder: string;
 }
 
-const sizeOf = ({ run, verdict }: JudgedSimulation) => ({ faults: run.faults, operations: verdict.counts.operations });
+const sizeOf = (judged: JudgedSimulation) => ({
+  faults: judged.run.faults,
+  operations: judged.verdict.counts.operations,
+});
 
 /**
  * Shrinks the run, and writes its replay file. Returns the field `replay` of the document of `--json`, which is null if
@@ -78,6 +88,18 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   terminal.out(`rerun    ${rerunOfReplay(path, plan)}`);
   terminal.out(`keep it  ${allowingCode(`minos ci add ${quoted(path)}`, plan)}`);
   return { ...result, report, variations };
+}
+
+/** A run that is unknown for this cause in the system. */
+interface Suspect extends Pick<Found, "plan" | "system" | "resultsFolder"> {
+  readonly cause: Cause;
+}
+
+/** Makes a suspect's run again with a folder, because the runs of a simulated hunt leave no report and no trace. */
+export async function keepSuspect({ cause, plan, system, resultsFolder }: Suspect, terminal: Terminal): Promise<void> {
+  const { directory } = await run(storedTest(plan, system), { results: resultsFolder, observer: silentObserver });
+  terminal.out(`report   ${fromHere(directory.reportFile)}  (${cause}, seed ${plan.seed})`);
+  terminal.out(`inspect  minos trace ${quoted(fromHere(directory.path))}`);
 }
 
 async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Terminal): Promise<JudgedSimulation> {

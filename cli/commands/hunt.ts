@@ -34,7 +34,7 @@ import { performBatch } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
 import { addShortHelp } from "../short-help.js";
 import type { Terminal } from "../terminal.js";
-import { shrinkAndKeep } from "./hunt-case.js";
+import { keepSuspect, shrinkAndKeep } from "./hunt-case.js";
 import { beginRealHunt, performRealHunt, optionsForRealNodes, prepareRealHunt } from "./hunt-real.js";
 
 /** The parsed options. `searchTime` and `shrinkTime` are in milliseconds. */
@@ -173,11 +173,18 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
   // Only a hunt on real nodes has the field `choices`, so it tells the two kinds of hunts apart.
   if ("choices" in hunt) return performRealHunt(flags, { record, work, hunt, leftMs }, terminal);
 
-  const keepFirstViolation = async ({ results }: Summary): Promise<object> => {
+  // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
+  const planOfRun = (run: number) => hunt.planOf(work.first_seed + run - 1);
+  const keepFirstFailures = async ({ results, suspects }: Summary): Promise<object> => {
+    for (const {
+      cause,
+      runs: [first = 1],
+    } of suspects.groups)
+      await keepSuspect({ cause, plan: planOfRun(first), system: hunt.system, resultsFolder: flags.results }, terminal);
+
     const found = results.find((row) => labelOf(row) === "violation");
     if (found === undefined) return { replay: null };
-    // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
-    const plan = hunt.planOf(work.first_seed + found.run - 1);
+    const plan = planOfRun(found.run);
     const options = {
       tryRun,
       load: { ...work.load, knownBugs: undefined },
@@ -189,10 +196,7 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
 
   const untilMs = performance.now() + leftMs;
   const workers = flags.parallel ?? availableParallelism();
-  return performBatch(
-    { record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstViolation },
-    terminal,
-  );
+  return performBatch({ record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstFailures }, terminal);
 }
 
 /** The load of a simulated hunt: what the options fix for all its runs. Throws UsageError. */

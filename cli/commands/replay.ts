@@ -272,7 +272,7 @@ async function judgeChanged(
     return failing(await runAndStore(retried.plan), description);
   }
 
-  if (retried.kind === "undecided")
+  if (retried.kind !== "passed")
     return { printed: first, exitCode: exitCodes.unknown, lines: [`UNKNOWN  ${retried.why}`] };
   const args = file.hunt === undefined ? null : argsOfLoad(file.hunt, "store").map((arg) => quoted(arg));
   const next = args === null ? "hunt again" : `minos hunt ${args.join(" ")}`;

@@ -7,6 +7,7 @@
 // bug. ../prepare/known-bugs.ts reads the lists, and docs/campaigns.md#known-bugs has the rules for users.
 import type { Verdict, Violation } from "../../checker/index.js";
 import type { HistoryEvent, NodeEvent } from "../../history/index.js";
+import { withKnownCause } from "./known-causes.js";
 import { linesOf } from "../stored-runs/node-logs.js";
 import { storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
 import type { KnownBug } from "../prepare/known-bugs.js";
@@ -36,6 +37,8 @@ export async function withLoggedTimes(
 
 /** Adds to each violation the first bug that explains it, or else the first without a sign that names its class. */
 export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], events: readonly HistoryEvent[]): Verdict {
+  if (verdict.valid === "unknown") return withKnownCause(verdict, bugs);
+
   const explainedByBug = bugs.map((bug) => violationsExplainedBy(bug, verdict.violations, events));
   const bugsWithoutSign = bugs.filter(({ log, assertion }) => log === undefined && assertion === undefined);
 
@@ -139,7 +142,7 @@ function textsOf(event: NodeEvent): readonly string[] {
   }
 }
 
-/** The known bugs that these violations are marked with, each as "title (link)". */
+/** The known bugs that these violations, or reasons of an unknown run, are marked with, each as "title (link)". */
 export function knownBugsIn(violations: readonly Pick<Violation, "known">[] = []): ReadonlySet<string> {
   const bugs = new Set<string>();
   for (const { known } of violations) if (known) bugs.add(`${known.title} (${known.link})`);

@@ -66,6 +66,7 @@ export function verdictOf(
     keys: record.workload?.keys ?? [],
     setup: record.workload?.setup,
     groups: record.groups,
+    services: system.services,
     groupOfKey: (key) => system.groupOfKey(key, record.groups),
     ...recovery,
     endedByViolation: record.endedByViolation,

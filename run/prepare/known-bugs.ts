@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import * as v from "valibot";
+import { causes } from "../../checker/index.js";
 import { isOlder } from "../../cluster/index.js";
 import { packageInfo, parseDuration, UsageError } from "../../common/index.js";
 import { regexSourceOfGlob } from "../../nemesis/index.js";
@@ -17,6 +18,10 @@ const versionOrRange = /^(?:v?\d(?:\S*\w)?|unversioned)$/;
  */
 const specificLogLine = /^(?:\**[^*\n]){12}.*$/;
 
+/** Only the system can have a bug, so an entry may name only the causes that the system owns. */
+const causesInSystem = Object.entries(causes).flatMap(([cause, { owner }]) => (owner === "system" ? [cause] : []));
+const causeInSystem = v.picklist(causesInSystem, `expected a cause in the system: ${causesInSystem.join(", ")}`);
+
 const entrySchema = v.strictObject(
   {
     title: lineOfText,
@@ -26,6 +31,8 @@ const entrySchema = v.strictObject(
     log: v.optional(textMatching(specificLogLine, "expected 12 or more characters of one line, besides each *")),
     assertion: v.optional(lineOfText),
     classes: v.optional(v.array(lineOfText, expectedList)),
+    causes: v.optional(v.array(causeInSystem, expectedList), []),
+    error: v.optional(lineOfText),
     within: v.optional(lineOfText, "10s"),
   },
   ({ expected }) => (expected === "never" ? "no such field" : "it is missing"),
@@ -40,7 +47,9 @@ export interface KnownBug extends v.InferOutput<typeof entrySchema> {
   readonly names: readonly string[];
   /** The entry's `log` as a regular expression. */
   readonly line: RegExp | null;
-  /** The classes of violations that the bug causes. An entry with `log` has "crash" by default. */
+  /** The entry's `error` as a regular expression. */
+  readonly errorPattern: RegExp | null;
+  /** The classes of violations that the bug causes. An entry with `log` and no `causes` has "crash" by default. */
   readonly classes: string[];
   /** How long after the bug's line or assertion a violation may come. */
   readonly withinNs: number;
@@ -64,13 +73,18 @@ function readBugs(path: string, isAccepted: boolean): KnownBug[] {
     const { output, issues, success } = v.safeParse(entrySchema, entry);
     if (!success) throw refusal(`${label}: ${v.getDotPath(issues[0]) ?? "title"}: ${issues[0].message}`);
 
-    const { system, log, assertion, within } = output;
-    const classes = output.classes ?? (log === undefined ? [] : ["crash"]);
-    if (assertion === undefined && classes.length === 0) throw refusal(`${label} needs log, assertion or classes`);
+    const { system, log, assertion, error, within } = output;
+    const hasCauses = output.causes.length > 0;
+    const classes = output.classes ?? (log === undefined || hasCauses ? [] : ["crash"]);
+    if (error !== undefined && !hasCauses) throw refusal(`${label}: error goes with causes`);
+    if (assertion === undefined && classes.length === 0 && !hasCauses)
+      throw refusal(`${label} needs log, assertion, classes or causes`);
 
     const line = log === undefined ? null : new RegExp(regexSourceOfGlob(log));
+    const errorPattern = error === undefined ? null : new RegExp(regexSourceOfGlob(error));
     const withinNs = parseDuration(within, `${path}: ${label}: within`) * 1e6;
-    return { ...output, names: [system, resolve(dirname(path), system)], line, classes, withinNs, isAccepted };
+    const names = [system, resolve(dirname(path), system)];
+    return { ...output, names, line, errorPattern, classes, withinNs, isAccepted };
   });
 }
 

@@ -57,7 +57,9 @@ export type Outcome =
     }
   /** The check would not have seen its bug. For example, a build that is known to have the bug passes it too. */
   | { readonly kind: "ineffective"; readonly why: string }
-  /** The current build got no verdict, in all runs or in `share` of them. */
+  /** The current build got no verdict for a reason in the system, which `--allow-unknown` does not tolerate. */
+  | { readonly kind: "suspect"; readonly why: string; readonly runs?: number }
+  /** The current build got no verdict for another reason, in all runs or in `share` of them. */
   | { readonly kind: "undecided"; readonly why: string; readonly share?: number; readonly runs?: number }
   /** The machine was too busy or too slow for a verdict. */
   | { readonly kind: "starved"; readonly why: string; readonly share?: number; readonly runs?: number }
@@ -154,8 +156,8 @@ function outcomeWithoutTime(
 }
 
 /**
- * The share of a check that has no verdict, from 0 to 1, which `--allow-unknown` may tolerate. An ineffective check
- * counts 0 here, because it makes `minos ci` end as unknown by itself, whatever that option allows.
+ * The share of a check that has no verdict, from 0 to 1, which `--allow-unknown` may tolerate. An ineffective or
+ * suspect check counts 0 here, because it makes `minos ci` end as unknown by itself, whatever that option allows.
  */
 export function unknownShareOf({ check, outcome }: Pick<CheckResult, "check" | "outcome">): number {
   if (outcome.kind === "undecided" || outcome.kind === "starved") return outcome.share ?? 1;

@@ -85,6 +85,7 @@ test.each([
   ["a share above it does not", { kind: "starved", why: "" }, 0.09, 2],
   ["some runs of many count as their share", { kind: "undecided", why: "", share: 0.5 }, 0.05, 0],
   ["an ineffective regression is never let pass", { kind: "ineffective", why: "" }, 1, 2],
+  ["nor is a run that is unknown for a reason in the system", { kind: "suspect", why: "" }, 1, 2],
   ["nor is a crash", { kind: "crashed", why: "" }, 1, 255],
 ] as const)("of ten results one is bad: %s", (_, outcome, allowed, code) => {
   const results = [...some(passed, 9), ...some(outcome, 1)];

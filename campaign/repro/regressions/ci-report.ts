@@ -6,7 +6,7 @@ import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from ".
 import { allowingCode, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
-import { oneLine, type Case, type Results } from "../../results/results.js";
+import { adviceForSuspects, oneLine, type Case, type Results } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
 import { unknownShareOf, parts, reasonOf, seconds, type Outcome, type Part, type CheckResult } from "./check.js";
 
@@ -36,6 +36,7 @@ export function unknownShareOfCi(results: readonly CheckResult[], allowed: numbe
 const exitCodeByKind: Partial<Record<Outcome["kind"], ExitCode>> = {
   violated: exitCodes.violation,
   crashed: exitCodes.crash,
+  suspect: exitCodes.unknown,
   ineffective: exitCodes.unknown,
 };
 
@@ -81,7 +82,16 @@ export function bisectCommandOf({ outcome, replayFile, reportFile }: CiResult): 
   );
 }
 
-const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "passed"] as const;
+const worstFirst = [
+  "violated",
+  "crashed",
+  "suspect",
+  "ineffective",
+  "undecided",
+  "starved",
+  "skipped",
+  "passed",
+] as const;
 
 /** Sorts the worst outcome first, and then the smallest run, which is easiest to understand. */
 export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
@@ -116,7 +126,9 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
     `${heading}  ${name}: ${title}`,
     whyOf(worst.outcome),
     countLine,
-    "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
+    worst.outcome.kind === "suspect"
+      ? "meaning  the system may have a bug, although no run proves one"
+      : "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
     ...(file === null ? [] : [`rerun    ${commandOfRegression(dirname(file))}`]),
     unknown,
     ...otherDetails,
@@ -257,6 +269,7 @@ const caseStates = {
   passed: "passed",
   violated: "violated",
   crashed: "failed",
+  suspect: "unknown",
   ineffective: "unknown",
   undecided: "unknown",
   starved: "unknown",
@@ -290,6 +303,7 @@ function adviceOf(results: readonly CiResult[]): string {
   const kinds = new Set(results.map(({ outcome }) => outcome.kind));
   if (kinds.has("violated"))
     return "take the folder `store` from this job's artifacts (or run the line `replay` or `rerun` on this commit), open the report, and fix the system. Do not only run the job again: a violation stays a violation.";
+  if (kinds.has("suspect")) return adviceForSuspects;
   if (kinds.has("ineffective")) return "a regression no longer detects its bug. See `docs/ci.md#what-minos-ci-runs`.";
   if (kinds.has("starved"))
     return "the machine had too little time, which says nothing of the system. Run the job again on one that is less busy, or give it more time (`--budget`).";

@@ -3,7 +3,7 @@ import { flagsOfKnownBad, readPlanFields } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { isStarved } from "../../batch/parallel.js";
-import type { RunSummary } from "../../batch/run-summary.js";
+import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
 import { oneByOne, repeat, type Tally } from "../repeat.js";
 import type { Repro } from "../repro.js";
 import { reasonOf, type Outcome } from "./check.js";
@@ -79,6 +79,9 @@ export function outcomeOfCurrent(outcomes: readonly Outcome[]): Outcome | null {
   const crashed = outcomes.find(({ kind }) => kind === "crashed");
   if (crashed !== undefined) return crashed;
 
+  const suspect = outcomes.find((outcome) => outcome.kind === "suspect");
+  if (suspect !== undefined) return { ...suspect, runs: total };
+
   const withoutVerdict = outcomes.filter(({ kind }) => kind !== "passed");
   const [example] = withoutVerdict;
   if (example === undefined) return null;
@@ -108,5 +111,6 @@ function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
   // A run that ends with the exit code of a violation, and names none, is a failure of Minos.
   if (exitCode === exitCodes.violation) return { kind: "crashed", why, exitCode: exitCodes.crash };
   if (exitCode !== exitCodes.unknown || run.error !== undefined) return { kind: "crashed", why, exitCode };
+  if (suspicionOf(run) !== null) return { kind: "suspect", why };
   return { kind: isStarved(run) ? "starved" : "undecided", why };
 }

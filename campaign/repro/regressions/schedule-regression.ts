@@ -18,7 +18,7 @@ import {
   withKnownBad,
   type BuildChoice,
 } from "../../../plan/index.js";
-import { classesOf, isOnlySmall } from "../../batch/run-summary.js";
+import { classesOf, isOnlySmall, suspicionOf } from "../../batch/run-summary.js";
 import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
 import { replayOf } from "../replay-file.js";
 import { matches } from "../signature.js";
@@ -110,6 +110,7 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
     return { kind: "violated", violation, simulation: current.judged };
   }
 
+  if (suspicionOf(verdict) !== null) return { kind: "suspect", why: verdict.summary };
   if (verdict.valid === "unknown" && !(regression.expect === "no violation" && isOnlySmall(verdict)))
     return { kind: "undecided", why: verdict.summary };
 

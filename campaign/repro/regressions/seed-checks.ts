@@ -5,7 +5,7 @@ import { availableParallelism } from "node:os";
 import { simulateAndJudge } from "../../../plan/index.js";
 import { noRequirements } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
-import { smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
+import { isOnlySmall, smallRunCodes, suspicionOf, type RunSummary } from "../../batch/run-summary.js";
 import type { Hunt } from "../../hunt/hunt.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
 import { processorMsSince } from "./regressions.js";
@@ -103,7 +103,7 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
   const found = await findViolation(hunt, seeds, leftMs, signal, (run) => {
     runs += 1;
     // A run that is unknown only because it is too small to show anything does not count against the check.
-    const isSeriouslyUnknown = run.unknown?.some(({ code }) => !smallRunCodes.has(code)) === true;
+    const isSeriouslyUnknown = run.valid === "unknown" && !isOnlySmall(run);
     if (run.valid === undefined || isSeriouslyUnknown) withoutVerdict.push(run);
   });
   const tookMs = performance.now() - beganMs;
@@ -114,6 +114,9 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
   const crashed = withoutVerdict.find(({ valid }) => valid === undefined);
   if (crashed !== undefined)
     return { kind: "crashed", why: `seed ${crashed.seed}: ${crashed.summary}`, exitCode: crashed.exit_code };
+  const suspect = withoutVerdict.find((run) => suspicionOf(run) !== null);
+  if (suspect !== undefined) return { kind: "suspect", why: `seed ${suspect.seed}: ${suspect.summary}`, runs };
+
   const [first] = withoutVerdict;
   if (first !== undefined) {
     const why = `${withoutVerdict.length} of ${runs} runs without a verdict; seed ${first.seed}: ${first.summary}`;

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
-import { figuresOf, isolationOf, kindsOf, meaningOf } from "../../../verdict-labels.js";
+import { figuresOf, isolationOf, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
 import { faultsAround, outageOf, planPhrases, promiseOf, versionsOf } from "../facts.js";
 import { isConfirmed, type Span } from "../faults.js";
@@ -173,13 +173,20 @@ function ThemeButton() {
   );
 }
 
-/** Lists why the verdict is unknown, with the advice for the first reason, and then the run's warnings. */
+/** Lists why the verdict is unknown, with the advice for the first reason and whose problem it is, and then the run's warnings. */
 function UnknownReasons({ run }: { readonly run: Run }) {
-  const { unknown, warnings } = run.payload.verdict;
+  const { unknown, owner, warnings } = run.payload.verdict;
   const [first, ...others] = unknown;
   const advice = first?.advice === undefined ? [] : { code: "advice", message: first.advice };
+  const problem = owner === undefined ? [] : { code: "problem", message: ownerSentences[owner] };
   // Each `[]` stands for a missing item, and vanishes in `flat`.
-  const reasons = [first ?? [], advice, others, warnings.map((message) => ({ code: "warning", message }))].flat();
+  const reasons = [
+    first ?? [],
+    problem,
+    advice,
+    others,
+    warnings.map((message) => ({ code: "warning", message })),
+  ].flat();
   if (reasons.length === 0) return null;
   return (
     <ul class="reasons">
@@ -245,7 +252,7 @@ export function FirstScreen({ run, viewModel }: RunViewProperties) {
   const [firstViolation] = verdict.violations;
   const [firstKind, ...otherKinds] = kindsOf(verdict);
   // The map keeps one entry for each title, so that a known bug is named once however many violations match it.
-  const knownBugs = new Map(verdict.violations.map(({ known }) => [known?.title, known]));
+  const knownBugs = new Map([...verdict.violations, ...verdict.unknown].map(({ known }) => [known?.title, known]));
   const notTested = notTestedSentences(verdict);
 
   return (

@@ -1,0 +1,108 @@
+// Shows whose problem an unknown run is: the machine's, the set-up's or the system's.
+import { expect, test } from "vitest";
+import { nodeEvent } from "../../history/testing/node-events.js";
+import { judge, type JudgeInput } from "../judge.js";
+import { runnerEvent } from "../testing/small-run.js";
+import { steadyRun, type SteadyCall, type SteadyRunOptions } from "../testing/steady-run.js";
+
+type Case = Omit<SteadyRunOptions, "outcomeOf"> & {
+  readonly fails: (call: SteadyCall) => boolean;
+  readonly change?: Partial<JudgeInput>;
+};
+
+/** The owner and the first cause of a run that misses its minimum of operations. */
+function whose({ fails, change, ...options }: Case) {
+  const faults = [{ kind: "latency", targets: ["n1"], fromS: 2, untilS: 4 }];
+  const run = steadyRun({ faults, ...options, outcomeOf: (call) => (fails(call) ? ["fail", "refused"] : "ok") });
+  const { owner, unknown } = judge({ ...run, requirements: { completed_operations: 1_150 }, ...change });
+  return [owner, unknown[0]?.cause];
+}
+
+const afterFault = ({ atS }: SteadyCall): boolean => atS > 2;
+const isPut = (call: SteadyCall): boolean => call.function === "put";
+const notSettled = runnerEvent(9e9, "not-settled", { nodes: [], groups: [0], waited_ms: 3_000 });
+const starvation = runnerEvent(20e9, "node-starved", { node: "n2", waited_ms: 18_000, ran_ms: 1 });
+const throwingChecker = {
+  name: "own",
+  check() {
+    throw new Error("no final read");
+  },
+};
+
+test.each<[string, Case, string]>([
+  ["everything fails after a fault", { fails: afterFault }, "stopped-working"],
+  ["the writes fail after a fault", { fails: (call) => afterFault(call) && isPut(call) }, "stopped-working"],
+  ["one node fails after a fault", { fails: (call) => afterFault(call) && call.node === "n2" }, "stopped-working"],
+  [
+    "nine of ten operations fail after a fault",
+    { fails: (call) => afterFault(call) && call.atS % 1 > 0.1 },
+    "stopped-working",
+  ],
+  ["it wears out without any fault", { faults: [], fails: ({ atS }) => atS > 5 }, "stopped-working"],
+  ["it did not settle, and most operations fail", { fails: afterFault, events: [notSettled] }, "not-settled"],
+  [
+    "it did not settle, and a checker throws because of that",
+    { fails: afterFault, events: [notSettled], change: { checker: throwingChecker } },
+    "not-settled",
+  ],
+  [
+    "it did not settle between two faults, but did in the end",
+    { fails: ({ atS }) => atS > 2 && atS < 15, events: [notSettled] },
+    "not-settled",
+  ],
+])("a run is the system's problem if %s", (_, run, cause) => {
+  expect(whose(run)).toEqual(["system", cause]);
+});
+
+test.each<[string, Case, string]>([
+  ["nothing ever worked", { fails: () => true, events: [notSettled] }, "operations-fail"],
+  ["no write ever worked", { fails: isPut, events: [notSettled] }, "function-fails"],
+  ["most operations fail from the start", { fails: ({ atS }) => atS % 1 > 0.2 }, "operations-fail"],
+  ["the system takes long to recover, but does", { fails: ({ atS }) => atS > 2 && atS < 15 }, "operations-fail"],
+  [
+    "only the leader serves, and another node leads in the end",
+    { fails: (call) => call.node !== (afterFault(call) ? "n2" : "n1"), change: { onlyLeaderServes: true } },
+    "operations-fail",
+  ],
+  [
+    "a node rightly refuses to serve from damaged files",
+    {
+      fails: (call) => afterFault(call) && call.node === "n2",
+      events: [nodeEvent("refused", "n2", 4e9, { expected: true, detail: { reason: "damaged" } })],
+    },
+    "too-short",
+  ],
+])("a run is the set-up's problem if %s", (_, run, cause) => {
+  expect(whose(run)).toEqual(["setup", cause]);
+});
+
+test.each<[string, Case, string]>([
+  ["a node starves", { fails: afterFault, events: [notSettled, starvation] }, "nodes-starved"],
+  [
+    "Minos starves",
+    {
+      fails: afterFault,
+      events: [notSettled, runnerEvent(20e9, "lag", { lag_ms: 9_000, worst: true })],
+      change: { requirements: { max_runner_lag_ms: 2_000 }, checker: throwingChecker },
+    },
+    "runner-starved",
+  ],
+  ["the run is cut short", { fails: afterFault, events: [notSettled], change: { interrupted: "Ctrl-C" } }, "cut-short"],
+])("a system that looks stuck is the machine's problem if %s", (_, run, cause) => {
+  expect(whose(run)).toEqual(["machine", cause]);
+});
+
+test("a restarted node that refuses as a follower is no suspect, if the run expects no answers from each node", () => {
+  const { recoveryBoundMs: _, ...run } = steadyRun({
+    faults: [{ kind: "kill", targets: ["n1"], fromS: 2, untilS: 4 }],
+    events: [nodeEvent("started", "n1", 4e9)],
+    outcomeOf: (call) => (call.node === (afterFault(call) ? "n2" : "n1") ? "ok" : ["fail", "not the leader"]),
+  });
+  const ownerWith = (change: Partial<JudgeInput>) =>
+    judge({ ...run, requirements: { completed_operations: 1_150 }, ...change }).owner;
+  expect([ownerWith({}), ownerWith({ recoveryBoundMs: 3_000 })]).toEqual(["setup", "system"]);
+});
+
+test("a valid run has no owner", () => {
+  expect(judge(steadyRun({ outcomeOf: () => "ok" }))).not.toHaveProperty("owner");
+});
