@@ -186,7 +186,7 @@ function withMandatoryCheckers(
   const { history } = run;
 
   const checkers = [withDeadline(deadline, workloadChecker)];
-  checkers.push({ name: "crash", check: () => checkCrashes(history.others) });
+  checkers.push({ name: "crash", check: () => checkCrashes(history) });
   if (assertionsIn(history.others).length > 0) checkers.push(assertionChecker);
   if (run.mode === "run") checkers.push(...replicaCheckers(run, logs));
   for (const checker of furtherCheckers) if (checker !== undefined) checkers.push(withDeadline(deadline, checker));

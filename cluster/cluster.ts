@@ -101,6 +101,16 @@ export interface Panic {
   readonly isException: boolean;
 }
 
+/** The message with which a process has ended, as far as its log shows (common/last-words.ts). */
+export interface LastWords {
+  /** The line that a verdict quotes. */
+  readonly line: string;
+  /** The whole message, with its stack trace. */
+  readonly lines: readonly string[];
+  /** How long before the event Minos read the message. */
+  readonly ageMs: number;
+}
+
 /**
  * The state of an assertion in a node's code (cluster/real/assertion-file.ts). The state `unmet` means that the
  * assertion should hold at some time in the run, and has not yet. The state `excused` means that it has failed, but at
@@ -121,6 +131,7 @@ export type ClusterEvent =
       /** The last lines that the node has logged since its latest start. */
       readonly logTail: readonly string[];
       readonly panic?: Panic | undefined;
+      readonly lastWords?: LastWords | undefined;
       /** A cause outside of Minos and the node, if the container engine has reported one. */
       readonly outside?: "out-of-memory" | "signal" | undefined;
       /** Present if the exit says nothing about the system, so that it makes the run unknown instead of invalid. */
@@ -148,8 +159,12 @@ export type ClusterEvent =
       readonly node: NodeName;
       readonly line: string;
       readonly isException?: true;
+      /** Absent if the line matches one of the system's own crash patterns. */
+      readonly lastWords?: LastWords;
       readonly unknown?: UnknownEnd;
     }
+  /** The node's log shows a panic, and no process has ended with it. */
+  | { readonly type: "caught-panic"; readonly node: NodeName; readonly line: string }
   /** An assertion in the node's code has changed its state. Only a failure has a `line`. */
   | Readonly<{ type: "assertion"; node: NodeName; id: string; state: AssertionState; line?: string }>
   /**

@@ -92,6 +92,10 @@ export class ExpectedExits {
     // crash. But if the whole node may end now, that process may end too, so the event is dropped.
     if (event.type === "server-replaced" && this.#rulesInForce(event.node).length > 0) return [];
 
+    // A node that may end now may also panic and stop serving, so a caught panic is then only noted.
+    if (event.type === "caught-panic" && this.#rulesInForce(event.node).length > 0)
+      return [{ type: "notice", detail: `${event.node} had a reason to log: ${event.line}` }];
+
     if (event.type === "assertion" && event.state === "failed") {
       // Many assertions forbid the very errors that Minos injects. So a failed assertion counts only if a panic at this
       // moment would count as a crash, in which case `judge` returns that panic unchanged.

@@ -27,6 +27,7 @@ export * from "./expected-exits.js";
 export * from "./clients/library-client.js";
 export * from "./real/limited-file.js";
 export * from "./real/log-follower.js";
+export { isReportOfDeath } from "./real/panics.js";
 export * from "./real/log-times.js";
 export * from "./real/loop-disk.js";
 export * from "./memory-files.js";

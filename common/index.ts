@@ -13,3 +13,5 @@ export * from "./script-text.js";
 export * from "./usage-error.js";
 export * from "./worker-file.js";
 export * from "./write-atomically.js";
+export { kindOfLine } from "./kind-of-line.js";
+export { isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "./last-words.js";

@@ -311,7 +311,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const status = { code: signal === null ? code : null, signal };
 
     await this.log.drained();
-    await this.options.follower.endLife((logFindings) =>
+    await this.options.follower.endLife(status, (logFindings) =>
       emit({ type: "exited", node, ...status, expected, outside, ...logFindings }),
     );
   }

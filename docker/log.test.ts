@@ -19,7 +19,12 @@ async function crashesIn(pattern: RegExp, frames: readonly Buffer[], path?: stri
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const crashes: string[] = [];
   const ignore = (): void => undefined;
-  const follower = new LogFollower(path ?? join(folder, "log.txt"), [pattern], (line) => crashes.push(line), ignore);
+  const follower = new LogFollower(
+    path ?? join(folder, "log.txt"),
+    [pattern],
+    ({ line }) => crashes.push(line),
+    ignore,
+  );
   const log = new ContainerLog(follower.path, ignore, follower);
   const stream = Readable.from(frames);
   log.attach(new Docker(), stream);

@@ -12,7 +12,7 @@ import {
   type NoEffect,
   type PowerCutRecord,
 } from "./evidence.js";
-import { assertionStates, type NodeDetails, type OutsideCause } from "./node-event.js";
+import { assertionStates, type NodeDetails, type OutsideCause, type LastWords } from "./node-event.js";
 import { breakages, type RunnerDetails } from "./runner-event.js";
 import {
   isBoolean,
@@ -86,6 +86,7 @@ export const faultEvidenceShape = object<FaultEvidence>({
 });
 
 const outsideCauseShape = object<OutsideCause>({ cause: isString, why: isString });
+const lastWordsShape = object<LastWords>({ line: isString, lines: listOf(isString), ms_ago: isInteger });
 
 export const nodeDetailShapes: ShapesOf<NodeDetails> = {
   started: object<NodeDetails["started"]>({ pid: orNull(isInteger), incarnation: isString }),
@@ -93,10 +94,14 @@ export const nodeDetailShapes: ShapesOf<NodeDetails> = {
     code: orNull(isInteger),
     signal: orNull(isString),
     log_tail: listOf(isString),
-    panic: optional(isString),
+    last_words: optional(lastWordsShape),
     unknown: optional(outsideCauseShape),
   }),
-  panic: object<NodeDetails["panic"]>({ line: isString, unknown: optional(outsideCauseShape) }),
+  panic: object<NodeDetails["panic"]>({
+    line: isString,
+    last_words: optional(lastWordsShape),
+    unknown: optional(outsideCauseShape),
+  }),
   "leader-change": object<NodeDetails["leader-change"]>({
     group: isInteger,
     from: isString,

@@ -20,6 +20,16 @@ export type OutsideCause = {
  */
 export const assertionStates = ["declared", "unmet", "reached", "failed", "excused"] as const;
 
+/** The message with which a process has ended, as far as its log shows. Only this can identify a known bug. */
+export type LastWords = {
+  /** The line that a verdict quotes. */
+  readonly line: string;
+  /** The whole message, with its stack trace. */
+  readonly lines: readonly string[];
+  /** How long before the event Minos read the message. */
+  readonly ms_ago: number;
+};
+
 /** The detail of each kind of node event. */
 export interface NodeDetails {
   /** A process of the node has started. `incarnation` identifies this start, and differs even if the pid is reused. */
@@ -30,14 +40,19 @@ export interface NodeDetails {
     readonly signal: string | null;
     /** The last lines of the node's log. The list is empty if the exit was expected. */
     readonly log_tail: readonly string[];
-    /** The line of the log that shows a panic. */
-    readonly panic?: string | undefined;
+    /** Absent if the exit was expected, or if the node is simulated. */
+    readonly last_words?: LastWords | undefined;
     /** Present if the node may not be to blame for its end. */
     readonly unknown?: OutsideCause | undefined;
   };
 
-  /** The node's log has a line that matches a pattern of crashes. The process may still run. */
-  readonly panic: { readonly line: string; readonly unknown?: OutsideCause | undefined };
+  /** The node's log shows a panic. The event is `expected` if the program has survived it, and a crash otherwise. */
+  readonly panic: {
+    readonly line: string;
+    /** Absent if the program has survived, or if the line matches one of the system's own crash patterns. */
+    readonly last_words?: LastWords | undefined;
+    readonly unknown?: OutsideCause | undefined;
+  };
 
   /** The node has taken over the lead of a group. The ballots are absent if the system reports none. */
   readonly "leader-change": {

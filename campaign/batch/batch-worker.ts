@@ -59,7 +59,7 @@ async function runnerOf({ build, plan: { on } }: ThreadRequest): Promise<PlanRun
       throw new SystemFailed(notSimulated.message, inRealTime(plan));
 
     const bugs = judged.verdict.valid === true ? [] : knownBugsOf({ system, plan }, knownBugs);
-    const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history.others);
+    const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history);
     return { ...figuresOf({ ...judged, verdict }), ...(isHashed ? detailsOf(judged) : {}) };
   };
 }

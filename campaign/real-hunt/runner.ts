@@ -1,7 +1,8 @@
 // Makes the runs of a hunt on real nodes. This runner draws each run (`draw.ts`), and fits its length and its rate to
 // what it has learnt about the system and the machine. Starting the run is left to a campaign's runner.
 import { causeOf } from "../../checker/index.js";
-import { exitCodes, kindOfLine, knownBugsIn, trimData } from "../../run/index.js";
+import { kindOfCrash } from "../../common/index.js";
+import { exitCodes, knownBugsIn, trimData } from "../../run/index.js";
 import { isOnlySmall, suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
 import type { BatchRecord } from "../record/record.js";
@@ -46,7 +47,7 @@ export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unk
   const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
   // A signature describes a failure by its classes, and all crashes have the same class. So the key also has the kind
   // of the log line that reported the crash. Lost data shows under many classes, and so gets a single key.
-  return isLoss ? "loss" : `${fingerprints.join()} ${kindOfLine(worst.logLine ?? "")}`;
+  return isLoss ? "loss" : `${fingerprints.join()} ${kindOfCrash(worst.logLine ?? "")}`;
 }
 
 /** Extends `campaignRunner`, which starts the runs, by the drawing of each run. `record` logs draws and results. */

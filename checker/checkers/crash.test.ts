@@ -1,9 +1,11 @@
 // Shows what a verdict says about the end of a node.
 import { expect, test } from "vitest";
-import type { HistoryEvent, NodeDetails } from "../../history/index.js";
+import { History, type HistoryEvent, type NodeDetails } from "../../history/index.js";
 import { checkCrashes } from "./crash.js";
+import { callsTo } from "../../history/testing/calls-to.js";
 import { nodeEvent } from "../../history/testing/node-events.js";
 
+const check = (events: readonly HistoryEvent[]) => checkCrashes(History.of(events));
 const exited = (detail: Partial<NodeDetails["exited"]>): HistoryEvent =>
   nodeEvent("exited", "n1", 1e9, { expected: false, detail });
 
@@ -11,15 +13,21 @@ test.for([
   [["error: a peer is gone", "open snapshot.tmp: file exists", ""], "open snapshot.tmp: file exists"],
   [["panic: bad", "", "goroutine 1 [running]:", "main.f()", "\ta.go:1"], "panic: bad"],
   [["error: old", "Error: bad", "    at f (a.js:1:1) {", "}", "", "Node.js v20.1.0"], "Error: bad"],
+  [["error: old", "fatal: no segment", "INFO flushed 3 files", "Exiting with code 1"], "fatal: no segment"],
+  [["error: old", "bad header, exiting"], "bad header, exiting"],
+  [
+    ["java.lang.RuntimeException: no start", "\tat A.a(A.java:1)", "Caused by: X: gap", "\t... 4 more"],
+    "Caused by: X: gap",
+  ],
 ] as const)("a crash quotes the line with which the node ended: %j", ([log_tail, line]) => {
-  expect(checkCrashes([exited({ code: 1, log_tail })]).violations[0]?.message).toBe(
+  expect(check([exited({ code: 1, log_tail })]).violations[0]?.message).toBe(
     `Node n1 exited at 1.000 s with code 1, which was not requested. Its log says: ${line}`,
   );
 });
 
 test("an unknown end is one reason for each node and cause, also if a file names a cause that does not exist", () => {
   const ends = ["disk-full", "disk-full", "other"].map((cause) => exited({ code: 1, unknown: { cause, why: "x" } }));
-  const { valid, unknown } = checkCrashes(ends);
+  const { valid, unknown } = check(ends);
   expect([valid, ...unknown.map(({ cause }) => cause)]).toEqual(["unknown", "disk-full", "test-failed"]);
 });
 
@@ -30,9 +38,39 @@ test("a server that a supervisor has replaced is a warning, unless a crash expla
     what: "server-replaced",
     detail: { program: "db", node: "n1" },
   };
-  expect(checkCrashes([replaced, replaced])).toMatchObject({
+  expect(check([replaced, replaced])).toMatchObject({
     valid: true,
     warnings: [expect.stringMatching(/in n1 \(db\) ended by itself.* 2 times/)],
   });
-  expect(checkCrashes([replaced, exited({ code: 1 })]).warnings).toBeUndefined();
+  expect(check([replaced, exited({ code: 1 })]).warnings).toBeUndefined();
+});
+
+test("crashes share a fingerprint only if their lines are of one kind, and it quotes no more than an exception", () => {
+  const fingerprintOf = (line: string) => check([exited({ code: 1, log_tail: [line] })]).violations[0]?.fingerprint;
+
+  expect(fingerprintOf("KeyError: 'segment'")).toMatch(/^crash\/crash\/exited KeyError \w{6}$/);
+  expect(fingerprintOf("no segment 17 in /tmp/a")).toBe(fingerprintOf("no segment 4 in /tmp/b"));
+  expect(fingerprintOf("no segment 17 in /tmp/a")).not.toBe(fingerprintOf("no header 17 in /tmp/a"));
+});
+
+const caught = nodeEvent("panic", "n1", 2e9, { expected: true, detail: { line: "lock poisoned" } });
+const killed = nodeEvent("exited", "n1", 5e9, { expected: true, detail: { signal: "SIGKILL" } });
+
+test("a panic after which the node serves on is a warning", () => {
+  expect(check([...callsTo("n1", "ok", 1, 1.5), caught, ...callsTo("n1", "ok", 2.5, 4)])).toMatchObject({
+    valid: true,
+    warnings: ["n1 logged a panic at 2.000 s, and did not end: lock poisoned"],
+  });
+});
+
+test("a hang after a panic makes the run unknown, although a restart has cured it", () => {
+  const hang = [...callsTo("n1", "ok", 1, 1.5), caught, ...callsTo("n1", "info", 2.5, 4)];
+
+  const result = check([...hang, ...callsTo("n2", "ok", 4.5), killed, ...callsTo("n1", "ok", 6)]);
+
+  expect(result).toMatchObject({ valid: "unknown", unknown: [{ cause: "node-not-back" }] });
+});
+
+test("a follower that served no client before its panic is not taken to hang", () => {
+  expect(check([...callsTo("n1", "fail", 1, 1.5), caught, ...callsTo("n1", "fail", 2.5, 4)]).valid).toBe(true);
 });

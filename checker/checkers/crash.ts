@@ -2,9 +2,12 @@
 //
 // Whether such an end is the node's own doing was decided during the run, by cluster/crashes.ts, and the event holds
 // the answer. An end that something else may have caused, such as the kernel's OOM killer, has a `detail.unknown`,
-// and makes the verdict unknown. Any other is a violation of the class "crash".
+// and makes the verdict unknown. Any other is a violation of the class "crash". caught-panics.ts judges the panics that
+// ended no process.
+import { kindOfCrash, lastWordsIn } from "../../common/index.js";
 import {
   runnerEvents,
+  type History,
   type HistoryEvent,
   type NodeDetails,
   type NodeEvent,
@@ -21,6 +24,7 @@ import {
   type UnknownReason,
   type Violation,
 } from "../common/verdict.js";
+import { hangsAfterPanics, warnOfCaughtPanics } from "./caught-panics.js";
 
 /** The two ways in which a node ends. One crash may be recorded as both. */
 type NodeEnd = NodeEvent<"exited" | "panic">;
@@ -32,7 +36,8 @@ function isUnexpectedEnd(event: NodeEvent): event is NodeEnd {
 /** Whether the event is an end for which only the node is to blame. */
 export const isCrash = (event: NodeEvent): boolean => isUnexpectedEnd(event) && event.detail.unknown === undefined;
 
-export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
+export function checkCrashes(history: History): CheckerResult {
+  const events = history.others;
   const violations: Violation[] = [];
   // One reason for each node and cause is enough.
   const reasons = new Map<string, UnknownReason>();
@@ -49,9 +54,13 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
     if (!reasons.has(id)) reasons.set(id, doubtfulEndReason(event, outsideCause));
   }
 
-  const result = resultOf("crash", violations, undefined, [...reasons.values()]);
-  return withWarnings(result, violations.length > 0 ? [] : warnOfReplacedServers(events));
+  const result = resultOf("crash", violations, undefined, [...reasons.values(), ...hangsAfterPanics(history)]);
+  if (violations.length > 0) return result;
+  return withWarnings(result, [...warnOfCaughtPanics(history), ...warnOfReplacedServers(events)]);
 }
+
+/** A message that is older than this at an exit may have nothing to do with it, and the violation says so. */
+const maxFreshMs = 1_000;
 
 function crashViolation(event: NodeEnd): Violation {
   const { node, what, time } = event;
@@ -59,15 +68,17 @@ function crashViolation(event: NodeEnd): Violation {
 
   let message: string;
   if (what === "exited") {
-    const quote = logLine === "" ? "" : ` Its log says: ${logLine}`;
+    const ageMs = event.detail.last_words?.ms_ago ?? 0;
+    const intro = ageMs > maxFreshMs ? `Its last message is ${seconds(ageMs * 1e6)} older` : "Its log says";
+    const quote = logLine === "" ? "" : ` ${intro}: ${logLine}`;
     message = `Node ${node} ${describeEnd(event)}, which was not requested.${quote}`;
   } else {
     const quote = logLine === "" ? "" : `: ${logLine}`;
     message = `Node ${node} ${describeEnd(event)}${quote}.`;
   }
 
-  const violation = systemViolation("crash", "crash", what, time, message);
-  return logLine === "" ? violation : { ...violation, logLine };
+  if (logLine === "") return systemViolation("crash", "crash", what, time, message);
+  return { ...systemViolation("crash", "crash", `${what} ${kindOfCrash(logLine)}`, time, message), logLine };
 }
 
 function doubtfulEndReason(event: NodeEnd, { cause, why }: KnownOutsideCause): UnknownReason {
@@ -118,21 +129,18 @@ function withKnownCause(stored: OutsideCause): KnownOutsideCause {
   return { cause: causeOf({ code: "infrastructure", cause: stored.cause as Cause }), why };
 }
 
-/** An indented line or a closing bracket of a stack trace, or what Node.js, Rust and Go print after one. */
-const stackTraceLine = /^\s|^[}\]]$|^Node\.js v|^note: run with|^exit status \d+$/;
-
 /** The line of the node's log that most likely says why it ended. Empty if the log has no lines. */
-function logLineOf(event: NodeEnd): string {
-  return shorten(event.what === "panic" ? event.detail.line : lastWordsOf(event.detail));
-}
+const logLineOf = (event: NodeEnd): string => shorten(lastWordsOf(event)?.line);
 
-/** The line with the node's panic, or else the error line above a final stack trace, or else the log's last line. */
-function lastWordsOf(exit: NodeDetails["exited"]): string | undefined {
-  const lines = exit.log_tail.filter((line) => line.trim() !== "");
-  const endsInStackTrace = stackTraceLine.test(lines.at(-1) ?? "");
-  const candidates = endsInStackTrace ? lines.filter((line) => !stackTraceLine.test(line)) : [];
-  const errorLine = candidates.findLast((line) => /error|exception|panic/i.test(line)) ?? candidates.at(-1);
-  return exit.panic ?? errorLine ?? lines.at(-1);
+/** The message with which a node has ended. Undefined if its log has no lines. */
+export function lastWordsOf(event: NodeEnd): NodeDetails["exited"]["last_words"] {
+  if (event.detail.last_words !== undefined) return event.detail.last_words;
+  if (event.what === "panic") return { line: event.detail.line, lines: [event.detail.line], ms_ago: 0 };
+
+  // Minos does not follow the log of a simulated node, so its exit has only the last lines.
+  const { log_tail: tail } = event.detail;
+  const words = lastWordsIn(tail);
+  return words && { line: words.line, lines: tail.slice(words.start), ms_ago: 0 };
 }
 
 const maxQuotedLength = 200;

@@ -1,4 +1,5 @@
 // The exact results of the ballot, agreement and crash checkers.
+import { History } from "../../history/index.js";
 import { expect, test } from "vitest";
 import type { StatusSample } from "../common/judge-input.js";
 import { second } from "../testing/timed-history.js";
@@ -165,17 +166,19 @@ test("agreement: equal logs, and those of other groups", () => {
 });
 
 test("crash: how it ended, or what it said", () => {
-  const result = checkCrashes([
-    atN1("exited", { signal: "SIGSEGV" }),
-    atN1("exited", { code: 3 }),
-    atN1("exited", {}),
-    atN1("exited", { code: 0 }, true),
-    atN1("started", {}),
-    atN1("panic", { line: "x".repeat(205) }),
-    atN1("panic", { line: "boom" }),
-    atN1("panic", {}),
-    { type: "phase", time: 0, phase: "quiet" },
-  ]);
+  const result = checkCrashes(
+    History.of([
+      atN1("exited", { signal: "SIGSEGV" }),
+      atN1("exited", { code: 3 }),
+      atN1("exited", {}),
+      atN1("exited", { code: 0 }, true),
+      atN1("started", {}),
+      atN1("panic", { line: "x".repeat(205) }),
+      atN1("panic", { line: "boom" }),
+      atN1("panic", {}),
+      { type: "phase", time: 2e9, phase: "quiet" },
+    ]),
+  );
   expect(result).toEqual({
     checker: "crash",
     valid: false,
@@ -216,7 +219,7 @@ test("crash: how it ended, or what it said", () => {
         key: null,
         operations: [],
         timeNs: 1500000000,
-        fingerprint: "crash/crash/panic",
+        fingerprint: expect.stringMatching(/^crash\/crash\/panic \w{6}$/),
       },
       {
         class: "crash",
@@ -226,7 +229,7 @@ test("crash: how it ended, or what it said", () => {
         key: null,
         operations: [],
         timeNs: 1500000000,
-        fingerprint: "crash/crash/panic",
+        fingerprint: expect.stringMatching(/^crash\/crash\/panic \w{6}$/),
       },
       {
         class: "crash",
@@ -243,6 +246,6 @@ test("crash: how it ended, or what it said", () => {
 });
 
 test("crash: none", () => {
-  const result = checkCrashes([atN1("exited", { code: 0 }, true)]);
+  const result = checkCrashes(History.of([atN1("exited", { code: 0 }, true)]));
   expect(result).toEqual({ checker: "crash", valid: true, violations: [], unknown: [] });
 });

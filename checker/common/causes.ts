@@ -91,7 +91,7 @@ export const causes = {
   "node-not-back": {
     owner: "system",
     code: "not-settled",
-    meaning: "a node was started again, and never served afterwards",
+    meaning: "a node was started again or logged a panic, and never served afterwards",
     advice: "minos logs shows why that node did not come back; if it only needs more time, raise --recovery-bound",
   },
   "stopped-working": {

@@ -385,9 +385,8 @@ export class NodeProcess {
     this.#unmarkedPids = [];
 
     const { node, emit } = this.options;
-    await this.log.endLife((logFindings) =>
-      emit({ type: "exited", node, ...classifyExit(incarnation), ...logFindings }),
-    );
+    const exit = classifyExit(incarnation);
+    await this.log.endLife(exit, (logFindings) => emit({ type: "exited", node, ...exit, ...logFindings }));
   }
 
   /** Adds a process without a mark (marks.ts) to the run's record, because a clean-up cannot find it otherwise. */

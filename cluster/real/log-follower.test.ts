@@ -4,10 +4,16 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { LogFollower, readTail, tailLines } from "./log-follower.js";
-import { steadyUnixMs } from "./log-times.js";
+import { LogFollower, readTail, tailLines, type LogFinding } from "./log-follower.js";
+import { unwatchedProcesses } from "./panic-reader.js";
 
-const untroubled = (detail: string) => expect.fail(detail);
+const untroubled = (detail: unknown) => expect.fail(JSON.stringify(detail));
+const crashesInto =
+  (lines: string[]) =>
+  ({ type, line }: LogFinding) => {
+    if (type === "panic") lines.push(line);
+  };
+const killed = { code: null, signal: "SIGKILL" };
 let directory = "";
 let log = "";
 beforeEach(() => {
@@ -18,7 +24,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 test("a line cut in two by two writes is seen once and whole, with a pattern that keeps state", async () => {
   const seen: string[] = [];
-  const follower = new LogFollower(log, [/panic/g], (line) => seen.push(line), untroubled);
+  const follower = new LogFollower(log, [/panic/g], crashesInto(seen), untroubled);
   await follower.catchUp();
   appendFileSync(log, "all well\npan");
   await follower.catchUp();
@@ -68,14 +74,10 @@ const panic = "panic: bad\n\ngoroutine 1 [running]:\nmain.f()\n";
 
 test("only a certain panic counts while a node is stopped, and none while Minos takes its memory", async () => {
   const seen: string[] = [];
-  const follower = new LogFollower(
-    log,
-    [],
-    (line) => seen.push(line),
-    untroubled,
-    null,
-    () => true,
-  );
+  const follower = new LogFollower(log, [], crashesInto(seen), untroubled, null, () => ({
+    ...unwatchedProcesses,
+    hasServerEnded: () => true,
+  }));
   for (const [how, text] of [
     ["signal", "Traceback (most recent call last):\n  f()\nKeyboardInterrupt\n"],
     ["out-of-memory", panic.replace("bad", "no thread")],
@@ -83,7 +85,7 @@ test("only a certain panic counts while a node is stopped, and none while Minos 
   ] as const) {
     follower.expectEnd(how);
     appendFileSync(log, text);
-    await follower.endLife(() => undefined);
+    await follower.endLife(killed, () => undefined);
     await follower.beginLife();
   }
   expect(seen).toEqual(["panic: bad"]);
@@ -103,7 +105,7 @@ test("a line is recent for three seconds", async () => {
 
 test("a panic behind a supervisor is reported after a moment", async () => {
   const seen: string[] = [];
-  const follower = new LogFollower(log, [], (line) => seen.push(line), untroubled);
+  const follower = new LogFollower(log, [], crashesInto(seen), untroubled);
   appendFileSync(log, panic);
   await follower.catchUp();
   await vi.advanceTimersByTimeAsync(500);
@@ -117,21 +119,44 @@ test("an exit has the lines and the panic of its own life only", async () => {
   await follower.beginLife();
   appendFileSync(log, panic);
   const said: unknown[] = [];
-  await follower.endLife((one) => said.push(one));
+  await follower.endLife({ code: 2, signal: null }, (findings) => said.push(findings));
   expect(said).toMatchObject([{ logTail: panic.trim().split("\n"), panic: { line: "panic: bad" } }]);
   await follower.stop();
 });
 
 test.for([
-  ["python", 1_500, ["KeyError: 3"]],
+  ["python", 5_000, ["KeyError: 3"]],
   ["python", 10_000, []],
-  ["python", -1_000, []],
   ["postgres", 1_500, []],
-] as const)("if %s ends %d ms after a traceback and is replaced, the panics are %j", async ([program, ms, lines]) => {
+] as const)("if %s ends %d ms after a traceback, the crashes are %j", async ([program, ms, lines]) => {
   const seen: string[] = [];
-  const follower = new LogFollower(log, [], (line) => seen.push(line), untroubled);
+  const follower = new LogFollower(log, [], crashesInto(seen), untroubled);
   appendFileSync(log, 'Traceback (most recent call last):\n  File "a.py"\nKeyError: 3\n');
   await follower.stop();
-  follower.reportReplaced({ program, atMs: steadyUnixMs() + ms });
+  await vi.advanceTimersByTimeAsync(ms);
+  follower.reportEndOfServer(program);
   expect(seen).toEqual(lines);
 });
+
+test("a flood of one crash does not hide a crash of another kind", async () => {
+  writeFileSync(log, `${"panic: known\n".repeat(1_000)}panic: something new\n`);
+  const seen: string[] = [];
+  await new LogFollower(log, [/panic/], crashesInto(seen), untroubled).stop();
+  expect(seen.at(-1)).toBe("panic: something new");
+});
+
+test.for([
+  [{ code: 101, signal: null }, 1],
+  [killed, 0],
+] as const)(
+  "if a node that Minos stops logs a panic of Rust and ends with %j, it has %d crashes",
+  async ([status, count]) => {
+    const seen: string[] = [];
+    const follower = new LogFollower(log, [], crashesInto(seen), untroubled);
+    follower.expectEnd();
+    appendFileSync(log, "thread 'main' panicked at a.rs:1:1:\nbad\n");
+    await follower.endLife(status, () => undefined);
+    await follower.stop();
+    expect(seen).toHaveLength(count);
+  },
+);

@@ -2,23 +2,36 @@
 //
 // The node writes to a file and not to a pipe, so a busy or dead Minos never blocks it. Minos polls the file. Two kinds
 // of lines are reported: those that match one of the system's `crashPatterns`, and the panics of common runtimes, which
-// panics.ts recognizes. One file holds all lives of a node; a life lasts from one start to the next exit.
+// panic-reader.ts sorts into crashes and caught ones. One file holds all lives of a node; a life lasts from one start to
+// the next exit.
 import { appendFileSync, closeSync, openSync, readSync, statSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Panic } from "../cluster.js";
+import { kindOfCrash } from "../../common/index.js";
+import type { ClusterEvent } from "../cluster.js";
 import { logRestartsFile, steadyUnixMs, type LogTimes } from "./log-times.js";
-import { PanicReader } from "./panics.js";
+import {
+  PanicReader,
+  unwatchedProcesses,
+  type ExitStatus,
+  type JudgedPanic,
+  type ProcessEnds,
+} from "./panic-reader.js";
 
 const pollEveryMs = 100;
 /** The most that is read in one turn of the event loop. With smaller chunks, a busy Minos falls seconds behind. */
 const chunkBytes = 1024 * 1024;
 /** A longer line is judged by its beginning. */
 const maxLineLength = 16 * 1024;
-/** At most this many lines are reported for each life of a node, because one crash may print many that match. */
+/**
+ * Once a life of a node has reported this many crashes, it reports only those of a new kind. So a flood of one bug
+ * neither fills the history nor hides another bug.
+ */
 const maxReports = 20;
+/** The most crashes that one life reports in all, and also the most caught panics. */
+const maxKinds = 100;
 /** The wait after the first line of a panic. By then the process has printed its stack trace and ended. */
 const panicWithinMs = 500;
 /**
@@ -48,6 +61,14 @@ export function poll(check: () => void): () => void {
   };
 }
 
+/** A panic in a log, as the event of its node without the node's name. */
+export type LogFinding =
+  | Omit<Extract<ClusterEvent, { type: "panic" }>, "node">
+  | Omit<Extract<ClusterEvent, { type: "caught-panic" }>, "node">;
+
+/** What a log says about an exit. */
+export type ExitFindings = Pick<Extract<ClusterEvent, { type: "exited" }>, "logTail" | "panic" | "lastWords">;
+
 export class LogFollower {
   readonly #stopPolling: () => void;
   /** Lines that Minos itself has added to the log. Such a line never counts as a crash. */
@@ -56,13 +77,16 @@ export class LogFollower {
   /** How many bytes of the file have been read. */
   #offset = 0;
   #partialLine = "";
-  #reportCount = 0;
+  /** The kind of each crash that this life has reported, and that of each caught panic. */
+  #reported: Record<LogFinding["type"], string[]> = { panic: [], "caught-panic": [] };
   readonly #panics = new PanicReader();
   #panicTimer: NodeJS.Timeout | undefined;
   /** The offset in the file at which the current life of the node begins. */
   #lifeOffset = 0;
   /** How Minos is ending the current life, or null if it is not. */
   #requestedEnd: "signal" | "out-of-memory" | null = null;
+  /** The status with which the node has ended while Minos stopped it. */
+  #stopStatus: ExitStatus | undefined;
   /** The last pieces of text that were read, each with the time of its read. */
   #recent: { readonly text: string; readonly atMs: number }[] = [];
   /**
@@ -78,17 +102,17 @@ export class LogFollower {
   #polledAtMs = steadyUnixMs();
 
   /**
-   * `patterns` are the system's crash patterns. `onMatch` gets each line that shows a crash, and whether that is an
-   * uncaught exception. `onTrouble` gets errors of reading. `times` records when the log has grown.
+   * `patterns` are the system's crash patterns. `onFinding` gets the crashes and the caught panics. `onTrouble` gets
+   * errors of reading. `times` records when the log has grown. `processes` returns what has become of the node's
+   * processes by now.
    */
   constructor(
     readonly path: string,
     private readonly patterns: readonly RegExp[],
-    private readonly onMatch: (line: string, isException: boolean) => void,
+    private readonly onFinding: (finding: LogFinding) => void,
     private readonly onTrouble: (detail: string) => void,
     private readonly times: LogTimes | null = null,
-    /** Whether a server process of the node (see node-watch.ts) has just ended whose executable matches `program`. */
-    private readonly hasEnded: (program: RegExp) => boolean = () => false,
+    private readonly processes: () => ProcessEnds = () => unwatchedProcesses,
   ) {
     this.#stopPolling = poll(() => {
       if (this.#reading === null && this.#hasGrown()) void this.catchUp();
@@ -135,12 +159,13 @@ export class LogFollower {
    */
   async beginLife(): Promise<void> {
     await this.finishLine();
-    this.reportPanic();
+    this.reportPanics();
 
-    this.#panics.outlived = undefined;
+    this.#panics.beginLife();
     this.#lifeOffset = this.#offset;
-    this.#reportCount = 0;
+    this.#reported = { panic: [], "caught-panic": [] };
     this.#requestedEnd = null;
+    this.#stopStatus = undefined;
     this.#recent = [];
 
     try {
@@ -152,12 +177,12 @@ export class LogFollower {
   }
 
   /**
-   * Call this before Minos ends the node. From then on, a panic is reported only if it is certain, that is, if only a
-   * dying process prints such text (see panics.ts). None is reported at all if Minos makes the node run out of memory.
+   * Call this before Minos ends the node. From then on, the end of a process proves nothing, so a panic is a crash only
+   * if its text or the node's status shows that. None is reported at all if Minos makes the node run out of memory.
    */
   expectEnd(cause: "signal" | "out-of-memory" = "signal"): void {
     void this.catchUp();
-    this.reportPanic();
+    this.reportPanics();
     this.#requestedEnd = cause;
   }
 
@@ -165,45 +190,65 @@ export class LogFollower {
    * Call this when the node has exited. Passes to `report` what the log says about the exit. Any last lines that match
    * a crash pattern are reported afterwards.
    */
-  async endLife(
-    report: (evidence: { readonly logTail: readonly string[]; readonly panic?: Panic }) => void,
-  ): Promise<void> {
+  async endLife(status: ExitStatus, report: (findings: ExitFindings) => void): Promise<void> {
     const deferredMatches: string[] = [];
     this.#deferredMatches = deferredMatches;
     // If a fault has ended the node, the rest of the log is read in the background. A long log would delay the fault.
-    if (this.#requestedEnd !== null) void this.finishLine();
-    else await this.finishLine();
+    if (this.#requestedEnd !== null) {
+      this.#stopStatus = status;
+      void this.finishLine();
+    } else await this.finishLine();
 
-    // The whole node has ended by itself, so even a panic that is not certain counts.
-    const panic = this.#requestedEnd === null ? this.#panics.find(() => true) : undefined;
-    report({ logTail: await this.tail(), ...(panic && { panic }) });
+    const { others = [], ...findings } = this.#requestedEnd === null ? this.#panics.judgeExit(status) : {};
+    report({ logTail: await this.tail(), ...findings });
     this.#deferredMatches = null;
-    for (const line of deferredMatches) this.onMatch(line, false);
+    for (const panic of others) this.#reportJudged(panic);
+    for (const line of deferredMatches) this.#report({ type: "panic", line });
   }
 
-  /** Reports a panic in the lines so far, without waiting for more of them. */
-  reportPanic(): void {
+  /** Reports the panics in the lines so far, without waiting for more of them. */
+  reportPanics(): void {
     clearTimeout(this.#panicTimer);
-    const panic = this.#panics.find((program) => this.#requestedEnd === null && this.hasEnded(program));
-    if (panic === undefined || this.#requestedEnd === "out-of-memory") return;
-    // If the line matches a crash pattern, `judge` has reported it already, and it must not be reported twice.
-    if (this.#matchesCrashPattern(panic.line)) return;
-    if (this.#reportCount++ < maxReports) this.onMatch(panic.line, panic.isException);
+    const panics = this.#panics.judge(this.#requestedEnd === null ? this.processes() : unwatchedProcesses);
+    if (this.#requestedEnd === "out-of-memory") return;
+
+    // A node that is being stopped may well log an exception such as KeyboardInterrupt, which deserves no warning.
+    for (const panic of panics) if (panic.isFatal || this.#requestedEnd === null) this.#reportJudged(panic);
+
+    const duringStop = this.#stopStatus && this.#panics.panicDuringStop(this.#stopStatus);
+    if (duringStop !== undefined) this.#reportJudged(duringStop);
+  }
+
+  /** Whether Minos itself is ending the node. */
+  get isEndRequested(): boolean {
+    return this.#requestedEnd !== null;
   }
 
   /**
-   * Call this when a server process that ended at `atMs` has been replaced by a new one. If it logged a panic shortly
-   * before its end, that panic did not count then, because the process still ran. So it is reported now.
-   * Returns whether the replacement is worth reporting: false if Minos itself is ending the node, and true otherwise.
+   * Call this when the last server of a program has ended. If it logged a panic some seconds earlier, that panic did
+   * not count as a crash then, because the process still ran. So it is reported now.
    */
-  reportReplaced({ program, atMs }: { readonly program: string; readonly atMs: number }): boolean {
-    if (this.#requestedEnd !== null) return false;
+  reportEndOfServer(program: string): void {
+    const panic = this.#requestedEnd === null ? this.#panics.panicBeforeEndOf(program) : undefined;
+    if (panic !== undefined) this.#reportJudged(panic);
+  }
 
-    const panic = this.#panics.outlived;
-    if (panic === undefined || !panic.endOf.test(program)) return true;
-    const isShortlyBeforeEnd = panic.atMs <= atMs && atMs - panic.atMs < recentMs;
-    if (isShortlyBeforeEnd) this.onMatch(panic.line, panic.isException);
-    return true;
+  #reportJudged({ line, isFatal, isException, lastWords }: JudgedPanic): void {
+    // If the line matches a crash pattern, `judge` has reported it already, and it must not be reported twice.
+    if (this.#matchesCrashPattern(line)) return;
+    if (isFatal) this.#report({ type: "panic", line, lastWords, ...(isException && { isException }) });
+    else this.#report({ type: "caught-panic", line });
+  }
+
+  #report(finding: LogFinding): void {
+    const kinds = this.#reported[finding.type];
+    if (kinds.length >= maxKinds) return;
+
+    const kind = kindOfCrash(finding.line);
+    const allowsRepeats = finding.type === "panic" && kinds.length < maxReports;
+    if (!allowsRepeats && kinds.includes(kind)) return;
+    kinds.push(kind);
+    this.onFinding(finding);
   }
 
   /** This uses `search` and not `test`, because `test` would carry the position of a /g pattern from line to line. */
@@ -215,7 +260,7 @@ export class LogFollower {
   async stop(): Promise<void> {
     this.#stopPolling();
     await this.finishLine();
-    this.reportPanic();
+    this.reportPanics();
     this.times?.close();
   }
 
@@ -272,13 +317,13 @@ export class LogFollower {
     const line = text.replace(/\r$/, "");
     if (this.notes.has(line)) return;
 
-    if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.reportPanic(), panicWithinMs).unref();
-    if (this.#panics.isFull) this.reportPanic();
+    if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.reportPanics(), panicWithinMs).unref();
+    if (this.#panics.isFull) this.reportPanics();
 
-    if (this.#reportCount >= maxReports || !this.#matchesCrashPattern(line)) return;
-    this.#reportCount += 1;
-    if (this.#deferredMatches === null) this.onMatch(line.slice(0, maxLineLength), false);
-    else this.#deferredMatches.push(line.slice(0, maxLineLength));
+    if (!this.#matchesCrashPattern(line)) return;
+    const match = line.slice(0, maxLineLength);
+    if (this.#deferredMatches === null) this.#report({ type: "panic", line: match });
+    else if (this.#deferredMatches.length < maxKinds) this.#deferredMatches.push(match);
   }
 }
 

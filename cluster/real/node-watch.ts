@@ -1,8 +1,8 @@
 // Gathers evidence about a real node while it runs, so that cluster/crashes.ts can judge its exit. By the time of the
 // exit the evidence may be gone: a full disk may have room again, and a supervisor may have replaced a process.
 //
-// A `NodeWatch` follows the node's log and assertions, checks its disks, and tracks its servers: the processes that
-// listen on a TCP port. A server that ends and is replaced reveals a crash that the node's supervisor would hide.
+// A `NodeWatch` follows the node's log and assertions, checks its disks, and tracks its processes
+// (node-processes.ts). A server that ends and is replaced reveals a crash that the node's supervisor would hide.
 // If a node is designed to exit and be restarted from outside, the watch restarts it.
 import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
@@ -12,7 +12,7 @@ import { assertionsFileIn, followAssertions, type AssertionFollower } from "./as
 import { lacksRoom } from "./disk-room.js";
 import { LogFollower, poll } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile, steadyUnixMs } from "./log-times.js";
-import { linkOf, listeningSockets, readProcess, socketInodes } from "./os/index.js";
+import { NodeProcesses } from "./node-processes.js";
 import type { RealNode } from "./real-node.js";
 
 /** The delay before Minos restarts a node that is designed to be restarted from outside. */
@@ -26,10 +26,6 @@ const disksEveryMs = 250;
 const firstSearchMs = 200;
 /** While no server is known, the interval does not grow beyond this. */
 const maxSearchMs = 2_000;
-/** For this long after the end of a server, a panic in the log is attributed to it. */
-const recentMs = 2_000;
-
-const isAlive = (pid: number): boolean => (readProcess(pid)?.state ?? "exited") !== "exited";
 
 export interface NodeWatchOptions {
   readonly node: NodeName;
@@ -44,17 +40,7 @@ export interface NodeWatchOptions {
 export class NodeWatch {
   readonly log: LogFollower;
   readonly assertions: AssertionFollower;
-  /** The path of the executable of each process that listens on a TCP port, by pid. */
-  readonly #servers = new Map<number, string>();
-  /** The servers that have ended within `recentMs`. */
-  #endedServers: { readonly program: string; readonly atMs: number }[] = [];
-  /**
-   * The programs of which no server is running any more, each with the time at which its last one ended. A program is
-   * listed only when all its servers have ended, because it is normal for one of several workers to end.
-   */
-  readonly #missing = new Map<string, number>();
-  /** The node's processes at the last search. */
-  #pids: readonly number[] = [];
+  #processes = this.#newProcesses();
   /** Whether the node has ever listened on a port. Undefined until a search could look at its processes. */
   #hasListened: boolean | undefined;
   /** The message about the first disk that was seen full. */
@@ -72,13 +58,13 @@ export class NodeWatch {
     this.log = new LogFollower(
       join(directory, logFile),
       crashPatterns,
-      (line, isException) => emit({ type: "panic", node, line, ...(isException && { isException }) }),
+      (finding) => emit({ ...finding, node }),
       (detail) => emit({ type: "error", detail }),
       new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail: `${node}: ${detail}` })),
-      // This asks only about a server that has ended while the node runs on. If the whole node has ended, the panic is
-      // reported with the node's exit instead.
-      (program) =>
-        this.#pids.some(isAlive) && this.#updateEndedServers().some((server) => program.test(server.program)),
+      () => {
+        this.#updateProcesses();
+        return this.#processes;
+      },
     );
   }
 
@@ -96,9 +82,7 @@ export class NodeWatch {
     // a reason to fail, such as an injected disk error, that reason counts only until the next start.
     this.assertions.read(event.type === "exited");
     this.#stopPolling();
-    this.#servers.clear();
-    this.#missing.clear();
-    this.#endedServers = [];
+    this.#processes = this.#newProcesses();
 
     if (event.type === "started") {
       this.#due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
@@ -130,12 +114,12 @@ export class NodeWatch {
     if (nowMs >= due.disksMs) {
       due.disksMs = nowMs + disksEveryMs;
       this.#checkDisks();
-      this.#updateEndedServers();
+      this.#updateProcesses();
     }
 
     if (nowMs < due.searchMs || process.platform !== "linux") return;
     due.searchMs = nowMs + due.searchEveryMs;
-    due.searchEveryMs = Math.min(2 * due.searchEveryMs, this.#servers.size > 0 ? Infinity : maxSearchMs);
+    due.searchEveryMs = Math.min(2 * due.searchEveryMs, this.#processes.hasServer ? Infinity : maxSearchMs);
     // A search fails if a process ends in the middle of it. That is ignored, because the next search will succeed.
     this.#findServers().catch(() => undefined);
   }
@@ -150,48 +134,26 @@ export class NodeWatch {
   }
 
   async #findServers(): Promise<void> {
+    // The node may start again during the search, whose result then belongs to the earlier life.
+    const processes = this.#processes;
     const pids = await this.options.member().pids("search");
-    this.#pids = pids;
-    // The program of a zombie or of another user's process cannot be read, and neither can its sockets.
-    const processes = pids
-      .map((pid) => ({ pid, program: linkOf(`/proc/${pid}/exe`) }))
-      .filter(({ program }) => program !== "");
-    const [first] = processes;
-    if (first === undefined) return;
-
-    const listening = listeningSockets(first.pid);
-    for (const { pid, program } of processes) {
-      const openInodes = socketInodes(pid);
-      if (listening.some(({ inode }) => openInodes.has(inode))) this.#addServer(pid, program);
-    }
-    this.#hasListened ||= this.#servers.size > 0;
+    this.#updateProcesses();
+    processes.search(pids);
+    if (processes.hasListened !== undefined) this.#hasListened ||= processes.hasListened;
   }
 
-  /** Records a server. If it replaces a missing one of the same program, that is reported. */
-  #addServer(pid: number, program: string): void {
-    const { node, emit } = this.options;
-    this.#updateEndedServers();
-    this.#servers.set(pid, program);
-
-    const atMs = this.#missing.get(program);
-    this.#missing.delete(program);
-    if (atMs !== undefined && this.log.reportReplaced({ program, atMs }))
-      emit({ type: "server-replaced", node, server: basename(program) });
+  #updateProcesses(): void {
+    // If a server has ended, search again at once, to find its replacement.
+    if (this.#processes.update()) this.#due = { ...this.#due, searchMs: 0, searchEveryMs: firstSearchMs };
   }
 
-  /** Notices the servers that have ended, and returns those that ended recently. */
-  #updateEndedServers() {
-    const nowMs = steadyUnixMs();
-    for (const [pid, program] of this.#servers) {
-      if (isAlive(pid)) continue;
-      this.#servers.delete(pid);
-      this.#endedServers.push({ program, atMs: nowMs });
-      if (![...this.#servers.values()].includes(program)) this.#missing.set(program, nowMs);
-      // Search again at once, to find the server's replacement.
-      this.#due = { ...this.#due, searchMs: 0, searchEveryMs: firstSearchMs };
-    }
-
-    this.#endedServers = this.#endedServers.filter(({ atMs }) => nowMs - atMs < recentMs);
-    return this.#endedServers;
+  #newProcesses(): NodeProcesses {
+    return new NodeProcesses({
+      onMissing: (program) => this.log.reportEndOfServer(program),
+      onReplaced: (program) => {
+        const { node, emit } = this.options;
+        if (!this.log.isEndRequested) emit({ type: "server-replaced", node, server: basename(program) });
+      },
+    });
   }
 }

@@ -1,22 +1,33 @@
 // Shows that the default patterns find the panics of common runtimes, and nothing that a correct system logs.
 import { expect, test } from "vitest";
-import { PanicReader } from "./panics.js";
+import { PanicReader, unwatchedProcesses, type ProcessEnds } from "./panic-reader.js";
 
-/** `ended` is the program of a server that has just ended. */
-function panicIn(log: string, ended: string | null = null, reader = new PanicReader()): string | undefined {
+function readerOf(log: string, reader = new PanicReader()): PanicReader {
   for (const line of log.split("\n")) reader.take(line);
-  return reader.find((program) => ended !== null && program.test(ended))?.line;
+  return reader;
+}
+
+/** The line of the first crash in the log. `ended` is the program of a server that has just ended. */
+function panicIn(log: string, ended: string | null = null, reader = new PanicReader()): string | undefined {
+  const processes = {
+    ...unwatchedProcesses,
+    hasServerEnded: (program: RegExp) => ended !== null && program.test(ended),
+  };
+  return readerOf(log, reader)
+    .judge(processes)
+    .find(({ isFatal }) => isFatal)?.line;
 }
 
 const go = "panic: bad index\n\ngoroutine 7 [running]:\nmain.f()\n\t/src/main.go:3 +0x1";
 const python = 'Traceback (most recent call last):\n  File "a.py", line 1, in f\n    d[3]\nKeyError: 3';
+const rust = "thread 'main' panicked at src/main.rs:2:5:\nbad index\nnote: run with `RUST_BACKTRACE=1`";
+const assertion = "db: log.c:12: append: Assertion `n > 0' failed.";
 const java = 'Exception in thread "main" java.lang.IllegalStateException: bad\n\tat Main.main(Main.java:3)';
 
 test.for([
   go,
   "fatal error: concurrent map writes\n\ngoroutine 9 [running]:\nmain.f()",
   "panic: nil\n[signal SIGSEGV: segmentation violation]\n\ngoroutine 1 [running]:\nmain.f()",
-  "thread 'main' panicked at src/main.rs:2:5:\nbad index",
   "terminate called after throwing an instance of 'std::out_of_range'",
   "db: log.c:12: append: Assertion `n > 0' failed.",
   "==12==ERROR: AddressSanitizer: heap-use-after-free on address 0x1",
@@ -52,6 +63,8 @@ test.for([
   [`10:00:01 db.1 | ${java}`, "java", "IllegalStateException"],
   ["Crash dump is being written to: erl_crash.dump...done", "/erts/beam.smp", "Crash dump"],
   ["thread 'tokio-runtime-worker' panicked at a.rs:1:1:", "/bin/db", "tokio"],
+  [rust, "/bin/db", "bad index"],
+  ["Assertion failed: n > 0 (log.c: append: 12)", "/bin/db", "n > 0"],
   ["0|db | panic: bad index", "/bin/db", "panic: bad index"],
   ["panic: bad\ngoroutine 7 [running]:\nruntime/debug.Stack()", "/bin/db", "panic: bad"],
   ["panic: bad\n\ngoroutine 7 [running]:\nmain.f.func1()\n\ta.go:1\npanic({0x1})", "/bin/db", "panic: bad"],
@@ -89,4 +102,80 @@ test("a panic that is printed again counts only if a server ends again", () => {
     undefined,
     "panic: bad index",
   ]);
+});
+
+const allAlive: ProcessEnds = {
+  hasServerEnded: () => false,
+  hasServerSince: () => true,
+  hasAnyEndedSince: () => false,
+};
+const outcomesOf = (log: string, processes: ProcessEnds) =>
+  readerOf(log)
+    .judge(processes)
+    .map(({ line, isFatal }) => [line, isFatal ? "crash" : "caught"]);
+
+test.for([
+  rust,
+  "thread 'worker' panicked at a.rs:1:1:\nbad",
+  "2027/01/01 http: panic serving 10.0.0.1:5: bad\ngoroutine 7 [running]:\nnet/http.(*conn).serve.func1()",
+  `Exception in thread Thread-1:\n${python}`,
+  java.replace("main", "pool-1"),
+  assertion,
+])("this is one caught panic if no process ends: %j", (log) => {
+  expect(outcomesOf(log, allAlive)).toEqual([[expect.any(String), "caught"]]);
+});
+
+test("the end of a worker makes its assertion a crash, but not a panic of the server that lives on", () => {
+  const workerEnded = { ...allAlive, hasAnyEndedSince: () => true };
+  expect(outcomesOf(`${rust}\n${assertion}`, workerEnded).map(([, outcome]) => outcome)).toEqual(["caught", "crash"]);
+});
+
+test("a panic of Rust's main thread is a crash if a process ends before any server is known", () => {
+  const starterEnded = { ...allAlive, hasServerSince: () => false, hasAnyEndedSince: () => true };
+  expect(outcomesOf(rust, starterEnded)).toEqual([[expect.stringContaining("bad index"), "crash"]]);
+});
+
+test("each of several crashes is found, and a shell's report of one is no further crash", () => {
+  expect(
+    outcomesOf(`${assertion}\nAborted (core dumped)\nstarted\n${go}\nSegmentation fault`, unwatchedProcesses),
+  ).toEqual([
+    [assertion, "crash"],
+    ["panic: bad index", "crash"],
+  ]);
+});
+
+test("a server that ends has survived all of its tracebacks but the last", () => {
+  expect(
+    outcomesOf(`${python}\n${python.replace("Key", "Index")}`, { ...allAlive, hasServerEnded: () => true }),
+  ).toEqual([
+    ["KeyError: 3", "caught"],
+    ["IndexError: 3", "crash"],
+  ]);
+});
+
+const codeOne = { code: 1, signal: null };
+
+test.for([
+  ["a traceback after an error", `error: survived\n${python}`, "KeyError: 3"],
+  ["a traceback after another", `${python.replace("3]", "survived]")}\n\n${python}`, "KeyError: 3"],
+  ["an error after a traceback", `${python.replace("Key", "survived")}\nno segment`, "no segment"],
+  ["an error after a logged assertion", `${assertion.replace("n > 0", "survived")}\nno segment`, "no segment"],
+  [
+    "an exception before a farewell",
+    `error: survived\n${java}\nINFO closed 3 files\nShutting down`,
+    java.split("\n")[0],
+  ],
+] as const)("the last words of a node that ends with %s leave out what it has survived", ([, log, line]) => {
+  const { lastWords } = readerOf(log).judgeExit(codeOne);
+  expect(lastWords?.line).toBe(line);
+  expect(lastWords?.lines.join("\n")).not.toContain("survived");
+});
+
+test("the code 101 shows that an earlier panic of Rust has ended the node, whatever was logged since", () => {
+  const reader = readerOf(rust);
+  reader.judge(allAlive);
+  reader.take("waiting for 3 tasks");
+
+  expect(reader.judgeExit({ code: 101, signal: null }).panic?.line).toContain("bad index");
+  expect(reader.judgeExit(codeOne).panic).toBeUndefined();
 });

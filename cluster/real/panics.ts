@@ -1,20 +1,24 @@
-// Recognizes panics in a node's log: what runtimes, shells and supervisors print when a process dies of its own bug.
+// Recognizes panics in a node's log: what runtimes, shells and supervisors print when a program meets its own bug.
 //
 // An exit code is not enough to find crashes, because a supervisor or a start script may hide the death of a server.
-// But text alone can mislead: a server may log the stack trace of an error that it has handled. So there are two kinds
-// of patterns:
-//
-// - A certain pattern matches text that only a dying process prints. The first time that such a line appears, it counts
-//   by itself. If the same line appears again, it is treated as uncertain, because it may be an echo of an old log.
-// - An uncertain pattern (one with `endOf`) counts only if a server process of the node has ended at about the same
-//   time. node-watch.ts finds that out.
-import type { Panic } from "../cluster.js";
-import { steadyUnixMs } from "./log-times.js";
+// But text alone can mislead: a server may log a panic that it has caught. So each pattern has a kind, which says how
+// much its text proves. panic-reader.ts gets the rest of the proof from the node's processes.
+
+/**
+ * - `reported`: a shell, a supervisor or a sanitizer reports the failure of a process. The text is proof enough.
+ * - `fatal`: a runtime prints this as it ends the process. It is a crash unless no process of the node has ended.
+ * - `main-thread`: this usually ends the process, but can be caught. It is a crash if a server has ended, or if any
+ *   process has ended while no server was known.
+ * - `catchable`: a living program may print this too. It is a crash only if a server has ended.
+ * - `recovered`: the text itself says that the program has caught the panic.
+ */
+export type PanicKind = "reported" | "fatal" | "main-thread" | "catchable" | "recovered";
 
 interface Pattern {
+  readonly kind: PanicKind;
   /** Matches whole lines. The group `line`, or else the match, is what a verdict quotes. */
   readonly text: RegExp;
-  /** Set if the pattern is uncertain. A match then counts only if a server has ended whose executable matches this. */
+  /** Matches the executables of the servers that can end with such a panic. Default: all. */
   readonly endOf?: RegExp;
   /** Set for an uncaught exception. Such a match is ignored if it is about a lost connection. */
   readonly isException?: true;
@@ -23,49 +27,54 @@ interface Pattern {
 /** Matches the path of every executable. */
 const anyProgram = /^/;
 
+/** If two patterns match the same lines, the earlier one counts. */
 // prettier-ignore
 const patterns: readonly Pattern[] = [
   // A fatal panic in Go: its message, an empty line, and a stack trace. The pattern must not match the logged trace of
   // a recovered panic. Such a trace has no empty line before it, or has `debug.Stack` or the call of `panic` near its
   // top.
-  { text: /^(?<line>(?:panic|fatal error): .*)\n(?:.+\n){0,20}\n(?:goroutine \d+ .*|runtime stack):\n(?!runtime\/debug\.Stack|(?:.*\n){0,6}panic\()/m },
+  { kind: "fatal", text: /^(?<line>(?:panic|fatal error): .*)\n(?:.+\n){0,20}\n(?:goroutine \d+ .*|runtime stack):\n(?!runtime\/debug\.Stack|(?:.*\n){0,6}panic\()/m },
   // A fatal signal in Go.
-  { text: /^SIG(?:SEGV|BUS|ILL|FPE|ABRT|TRAP|SYS): .*(?=\nPC=)/m },
+  { kind: "fatal", text: /^SIG(?:SEGV|BUS|ILL|FPE|ABRT|TRAP|SYS): .*(?=\nPC=)/m },
   // A panic of the main thread in Rust.
-  { text: /^(?<line>thread 'main'(?: \(\d+\))? panicked at .*(?::\n.*)?)$/m },
+  { kind: "main-thread", text: /^(?<line>thread 'main'(?: \(\d+\))? panicked at .*?(?::\n.*)?)$/m },
   // Aborts of the runtimes of Rust and C++, and of the checks against overflows in glibc.
-  { text: /^(?:fatal runtime error: |terminate called |libc\+\+abi: terminating|\*\*\* (?:stack smashing|buffer overflow) detected).*/m },
+  { kind: "fatal", text: /^(?:fatal runtime error: |terminate called |libc\+\+abi: terminating|\*\*\* (?:stack smashing|buffer overflow) detected).*/m },
   // glibc's assert and its checks of the heap.
-  { text: /^(?:\S+: \S+:\d+: .+: Assertion `.*' failed\.|double free or corruption \(.+\)|(?:free|malloc|realloc)\(\): (?:invalid|corrupted|double free).*)$/m },
+  { kind: "fatal", text: /^(?:\S+: \S+:\d+: .+: Assertion `.*' failed\.|double free or corruption \(.+\)|(?:free|malloc|realloc)\(\): (?:invalid|corrupted|double free).*)$/m },
   // The sanitizers of Clang and GCC.
-  { text: /^(?:==\d+== ?(?:ERROR|WARNING): (?:Address|Memory|UndefinedBehavior)|WARNING: Thread)Sanitizer: .*/m },
+  { kind: "reported", text: /^(?:==\d+== ?(?:ERROR|WARNING): (?:Address|Memory|UndefinedBehavior)|WARNING: Thread)Sanitizer: .*/m },
   // Fatal errors of the JVM, Python, .NET and Node.js.
-  { text: /^(?:# A fatal error has been detected by the Java Runtime|Fatal Python error: |Unhandled exception\. [\w.]+Exception|FATAL ERROR: .*JavaScript heap out of memory).*/m },
+  { kind: "fatal", text: /^(?:# A fatal error has been detected by the Java Runtime|Fatal Python error: |Unhandled exception\. [\w.]+Exception|FATAL ERROR: .*JavaScript heap out of memory).*/m },
   // A shell reports that a command has died of a signal. dash and BusyBox print only the signal's description, and bash
   // adds the script, the line, the pid and the command.
-  { text: /^(?:\S+: line \d+: +\d+ (?:Segmentation fault|Bus error|Illegal instruction|Floating point exception|Aborted)\b.*|(?:Segmentation fault|Bus error|Illegal instruction|Floating point exception)(?: \(core dumped\))?|Aborted \(core dumped\))$/m },
+  { kind: "reported", text: /^(?:\S+: line \d+: +\d+ (?:Segmentation fault|Bus error|Illegal instruction|Floating point exception|Aborted)\b.*|(?:Segmentation fault|Bus error|Illegal instruction|Floating point exception)(?: \(core dumped\))?|Aborted \(core dumped\))$/m },
   // supervisord, PostgreSQL and nginx report the fatal signal of a child.
-  { text: /^.{0,80}(?:exited: \S+ \(terminated by SIG(?:SEGV|BUS|ILL|FPE|ABRT)\b|LOG: .{1,60} \(PID \d+\) was terminated by signal (?:4|6|7|8|11):|\[alert\] .{1,40} exited on signal (?:4|6|7|8|11)\b).*/m },
+  { kind: "reported", text: /^.{0,80}(?:exited: \S+ \(terminated by SIG(?:SEGV|BUS|ILL|FPE|ABRT)\b|LOG: .{1,60} \(PID \d+\) was terminated by signal (?:4|6|7|8|11):|\[alert\] .{1,40} exited on signal (?:4|6|7|8|11)\b).*/m },
+  // Panics of Go that net/http or a middleware has recovered.
+  { kind: "recovered", text: /^.{0,80}(?:http2?: panic serving |panic recovered|[Rr]ecovered (?:from )?panic).*/m },
   // Panics of Go and Rust that may have been recovered. A supervisor may put its own prefix before each line.
-  { text: /^(?:(?:.{0,60} )?(?:panic: |fatal error: |thread '.*'(?: \(\d+\))? panicked at ).*|Aborted)$/m, endOf: anyProgram },
+  { kind: "catchable", text: /^(?:(?:.{0,60} )?(?:panic: .*|fatal error: .*|thread '.*'(?: \(\d+\))? panicked at .*?(?::\n.*)?)|Aborted)$/m },
   // An uncaught exception of Python. The pattern must not match a traceback that only leads to a further exception
   // ("During handling…"), so that the last exception of a chain is quoted.
-  { text: /^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n(?: .*\n)+?(?: {4}\| (?!Traceback))?(?<line>\w.*)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true },
+  { kind: "catchable", text: /^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n(?: .*\n)+?(?: {4}\| (?!Traceback))?(?<line>\w.*)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true },
   // An uncaught exception of Java.
-  { text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
+  { kind: "catchable", text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
   // An uncaught exception of Node.js: the error, which may follow a line of carets, and later the version of Node.js.
-  { text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
+  { kind: "catchable", text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
   // The end of Erlang's virtual machine.
-  { text: /^(?:Kernel pid terminated|Crash dump is being written to).*/m, endOf: /beam/, isException: true },
+  { kind: "catchable", text: /^(?:Kernel pid terminated|Crash dump is being written to).*/m, endOf: /beam/, isException: true },
+  // A failed assertion in any other form, such as that of musl or of a program's own macro.
+  { kind: "catchable", text: /^.{0,120}\b[Aa]ssertion (?:failed\b|[`'"].{1,200}['"] failed\b).*/m, isException: true },
 ];
 
 /** A cheap first test: every panic has a line that matches this. The `patterns` are tried only after such a line. */
-const suspiciousLine =
-  /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|Traceback|Exception in|^Unhandled|^SIG|Node\.js v|^Crash dump/;
+export const suspiciousLine =
+  /panic|[Ff]atal |FATAL |terminat|\*\*\* |[Aa]ssertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|Traceback|Exception in|^Unhandled|^SIG|Node\.js v|^Crash dump/;
 
 /**
  * Matches the prefix that a supervisor such as pm2 puts before a line of an exception. The prefix has the same width in
- * each line, so `find` also searches a copy of the lines from which that many characters have been cut off.
+ * each line, so `findPanics` also searches a copy of the lines from which that many characters have been cut off.
  */
 const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
 
@@ -77,69 +86,78 @@ const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "
 const lostConnection =
   /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|fetch failed|no route to host/i;
 
-/** At least this many lines before a suspicious one are kept, because a panic may begin earlier. */
-const contextLines = 64;
-/** The most lines that are collected for one search, and also the most entries of `#seenPanics`. */
-const maxLines = 2_000;
-/** Longer lines are cut. */
-const maxLineLength = 500;
-
-/** Finds panics in the lines of one log. A panic has several lines, so it collects them first. */
-export class PanicReader {
-  #lines: string[] = [];
-  /** Whether one of the lines matches `suspiciousLine`. */
-  #hasSuspect = false;
-  /** The lines of earlier matches. A repeated one is not certain, because a start script may print an old log again. */
-  readonly #seenPanics = new Set<string>();
-  /**
-   * The last match that did not count because its server was still running. The server may end a moment later, and
-   * `LogFollower.reportReplaced` then reports this panic after all.
-   */
-  outlived: (Panic & { readonly endOf: RegExp; readonly atMs: number }) | undefined;
-
-  /** Collects a line. Returns true for the first line that may belong to a panic; call `find` a moment after that. */
-  take(line: string): boolean {
-    if (this.#lines.length < maxLines) this.#lines.push(line.slice(0, maxLineLength));
-    if (this.#hasSuspect) return false;
-
-    if (this.#lines.length > 2 * contextLines) this.#lines = this.#lines.slice(-contextLines);
-    this.#hasSuspect = suspiciousLine.test(line);
-    return this.#hasSuspect;
-  }
-
-  /** Whether further lines would be dropped. Call `find` then. */
-  get isFull(): boolean {
-    return this.#lines.length >= maxLines;
-  }
-
-  /**
-   * Searches the lines that were collected since the last call, and forgets them. `hasEnded` says whether a server
-   * whose program matches has just ended.
-   */
-  find(hasEnded: (program: RegExp) => boolean): Panic | undefined {
-    const text = this.#hasSuspect ? `${this.#lines.join("\n")}\n` : "";
-    const prefixWidth = supervisorPrefix.exec(text)?.[0].length;
-    const unprefixed =
-      prefixWidth === undefined ? "" : `${this.#lines.map((line) => line.slice(prefixWidth)).join("\n")}\n`;
-
-    this.#lines = [];
-    this.#hasSuspect = false;
-
-    for (const { text: pattern, endOf, isException = false } of patterns) {
-      const searched = isException ? unprefixed + text : text;
-      const matches = [...searched.matchAll(new RegExp(pattern, "gm"))];
-
-      // The last match comes first, because it is nearest to the end of the process.
-      for (const match of matches.toReversed()) {
-        const line = (match.groups?.["line"] ?? match[0]).replace("\n", " ");
-        if (isException && lostConnection.test(line)) continue;
-
-        const isCertain = endOf === undefined && !this.#seenPanics.has(line);
-        if (this.#seenPanics.size < maxLines) this.#seenPanics.add(line);
-        if (isCertain || hasEnded(endOf ?? anyProgram)) return { line, isCertain, isException };
-        this.outlived = { line, isCertain, isException, endOf: endOf ?? anyProgram, atMs: steadyUnixMs() };
-      }
-    }
-    return undefined;
-  }
+export interface LoggedPanic {
+  readonly kind: PanicKind;
+  /** What a verdict quotes. */
+  readonly line: string;
+  /** The index of the first line that the pattern has matched, and that of the line after the last. */
+  readonly start: number;
+  readonly end: number;
+  /** Matches the executables of the servers that can end with this panic. Undefined if none can. */
+  readonly endOf: RegExp | undefined;
+  readonly isException: boolean;
 }
+
+/** Finds all panics in these lines of a log, in their order. */
+export function findPanics(lines: readonly string[]): readonly LoggedPanic[] {
+  const text = `${lines.join("\n")}\n`;
+  const prefixWidth = supervisorPrefix.exec(text)?.[0].length;
+  const unprefixed = prefixWidth === undefined ? "" : `${lines.map((line) => line.slice(prefixWidth)).join("\n")}\n`;
+
+  const panics: LoggedPanic[] = [];
+  for (const pattern of patterns) {
+    const matches = [...(pattern.isException ? matchesOf(pattern, unprefixed) : []), ...matchesOf(pattern, text)];
+    for (const match of matches) {
+      const overlapsAnother = panics.some(({ start, end }) => start < match.end && match.start < end);
+      if (!overlapsAnother) panics.push(match);
+    }
+  }
+  return joinReports(panics.toSorted((first, second) => first.start - second.start));
+}
+
+function matchesOf({ kind, text: pattern, endOf, isException }: Pattern, text: string): readonly LoggedPanic[] {
+  const panics: LoggedPanic[] = [];
+  let start = 0;
+  let countedUntil = 0;
+  for (const match of text.matchAll(new RegExp(pattern, "gm"))) {
+    start += lineCountOf(text.slice(countedUntil, match.index)) - 1;
+    countedUntil = match.index;
+
+    const line = (match.groups?.["line"] ?? match[0]).replace("\n", " ");
+    if (isException && lostConnection.test(line)) continue;
+    const end = start + lineCountOf(match[0].trimEnd());
+    const programs = kind === "recovered" ? undefined : (endOf ?? anyProgram);
+    panics.push({ kind, line, start, end, endOf: programs, isException: isException === true });
+  }
+  return panics;
+}
+
+const lineCountOf = (text: string): number => text.split("\n").length;
+
+/** Matches what a shell or a supervisor says about a process that has aborted, as a failed assertion makes it do. */
+const abortReport = /\bAborted\b|\bSIGABRT\b|\bsignal 6\b/;
+
+/**
+ * One death may be logged twice: by the dying process, and then by its parent. The two count as one panic, which has
+ * the words of the process and the certainty of the report.
+ */
+function joinReports(panics: readonly LoggedPanic[]): readonly LoggedPanic[] {
+  const joined: LoggedPanic[] = [];
+  for (const panic of panics) {
+    const previous = joined.at(-1);
+    if (previous === undefined || !isReportOf(previous, panic)) joined.push(panic);
+    else if (panic.kind === "reported")
+      joined[joined.length - 1] = { ...previous, kind: "reported", isException: false };
+  }
+  return joined;
+}
+
+function isReportOf(previous: LoggedPanic, { kind, line }: LoggedPanic): boolean {
+  // dash prints nothing but this word, which is too common to prove a death by itself.
+  if (kind !== "reported" && line !== "Aborted") return false;
+  if (previous.kind === "fatal") return true;
+  return previous.kind !== "reported" && previous.endOf === anyProgram && abortReport.test(line);
+}
+
+/** Whether the line only reports that a process has died, and so follows the words of that process. */
+export const isReportOfDeath = (line: string): boolean => findPanics([line])[0]?.kind === "reported";

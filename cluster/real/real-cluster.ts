@@ -171,7 +171,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   async readLogs(): Promise<void> {
-    await Promise.all([...this.#watches.values()].map(({ log }) => log.catchUp().then(() => log.reportPanic())));
+    await Promise.all([...this.#watches.values()].map(({ log }) => log.catchUp().then(() => log.reportPanics())));
     for (const { assertions } of this.#watches.values()) assertions.read(true);
   }
 

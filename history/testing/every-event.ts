@@ -1,12 +1,13 @@
 // One event of each kind that a run records beside its operations, with every optional field filled in.
 import type { FaultEvent, HistoryEvent, NodeDetails, RunnerDetails } from "../index.js";
 
+const lastWords = { line: "panic: bad", lines: ["panic: bad", "goroutine 1 [running]:"], ms_ago: 20 };
 const outside = { cause: "disk-full", why: "its disk was full" };
 
 const nodeDetails: NodeDetails = {
   started: { pid: 100, incarnation: "100@1" },
-  exited: { code: 2, signal: null, log_tail: ["panic: bad"], panic: "panic: bad", unknown: outside },
-  panic: { line: "panic: bad", unknown: outside },
+  exited: { code: 2, signal: null, log_tail: ["panic: bad"], last_words: lastWords, unknown: outside },
+  panic: { line: "panic: bad", last_words: lastWords, unknown: outside },
   "leader-change": { group: 0, from: "n2", to: "n1", from_ballot: "4", to_ballot: "5" },
   refused: { reason: "its disk is damaged" },
   "protocol-error": { mistake: "no-reply", message: "n1 did not reply.", thread: 3 },

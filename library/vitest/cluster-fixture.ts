@@ -188,6 +188,7 @@ function problemsIn(event: ClusterEvent): readonly string[] {
       return [event.message];
     case "assertion":
       return event.state === "failed" ? [`${event.node} failed the assertion ${event.line}`] : [];
+    case "caught-panic":
     case "output":
     case "started":
     case "server-replaced":

@@ -14,6 +14,7 @@ import {
   LimitedFile,
   logFile,
   LogFollower,
+  type LogFinding,
   LogTimes,
   logTimesFile,
   operatingSystem,
@@ -85,7 +86,7 @@ export class NodeProgram implements ProgramNode {
     // Appending nothing creates the file, so that a node which never writes has a log too.
     this.#log.append(Buffer.alloc(0));
     this.#times = new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail }));
-    const onPanic = (line: string): void => emit({ type: "panic", node, line });
+    const onPanic = (finding: LogFinding): void => emit({ ...finding, node });
     this.#follower = new LogFollower(this.#log.path, [], onPanic, (detail) => emit({ type: "error", detail }));
   }
 
@@ -260,9 +261,10 @@ export class NodeProgram implements ProgramNode {
 
     await Promise.race([closed, elapse(lastOutputMs, undefined, { ref: false })]);
     for (const stream of child.stdio) stream?.destroy();
-    await this.#follower.endLife((fromLog) => {
+    const status = { code: child.exitCode, signal: child.signalCode };
+    await this.#follower.endLife(status, (fromLog) => {
       current.isOver = true;
-      emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, ...fromLog });
+      emit({ type: "exited", node, ...status, expected, ...fromLog });
     });
   }
 

@@ -1,5 +1,5 @@
 // Converts what a cluster reports, such as the exit of a node or a change of leader, into events of the history.
-import type { ClusterEvent, LeaderChange } from "../../cluster/index.js";
+import type { ClusterEvent, LastWords, LeaderChange } from "../../cluster/index.js";
 import type { HeaderRecord, NodeDetails, OtherRecord } from "../../history/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 
@@ -39,10 +39,12 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
     case "exited":
       return { type: "node", node: event.node, what: "exited", expected: event.expected, detail: detailOfExit(event) };
     case "panic": {
-      const { node, line, unknown } = event;
-      const detail: NodeDetails["panic"] = { line, unknown };
+      const { node, line, lastWords, unknown } = event;
+      const detail: NodeDetails["panic"] = { line, last_words: storedLastWords(lastWords), unknown };
       return { type: "node", node, what: "panic", expected: false, detail };
     }
+    case "caught-panic":
+      return { type: "node", node: event.node, what: "panic", expected: true, detail: { line: event.line } };
     case "protocol-error": {
       const { node, mistake, message, thread } = event;
       return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, message, thread } };
@@ -69,11 +71,13 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
 
 /** The history quotes the log only for an exit that nobody asked for. */
 function detailOfExit(event: Extract<ClusterEvent, { type: "exited" }>): NodeDetails["exited"] {
-  const { code, signal, expected, logTail, panic, unknown } = event;
+  const { code, signal, expected, logTail, lastWords, unknown } = event;
   if (expected) return { code, signal, log_tail: [], unknown };
+  return { code, signal, log_tail: logTail.slice(-tailLines), last_words: storedLastWords(lastWords), unknown };
+}
 
-  const panicLine = panic?.isCertain === true ? panic.line : undefined;
-  return { code, signal, log_tail: logTail.slice(-tailLines), panic: panicLine, unknown };
+function storedLastWords(words: LastWords | undefined): NodeDetails["exited"]["last_words"] {
+  return words && { line: words.line, lines: words.lines, ms_ago: words.ageMs };
 }
 
 /** The record of a leader change; null for a group's first leader. */

@@ -50,7 +50,7 @@ const annotations: readonly Annotation[] = [
   // A weakness that the system's documentation admits.
   { apply: (verdict, { test, faults }) => withDocumentation(verdict, test.system.documentedWeaknesses ?? [], faults) },
   // An entry in a list of known bugs.
-  { apply: (verdict, { test, history }) => withKnownBugs(verdict, test.bugs ?? [], history.others) },
+  { apply: (verdict, { test, history }) => withKnownBugs(verdict, test.bugs ?? [], history) },
 ];
 
 /** Applies all annotations in their order. */

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Verdict, Violation } from "../../checker/index.js";
 import { folderWith } from "../../cli/testing/perform.js";
-import type { HistoryEvent, JsonValue } from "../../history/index.js";
+import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { callsTo } from "../../history/testing/calls-to.js";
 import { knownBugsOf } from "../prepare/known-bugs.js";
 import { withKnownBugs, withLoggedTimes } from "./known-bugs.js";
 import { runDirectoryAt } from "../stored-runs/results-folder.js";
@@ -27,7 +28,11 @@ const exit = (node: string, atS: number, line: string) => event(node, "exited", 
 
 function judged(fields: object, violations: Violation[], events: HistoryEvent[] = [], loggedS: number[] = []) {
   const bugs = bugsOf(fields).map((bug) => ({ ...bug, loggedNs: loggedS.map((atS) => atS * 1e9) }));
-  return withKnownBugs({ valid: false, summary: "Violation.", violations } as unknown as Verdict, bugs, events);
+  return withKnownBugs(
+    { valid: false, summary: "Violation.", violations } as unknown as Verdict,
+    bugs,
+    History.of(events),
+  );
 }
 const accepted = (...given: Parameters<typeof judged>) =>
   judged(...given).violations.map(({ known }) => known?.isAccepted === true);
@@ -53,9 +58,39 @@ describe("a crash", () => {
     expect(accepted({}, [crash], [exit("n1", 30, said), exit("n2", 30, "another error")])).toEqual([false]);
   });
 
-  test("that is both a panic and an exit is known by the line of either", () => {
-    const events = [event("n1", "panic", 29.9, { line: said }), exit("n1", 30, "goroutine 7")];
-    expect(accepted({}, [violation("crash", 29.9), crash], events)).toEqual([true, true]);
+  const words = (line: string, msAgo = 0) => ({ line, lines: [line], ms_ago: msAgo });
+  const twoCrashes = [violation("crash", 29.9), crash];
+
+  test("that is both a declared line and an exit is known by the last words of the exit", () => {
+    const events = [event("n1", "panic", 29.9, { line: "FATAL a check has failed" }), exit("n1", 30, said)];
+    expect(accepted({}, twoCrashes, events)).toEqual([true, true]);
+  });
+
+  test("that is both a declared line and a supervisor's report is known by that line", () => {
+    const report = "LOG:  server process (PID 7) was terminated by signal 6: Aborted";
+    const events = [event("n1", "panic", 29.9, { line: said }), event("n1", "panic", 30, { line: report })];
+    expect(accepted({}, twoCrashes, events)).toEqual([true, true]);
+  });
+
+  test("is not known by an error that the node has logged before its last words", () => {
+    const events = [event("n1", "exited", 30, { log_tail: [said, "fatal: no segment"] })];
+    expect(accepted({}, [crash], events)).toEqual([false]);
+  });
+
+  test("is not known by a declared line that the node has survived", () => {
+    const events = [event("n1", "panic", 29.9, { line: said }), exit("n1", 30, "KeyError: 'segment'")];
+    expect(accepted({}, twoCrashes, events)).toEqual([true, false]);
+  });
+
+  test("behind a supervisor is not known by the crash just before it", () => {
+    const panicAt = (atS: number, line: string) => event("n1", "panic", atS, { line, last_words: words(line) });
+    expect(accepted({}, twoCrashes, [panicAt(29.9, said), panicAt(30, "panic: other")])).toEqual([true, false]);
+  });
+
+  test("is known by an old last message only if the node has not served since", () => {
+    const silentExit = event("n1", "exited", 30, { log_tail: [], last_words: words(said, 2_000) });
+    expect(accepted({}, [crash], [...callsTo("n1", "info", 29), silentExit])).toEqual([true]);
+    expect(accepted({}, [crash], [...callsTo("n1", "ok", 29), silentExit])).toEqual([false]);
   });
 
   test("explains an unavailable system only while it keeps every node down", () => {

@@ -5,8 +5,12 @@
 // names a sign: a line that the bug writes to a node's log, or an assertion that it fails. The bug explains a violation
 // of its classes that follows such a sign closely. An entry without a sign only labels violations as "possibly" this
 // bug. ../prepare/known-bugs.ts reads the lists, and docs/campaigns.md#known-bugs has the rules for users.
-import type { Verdict, Violation } from "../../checker/index.js";
-import type { HistoryEvent, NodeEvent } from "../../history/index.js";
+//
+// A crash needs more than a line nearby, because a node may survive a known error and then die of another. So each crash
+// is matched by itself, and only against the last words of its own process (common/last-words.ts).
+import { hasServed, lastWordsOf, type Verdict, type Violation } from "../../checker/index.js";
+import { isReportOfDeath } from "../../cluster/index.js";
+import type { History, HistoryEvent, NodeEvent } from "../../history/index.js";
 import { withKnownCause } from "./known-causes.js";
 import { linesOf } from "../stored-runs/node-logs.js";
 import { storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
@@ -36,10 +40,10 @@ export async function withLoggedTimes(
 }
 
 /** Adds to each violation the first bug that explains it, or else the first without a sign that names its class. */
-export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], events: readonly HistoryEvent[]): Verdict {
+export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], history: History): Verdict {
   if (verdict.valid === "unknown") return withKnownCause(verdict, bugs);
 
-  const explainedByBug = bugs.map((bug) => violationsExplainedBy(bug, verdict.violations, events));
+  const explainedByBug = bugs.map((bug) => violationsExplainedBy(bug, verdict.violations, history));
   const bugsWithoutSign = bugs.filter(({ log, assertion }) => log === undefined && assertion === undefined);
 
   const violations = verdict.violations.map((violation) => {
@@ -62,7 +66,7 @@ const readLagNs = 1e9;
 function violationsExplainedBy(
   bug: KnownBug,
   violations: readonly Violation[],
-  events: readonly HistoryEvent[],
+  history: History,
 ): readonly Violation[] {
   const { assertion, classes, withinNs, loggedNs = [] } = bug;
   const failedAssertions = violations.filter(
@@ -72,7 +76,7 @@ function violationsExplainedBy(
 
   const caused = violations.filter(({ class: name, checker, timeNs }) => {
     if (!classes.includes(name) || timeNs === null) return false;
-    if (checker === "crash") return explainsCrash(bug, timeNs, events);
+    if (checker === "crash") return explainsCrash(bug, timeNs, history);
     return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
   });
 
@@ -84,7 +88,7 @@ function violationsExplainedBy(
 
   const crashesNs = timesOf(caused.filter(({ checker }) => checker === "crash"));
   const outages = violations.filter(
-    (violation) => violation.class === "unavailable" && areAllDown(crashesNs, violation, events),
+    (violation) => violation.class === "unavailable" && areAllDown(crashesNs, violation, history.others),
   );
   return [...failedAssertions, ...caused, ...outages];
 }
@@ -107,39 +111,57 @@ function areAllDown(crashesNs: readonly number[], { timeNs }: Violation, events:
   return lastStartOrExit.size > 0 && [...lastStartOrExit.values()].every(isCrash);
 }
 
-/** Whether each node that crashed at this time had just logged the bug's line, or failed its assertion. */
-function explainsCrash({ line, assertion }: KnownBug, timeNs: number, events: readonly HistoryEvent[]): boolean {
-  const nodeEvents = events.filter((event) => event.type === "node");
-  /**
-   * Identifies the process that an event is about: by its start, or by the node's name if it has run since the boot.
-   */
-  const processOf = ({ node, time }: NodeEvent): NodeEvent | string =>
+/** Whether the bug explains each end of a node that was recorded at this time. */
+function explainsCrash(bug: KnownBug, timeNs: number, history: History): boolean {
+  const nodeEvents = history.others.filter((event) => event.type === "node");
+  /** Identifies the life of a node: by its start, or by the node's name if it has run since the boot. */
+  const lifeOf = ({ node, time }: NodeEvent): NodeEvent | string =>
     nodeEvents.findLast((event) => event.what === "started" && event.node === node && event.time <= time) ?? node;
 
-  // One crash may be recorded both as a panic and as an exit, and the two quote different lines. So all unexpected
-  // events near this time are searched for the sign.
   const nearby = nodeEvents.filter(({ expected, time }) => !expected && Math.abs(time - timeNs) <= readLagNs);
-  const isSign = (text: string): boolean => text === assertion || line?.test(text) === true;
-  const processesWithSign = nearby.filter((event) => textsOf(event).some(isSign)).map(processOf);
-
-  const crashes = nearby.filter(({ time }) => time === timeNs);
-  return crashes.every((crash) => processesWithSign.includes(processOf(crash)));
+  const ends = nearby.filter(isEnd).filter(({ time }) => time === timeNs);
+  return ends.every((end) => {
+    const ofSameLife = nearby.filter((event) => lifeOf(event) === lifeOf(end));
+    if (ofSameLife.some((event) => isFailedAssertionOf(bug, event))) return true;
+    return recordsOfCrash(end, ofSameLife.filter(isEnd)).some((record) => saysLineOf(bug, record, history));
+  });
 }
 
-/** What a node said when something went wrong: the lines of its log, or the id and the text of a failed assertion. */
-function textsOf(event: NodeEvent): readonly string[] {
-  switch (event.what) {
-    case "exited":
-      return [...event.detail.log_tail, event.detail.panic ?? ""];
-    case "panic":
-      return [event.detail.line];
-    case "assertion":
-      return [event.detail.id, event.detail.line ?? ""];
-    case "protocol-error":
-      return [event.detail.message];
-    default:
-      return [];
-  }
+type NodeEnd = NodeEvent<"exited" | "panic">;
+
+const isEnd = (event: NodeEvent): event is NodeEnd => event.what === "exited" || event.what === "panic";
+
+function isFailedAssertionOf({ assertion }: KnownBug, event: NodeEvent): boolean {
+  return event.what === "assertion" && event.detail.id === assertion;
+}
+
+/**
+ * The events that describe the same crash as `end`, among the `nearby` ones of the same life. One crash is recorded
+ * more than once if the system declares crash patterns: as each line that matches one, and then as the exit, or as a
+ * supervisor's report. An exit or a panic of a runtime has last words of its own, and stands for itself.
+ */
+function recordsOfCrash(end: NodeEnd, nearby: readonly NodeEnd[]): readonly NodeEnd[] {
+  const isDeclaredLine = (event: NodeEnd): boolean => event.what === "panic" && event.detail.last_words === undefined;
+  if (end.what === "panic" && isReportOfDeath(end.detail.line)) return [end, ...nearby.filter(isDeclaredLine)];
+  if (isDeclaredLine(end)) return [end, ...nearby.filter(({ what }) => what === "exited")];
+  return [end];
+}
+
+/** A node that serves an operation which was called this long after a message has survived that message. */
+const survivalNs = 0.3e9;
+/** The same if the clients route. Another node may then have served, while this one took some time to end. */
+const survivalIfRoutedNs = 1.5e9;
+
+/** Whether the bug's line is among the last words of a process, and the node has not served on after them. */
+function saysLineOf({ line }: KnownBug, end: NodeEnd, history: History): boolean {
+  const words = lastWordsOf(end);
+  if (words === undefined || ![words.line, ...words.lines].some((text) => line?.test(text) === true)) return false;
+
+  // A supervisor starts the server again, so a panic is recorded when the node may already serve again.
+  const untilNs = end.what === "panic" ? end.time - readLagNs : end.time;
+  const doClientsRoute = history.length > 0 && history.node(0) === null;
+  const fromNs = end.time - words.ms_ago * 1e6 + (doClientsRoute ? survivalIfRoutedNs : survivalNs);
+  return !hasServed(history, end.node, fromNs, untilNs);
 }
 
 /** The known bugs that these violations, or reasons of an unknown run, are marked with, each as "title (link)". */

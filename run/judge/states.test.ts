@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { kindOfLine, readMemory, remember } from "./states.js";
+import { kindOfLine } from "../../common/index.js";
+import { readMemory, remember } from "./states.js";
 
 test.each([
   ['{"level":"info","ts":"2026-01-02","msg":"8e9e05c52164694d became leader at term 2"}', "became leader at term"],

@@ -8,35 +8,16 @@ import { dirname, join } from "node:path";
 import * as v from "valibot";
 import type { Verdict } from "../../checker/index.js";
 import { logFile } from "../../cluster/index.js";
+import { kindOfLine } from "../../common/index.js";
 import { readLines } from "../read-lines.js";
 import type { RunRecord } from "../run-record.js";
 import { DamagedFile, orDamage, readStored } from "../stored-runs/damage.js";
 import { makeFolder, storedNodes, writeJson, type RunDirectory } from "../stored-runs/results-folder.js";
 
-const maxWordsInKind = 8;
-/** Only the start of each line, and of each node's log, is looked at. */
-const maxLineLength = 1_000;
+/** Only the start of each node's log is looked at. */
 const maxLogBytes = 8 * 2 ** 20;
 const maxKindsInRun = 1_000;
 const maxStatesInMemory = 20_000;
-
-/** Captures the message of a log line in JSON (`"msg": "…"`) or logfmt (`msg="…"`). */
-const structuredMessage = /\b(?:msg|message)(?:": ?|=)"((?:[^"\\]|\\.)*)/;
-/**
- * Matches a word of prose: a whole word of letters only, which is in lower case, capitalized, or all in capitals. It
- * must not match numbers, paths, quoted names or random ids, so words of only the hex digits a to f are excluded too.
- */
-const plainWord = /(?<=^|[\s[(])(?![a-f]+\b|[A-F]+\b)(?:[A-Za-z][a-z]{1,15}|[A-Z]{2,12})(?=[\]):,.;!]*(?:\s|$))/g;
-
-/** The first plain words of a log line's message. An indented line continues another one, so its kind is empty. */
-export function kindOfLine(line: string): string {
-  if (/^\s/.test(line)) return "";
-
-  const start = line.slice(0, maxLineLength);
-  const message = structuredMessage.exec(start)?.[1] ?? start;
-  const words = message.match(plainWord) ?? [];
-  return words.slice(0, maxWordsInKind).join(" ");
-}
 
 /** A state for each kind of line in the nodes' logs. */
 export async function statesOfLogs(directory: RunDirectory): Promise<readonly string[]> {

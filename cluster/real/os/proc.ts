@@ -62,16 +62,20 @@ export function readProcess(pid: number): ProcessFacts | null {
   return facts.state === "exited" && threads > 1 ? { ...facts, state: stateOfThreads(pid) } : facts;
 }
 
-/** Parses the text of /proc/<pid>/stat. The fields are numbered as in proc_pid_stat(5). */
-export function parseStat(text: string): ProcessFacts & { readonly threads: number } {
+/** Splits the text of /proc/<pid>/stat. The result takes the number of a field from 3 on, as in proc_pid_stat(5). */
+export function statFields(text: string): (position: number) => string {
   // Field 2 is the name in parentheses, which may itself hold parentheses and spaces. So splitting begins at field 3.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  const field = (position: number): string => {
+  return (position) => {
     const value = fields[position - 3];
     if (value === undefined) throw new Error(`/proc/<pid>/stat has no field ${position}`);
     return value;
   };
+}
 
+/** Parses the text of /proc/<pid>/stat. */
+export function parseStat(text: string): ProcessFacts & { readonly threads: number } {
+  const field = statFields(text);
   return {
     pid: Number.parseInt(text, 10),
     parent: Number(field(4)),
