@@ -166,7 +166,9 @@ function explain({ verdict, directory }: Run, terminal: Terminal): void {
   printStrength(verdict, terminal);
   for (const { message } of verdict.tested ?? []) terminal.out(`  tested: ${message}`);
   for (const message of verdict.limitations) terminal.out(`  not tested: ${message}`);
-  for (const { message } of verdict.notTested ?? []) terminal.out(`  not tested: ${message}`);
+  for (const { message, advice } of verdict.notTested ?? []) {
+    terminal.out(`  not tested: ${message}${advice === undefined ? "" : ` Advice: ${advice}`}`);
+  }
   terminal.out("");
 }
 

@@ -28,7 +28,7 @@ const valid: Verdict = {
   counts: { operations: 1_234_567, ok: 1_200_000, fail: 34_000, info: 567 },
 };
 
-const entry = (topic: string) => ({ id: topic, topic, message: "" });
+const entry = (topic: string) => ({ id: topic, topic, message: "", advice: `--nemesis ${topic.split(" ")[0]}` });
 const topics = ["missing fsyncs", "paused leaders", "clock skew", "damaged disks", "membership changes", "timing bugs"];
 const notTested = [...topics.map(entry), { id: "full-disks", message: "" }];
 
@@ -41,36 +41,41 @@ function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly
 test.each([
   ["many kinds of faults", faults],
   ["no fault", []],
-])("a valid run with %s says it in at most eight lines of 80 columns", (_, injected) => {
+])("a valid run with %s says it in at most eleven lines of 80 columns", (_, injected) => {
   const left = notTested.filter(({ id }) => injected.length === 0 || !/paused|clock/.test(id));
   const lines = said({ notTested: left }, { faults: injected });
-  expect(lines.length).toBeLessThanOrEqual(8);
+  expect(lines.length).toBeLessThanOrEqual(11);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
-test("a valid run prints its verdict, load, what it has not tested, report and rerun command", () => {
+test("a valid run prints its verdict, load, three pieces of advice, report and rerun command", () => {
   const counts = { operations: 12, ok: 10, fail: 1, info: 1 };
   expect(
     said({ counts, checkers: [], strength: [measureRun("confirmed_faults", 3, null)] }, { faults: faults.slice(0, 3) }),
   ).toEqual([
     "✓ valid      12 operations under 3 faults are consistent.",
     "stats        12 operations (10 ok, 1 failed, 1 info); faults: kill ×2, partition",
-    "not tested   missing fsyncs, paused leaders, clock skew, damaged disks,",
-    "             membership changes, timing bugs",
+    "not tested   missing fsyncs: --nemesis missing",
+    "             paused leaders: --nemesis paused",
+    "             clock skew: --nemesis clock",
+    "             The report has the whole list.",
     "report       store/latest/report.html",
     "rerun        minos run --seed 3",
   ]);
 });
 
-test("a valid run sets code that was not tested apart from code that may not have been", () => {
-  const entries = [{ ...entry("snapshots, compaction"), isUnknown: true } as const, entry("elections")];
-  const lines = said({ notTested: entries });
-  expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain("elections; possibly also: snapshots, compaction");
+test("a valid run shows no entry without advice, and no advice twice", () => {
+  const entries = [{ id: "timing-bugs", message: "" }, entry("disk errors"), entry("disk hangs")];
+  const lines = said({ notTested: entries }, { faults: [] });
+  expect(lines.slice(-4, -2)).toEqual([
+    "not tested   disk errors: --nemesis disk",
+    "             The report has the whole list.",
+  ]);
 });
 
 test("a valid run names the services on which something was not tested", () => {
   const lines = said({ notTested: [{ ...entry("missing fsyncs"), services: ["volume", "filer"] }] });
-  expect(lines).toContain("not tested   missing fsyncs (volume, filer)");
+  expect(lines).toContain("not tested   missing fsyncs (volume, filer): --nemesis missing");
 });
 
 test("an unknown run says what that means, why, and what to do next", () => {

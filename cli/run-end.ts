@@ -1,13 +1,13 @@
 // Formats the closing lines of a run. They begin with the verdict, and end with the report and the command that repeats
-// the run. In between, a valid run says what it has not tested, a violation says how to look into it, and an unknown
+// the run. In between, a valid run says what to test next, a violation says how to look into it, and an unknown
 // run says why and what to change.
 import { describeKnown, knownBugsIn, quoted } from "../run/index.js";
 import {
+  adviceLines,
   adviceOf,
   causeOf,
   formatErrors,
   groupBy,
-  topicsOf,
   withoutSymptoms,
   type FaultSpan,
   type Verdict,
@@ -65,12 +65,18 @@ function checkerLines(verdict: Verdict): readonly string[] {
 }
 
 function validLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
-  const notTested = topicsOf(verdict.notTested ?? []);
   return [
     ...folded(label, withModel(verdict, meaningOf(verdict))),
     ...folded("stats", statsText(verdict, faults)),
-    ...(notTested.length === 0 ? [] : folded("not tested", notTested)),
+    ...notTestedLines(verdict),
   ];
+}
+
+/** The advice for the most valuable things that the run has not tested, and where to find the others. */
+function notTestedLines({ notTested = [] }: Verdict): readonly string[] {
+  if (notTested.length === 0) return [];
+  const texts = [...adviceLines(notTested), "The report has the whole list."];
+  return texts.flatMap((text, index) => folded(index === 0 ? "not tested" : "", text));
 }
 
 function violationLines(end: EndOfRun, label: string): readonly string[] {

@@ -5,7 +5,7 @@
 // `execute/` and `judge/` never import each other, so the judge knows of a run only its test and this record. Facts
 // that belong to a moment of the run, such as the evidence of a fault, are events in the record's history.
 import type { Checker, NodeDecisions, Violation } from "../checker/index.js";
-import type { GroupLayout, StatusSample } from "../cluster/index.js";
+import type { Capabilities, GroupLayout, StatusSample } from "../cluster/index.js";
 import type { History, TimeNs } from "../history/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
 import type { FrozenReport } from "./frozen-report.js";
@@ -26,6 +26,8 @@ export interface RunRecord {
   /** What the teardown could not remove, in words. */
   readonly leftBehind: readonly string[];
 
+  /** Which faults the cluster could have injected. */
+  readonly capabilities: Capabilities;
   /** The replication groups, with the members that the nodes reported last. */
   readonly groups: readonly GroupLayout[];
   /** The statuses that the nodes reported since the load began. */

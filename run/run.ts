@@ -178,12 +178,17 @@ async function createCluster({ plan, system, on, workload, observer }: RunInput,
     signatures: signaturesOf(workload),
   });
 
-  // A fault with `how: "any"` chooses among the failure modes that the cluster has, and silently skips the others. So
-  // if the system claims durability and the cluster cannot cut the power, the user is told what is left out.
+  // A fault with `how: "any"` chooses among the failure modes that the cluster has and the system must survive, and
+  // silently skips the others. So the user is told what is left out, unless the system denies that it is durable.
   const powerCuts = capabilitiesOf(cluster, system)["power-cut"];
   const allowsAnyFailureMode = plan.nemesis.faults.some((fault) => "how" in fault && fault.how === "any");
-  if (!powerCuts.able && allowsAnyFailureMode && system.claimsDurability === true) {
-    observer.note(`left out: power cuts, torn writes, and failed syncs that lose data, because ${powerCuts.reason}`);
+  const leftOut = "left out: power cuts, torn writes, and failed syncs that lose data, because";
+  if (allowsAnyFailureMode && system.claimsDurability === undefined) {
+    observer.note(
+      `${leftOut} nothing claims durability: set x-minos.claims_durability, or claimsDurability in a module`,
+    );
+  } else if (allowsAnyFailureMode && system.claimsDurability === true && !powerCuts.able) {
+    observer.note(`${leftOut} ${powerCuts.reason}`);
   }
   return cluster;
 }

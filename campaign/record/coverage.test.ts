@@ -30,3 +30,10 @@ test("a campaign has not tested what none of its runs has, service by service", 
   ];
   expect(untestedInBoth(untestedInBoth(null, one), other)).toEqual([{ id: "missing-fsyncs", services: ["volume"] }]);
 });
+
+test("a campaign keeps the advice of any run, until a run has a witness for the entry", () => {
+  const advised = { id: "failed-writes", advice: "--nemesis deep" };
+
+  expect(untestedInBoth([{ id: "failed-writes" }], [advised])).toEqual([advised]);
+  expect(untestedInBoth([advised], [{ id: "failed-writes", isPartlyTested: true }])[0]?.advice).toBeUndefined();
+});

@@ -25,7 +25,7 @@ export function sumCoverage(runs: readonly Coverage[]): CampaignCoverage {
  */
 export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonly Untested[]): readonly Untested[] {
   const inBoth: Untested[] = [];
-  for (const { id, topic, isUnknown, services } of soFar ?? ofRun) {
+  for (const { id, topic, advice, isUnknown, isPartlyTested, services } of soFar ?? ofRun) {
     const match = ofRun.find((entry) => entry.id === id);
     if (match === undefined) continue;
 
@@ -33,7 +33,17 @@ export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonl
     // untested for all services.
     const commonServices = services?.filter((service) => match.services?.includes(service) ?? true) ?? match.services;
     if (commonServices?.length === 0) continue;
-    inBoth.push({ id, topic: topic ?? match.topic, isUnknown: isUnknown ?? match.isUnknown, services: commonServices });
+
+    // Once any run has a witness for an entry, the advice of the others has been followed.
+    const hasWitness = isPartlyTested ?? match.isPartlyTested;
+    inBoth.push({
+      id,
+      topic: topic ?? match.topic,
+      advice: hasWitness ? undefined : (advice ?? match.advice),
+      isUnknown: isUnknown ?? match.isUnknown,
+      isPartlyTested: hasWitness,
+      services: commonServices,
+    });
   }
   return inBoth;
 }

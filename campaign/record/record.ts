@@ -32,7 +32,9 @@ const text = v.string();
 const number = v.number();
 /** A list of what was not tested, such as a kind of fault that never came. */
 const untested = v.optional(
-  v.array(v.looseObject({ id: text, topic: v.optional(text), services: v.optional(v.array(text)) })),
+  v.array(
+    v.looseObject({ id: text, topic: v.optional(text), advice: v.optional(text), services: v.optional(v.array(text)) }),
+  ),
 );
 /** What the canary `stale-read` has measured (see `run/canary/staleness.ts`). */
 const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught: number })) });

@@ -1,6 +1,6 @@
 // The sentences of a summary, for the terminal and the page. Besides the counts, they say how much a result without
 // violations is worth: what the runs have covered, and whether more of them would still reach anything new.
-import { topicsOf } from "../../checker/index.js";
+import { adviceLines } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { coverageLines } from "./coverage.js";
 import { findLines, suspectLines } from "./finds.js";
@@ -131,6 +131,14 @@ export function confidenceLines(summary: Summary): readonly string[] {
   ];
 }
 
+/** The advice for the most valuable things that no valid run has tested, and where to find the others. */
+function untestedLines({ not_tested: entries }: Summary): readonly string[] {
+  if (entries.length === 0) return [];
+  const advice = adviceLines(entries);
+  const pointer = `${advice.length === 0 ? "" : "The options are for a single run. "}summary.json has the whole list.`;
+  return [...advice, pointer].map((text, index) => `${index === 0 ? "untested" : "        "} ${text}`);
+}
+
 /** The lines that campaigns and hunts share: known bugs, finds, suspects, what is untested, coverage, and damage. */
 function findingLines(summary: Summary): readonly string[] {
   const { hunt, pairs, runs, damaged, accepted, suspects } = summary;
@@ -147,8 +155,7 @@ function findingLines(summary: Summary): readonly string[] {
     );
   }
 
-  const untested = violation > accepted ? "" : topicsOf(summary.not_tested);
-  if (untested !== "") lines.push(`untested ${untested}`);
+  if (violation <= accepted) lines.push(...untestedLines(summary));
   // A damaged record may have held a violation, and a suspect may have met one. The valid runs then give no bound.
   const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted === 0;
   lines.push(...coverageLines(pairs, givesBound ? clean : 0, violation), ...damageLines(summary));

@@ -1,6 +1,6 @@
 // Turns the end of one run, or the summary of a campaign or a hunt, into the `Results` that the tools of CI get.
 import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
-import { causeOf, topicsOf } from "../../checker/index.js";
+import { adviceLines, causeOf } from "../../checker/index.js";
 import { formatDuration } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
@@ -27,7 +27,7 @@ type EndedRun = Pick<
 /** The test case for one run. `file` is where GitHub shows its annotation. A known bug counts as skipped. */
 function caseOf(name: string, file: string | null, run: EndedRun, isKnownBug = false): Case {
   const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
-  const notTested = code === exitCodes.valid ? topicsOf(run.not_tested ?? []) : "";
+  const notTested = code === exitCodes.valid ? adviceLines(run.not_tested ?? []).join("; ") : "";
   const more = Object.entries({ "not tested": notTested, report, again })
     .filter(([, text]) => text)
     .map(([label, text]) => `${label}: ${text}`);

@@ -57,24 +57,24 @@ function isFollowedBySilence(history: History, { node, time }: NodeEvent<"panic"
   const exit = nodeEvents(history.others, "exited").find((event) => event.node === node && event.time >= time);
   const untilNs = Math.min(nextFaultNs, exit?.time ?? Infinity);
 
-  const unanswered = operationsAt(history, node, time, untilNs);
-  const silenceNs = history.callNs(unanswered.at(-1) ?? 0) - history.callNs(unanswered[0] ?? 0);
-  if (unanswered.length === 0 || silenceNs < minSilenceNs) return false;
+  if (hasServed(history, node, time, untilNs) || !hasServed(history, node, time - 2 * recordLagNs, time)) return false;
 
-  return hasServed(history, node, time - 2 * recordLagNs, time) && !hasServed(history, node, time, untilNs);
+  const callsNs = Array.from(operationsAt(history, node, time, untilNs), (index) => history.callNs(index));
+  return (callsNs.at(-1) ?? 0) - (callsNs[0] ?? 0) >= minSilenceNs;
 }
 
 /** Whether an operation that the node may have got between these times has succeeded. */
 export function hasServed(history: History, node: string, fromNs: TimeNs, untilNs: TimeNs): boolean {
-  return operationsAt(history, node, fromNs, untilNs).some((index) => history.outcome(index) === "ok");
+  for (const index of operationsAt(history, node, fromNs, untilNs)) {
+    if (history.outcome(index) === "ok") return true;
+  }
+  return false;
 }
 
 /** The indices of the operations that were called between these times. A client that routes may have sent any to it. */
-function operationsAt(history: History, node: string, fromNs: TimeNs, untilNs: TimeNs): readonly number[] {
-  const indices: number[] = [];
+function* operationsAt(history: History, node: string, fromNs: TimeNs, untilNs: TimeNs): Generator<number> {
   const end = history.calledBy(untilNs);
   for (let index = history.calledBy(fromNs); index < end; index += 1) {
-    if ((history.node(index) ?? node) === node) indices.push(index);
+    if ((history.node(index) ?? node) === node) yield index;
   }
-  return indices;
 }

@@ -310,8 +310,15 @@ export interface NotTested {
    * (docs/verdict.md#what-a-run-has-tested).
    */
   readonly id: string;
-  /** The entry in a few words. The terminal shows only the entries that have a topic. */
+  /** The entry in a few words. Default: the words of its id. */
   readonly topic?: string | undefined;
+  /**
+   * The option or the field that would test the entry. Absent if the entry does not apply to this system and backend,
+   * or if nothing is sure to test it. Entries with advice come first, and the most valuable one at the top.
+   */
+  readonly advice?: string | undefined;
+  /** The entry has a witness, and stays only for the crash points that its message names. */
+  readonly isPartlyTested?: true | undefined;
   /** The run may have tested this after all, but nothing shows that. */
   readonly isUnknown?: true | undefined;
   /** The services of a compose file on which this was not tested. Absent if that is true of all services. */
@@ -333,21 +340,18 @@ export interface Witness extends Pick<NotTested, "id" | "message"> {
   readonly read: number;
 }
 
-type Topic = Omit<NotTested, "message">;
+/** More advice than this would not be read. */
+const maxAdviceLines = 3;
 
-/** Lists what was not tested in one line for a terminal. Empty if no entry has a topic. */
-export function topicsOf(entries: readonly Topic[]): string {
-  const certain = joinTopics(entries.filter(({ isUnknown }) => !isUnknown));
-  const possible = joinTopics(entries.filter(({ isUnknown }) => isUnknown));
-  if (possible === "") return certain;
-  return certain === "" ? `possibly also: ${possible}` : `${certain}; possibly also: ${possible}`;
-}
-
-function joinTopics(entries: readonly Topic[]): string {
-  const topics = new Set<string>();
-  for (const { topic, services } of entries)
-    if (topic !== undefined) topics.add(services ? `${topic} (${services.join(", ")})` : topic);
-  return [...topics].join(", ");
+/** The most valuable advice for a terminal, as in "partitions: --nemesis partition". No advice is given twice. */
+export function adviceLines(entries: readonly Omit<NotTested, "message">[]): readonly string[] {
+  const lineByAdvice = new Map<string, string>();
+  for (const { id, topic = id.replaceAll("-", " "), services, advice } of entries) {
+    if (advice === undefined || lineByAdvice.has(advice)) continue;
+    const scope = services === undefined ? "" : ` (${services.join(", ")})`;
+    lineByAdvice.set(advice, `${topic}${scope}: ${advice}`);
+  }
+  return [...lineByAdvice.values()].slice(0, maxAdviceLines);
 }
 
 /** The format version of `verdict.json`. */

@@ -34,6 +34,8 @@ const maxReports = 20;
 const maxKinds = 100;
 /** The wait after the first line of a panic. By then the process has printed its stack trace and ended. */
 const panicWithinMs = 500;
+/** A container engine may report an exit this long after the end of the processes. */
+const exitWithinMs = 3_000;
 /**
  * A logged error can explain an exit for this long. A program that gives up because of an error either exits sooner, or
  * logs the error again.
@@ -219,6 +221,12 @@ export class LogFollower {
     if (duringStop !== undefined) this.#reportJudged(duringStop);
   }
 
+  /** If the whole node has ended, its panic belongs to its exit, so that gets some time to be reported. */
+  #reportUnlessExiting(): void {
+    if (this.processes().haveAllEnded) this.#panicTimer = setTimeout(() => this.reportPanics(), exitWithinMs).unref();
+    else this.reportPanics();
+  }
+
   /** Whether Minos itself is ending the node. */
   get isEndRequested(): boolean {
     return this.#requestedEnd !== null;
@@ -317,7 +325,8 @@ export class LogFollower {
     const line = text.replace(/\r$/, "");
     if (this.notes.has(line)) return;
 
-    if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.reportPanics(), panicWithinMs).unref();
+    if (this.#panics.take(line))
+      this.#panicTimer = setTimeout(() => this.#reportUnlessExiting(), panicWithinMs).unref();
     if (this.#panics.isFull) this.reportPanics();
 
     if (!this.#matchesCrashPattern(line)) return;

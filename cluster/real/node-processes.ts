@@ -120,7 +120,7 @@ export class NodeProcesses implements ProcessEnds {
     const hasSibling = [...this.#processes.values()].some(
       (known) => known.role === "server" && known.program === program,
     );
-    if (hasSibling || !this.#isRunning) return;
+    if (hasSibling || this.haveAllEnded) return;
 
     this.#missing.add(program);
     this.listener.onMissing(program);
@@ -135,9 +135,8 @@ export class NodeProcesses implements ProcessEnds {
     return this.#listeningInodes.some((inode) => !inodes.has(inode));
   }
 
-  /** False if the whole node has ended. Its panic is then reported with its exit. */
-  get #isRunning(): boolean {
-    return this.#processes.size > 0;
+  get haveAllEnded(): boolean {
+    return this.#lastEndMs !== undefined && this.#processes.size === 0;
   }
 
   #possibleServers(): readonly KnownProcess[] {
@@ -145,7 +144,7 @@ export class NodeProcesses implements ProcessEnds {
   }
 
   hasServerEnded(program: RegExp): boolean {
-    return this.#isRunning && this.#endedServers.some((server) => program.test(server.program));
+    return !this.haveAllEnded && this.#endedServers.some((server) => program.test(server.program));
   }
 
   hasServerSince(atMs: number): boolean {

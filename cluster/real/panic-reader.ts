@@ -17,6 +17,8 @@ import { findPanics, suspiciousLine, type LoggedPanic } from "./panics.js";
 
 /** What is known of the processes of a node. Times are those of `steadyUnixMs`. */
 export interface ProcessEnds {
+  /** All known processes have ended, so the exit of the node is about to be reported. */
+  readonly haveAllEnded: boolean;
   /** Whether a server, which is a process that listens on a port, has just ended whose program matches. */
   hasServerEnded(program: RegExp): boolean;
   /** Whether a server that was seen before this time still runs. */
@@ -27,6 +29,7 @@ export interface ProcessEnds {
 
 /** Stands for a node whose processes Minos does not watch. */
 export const unwatchedProcesses: ProcessEnds = {
+  haveAllEnded: false,
   hasServerEnded: () => false,
   hasServerSince: () => false,
   hasAnyEndedSince: () => undefined,

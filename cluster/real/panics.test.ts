@@ -105,6 +105,7 @@ test("a panic that is printed again counts only if a server ends again", () => {
 });
 
 const allAlive: ProcessEnds = {
+  haveAllEnded: false,
   hasServerEnded: () => false,
   hasServerSince: () => true,
   hasAnyEndedSince: () => false,

@@ -237,7 +237,7 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
     crashPatterns: [...system.crashPatterns, ...project.roles.crashPatterns],
     services: tiersOf(project.model, [...nodes, ...servers], project.roles.tiers),
     // The compose file decides how the system is configured, so only its `x-minos` can claim that writes are durable.
-    claimsDurability: claimsDurability ?? false,
+    ...(claimsDurability === undefined ? {} : { claimsDurability }),
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),
     clockTolerance: project.roles.clockTolerance ?? system.clockTolerance,
     // The compose file decides where the data is, so only its `x-minos` can name the files.

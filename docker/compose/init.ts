@@ -168,6 +168,7 @@ export function rolesFileText({ nodes, servers, client, reasons }: Roles, observ
 
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
+  # claims_durability: true # If a power cut must lose no acknowledged write. Without it, deep and hunts cut no power.
   serve: # These get clients.\n${listOf(servers)}
   nodes: # These get faults.\n${listOf(nodes)}
   exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;

@@ -94,5 +94,5 @@ export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimi
 }
 
 /** A length of the load that has room for any single fault, with its gaps. */
-export const ampleTimeLimitMs = (limits: ScheduleLimits): number =>
+export const ampleTimeLimitMs = (limits: Pick<ScheduleLimits, "operationTimeoutMs" | "electionTimeoutMs">): number =>
   20_000 + 4 * (limits.operationTimeoutMs + 2 * limits.electionTimeoutMs);

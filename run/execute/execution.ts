@@ -9,6 +9,7 @@
 // come from the cluster's runtime, so a real and a simulated run differ mostly there.
 import { assertionChecker, type Violation } from "../../checker/index.js";
 import {
+  capabilitiesOf,
   lacksRoom,
   DescriptionError,
   type Cluster,
@@ -179,6 +180,7 @@ export class Execution {
       faults: Math.max(executor?.tally?.faults ?? plannedFaults, Math.min(1, plannedFaults)),
       skippedFaults: executor?.tally?.skipped ?? 0,
       checkers: [this.cluster.checker, this.cluster.versions?.checker, executor?.checker, ...collected.checkers],
+      capabilities: capabilitiesOf(this.cluster, this.input.system),
       untriedPoints: executor?.checker?.untriedPoints?.() ?? [],
       observedPoints: executor?.checker?.observedPoints?.() ?? [],
       seenLive: this.#seenLive,

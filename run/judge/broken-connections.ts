@@ -45,7 +45,7 @@ export function notTestedIfBypassed(events: readonly HistoryEvent[]): readonly N
   const why = faultSpans(events).find(({ isBypassed }) => isBypassed)?.trouble?.why;
   if (why === undefined) return [];
 
-  const topic = "broken connections, because the client did not get through its relay";
+  const topic = "broken connections";
   return [{ id: "bypassed-relays", topic, message: `A fault of connections had no effect: ${why}.` }];
 }
 

@@ -16,6 +16,7 @@ import { annotate } from "./annotations.js";
 import { notTestedIfBypassed } from "./broken-connections.js";
 import { effectiveFaults } from "./documented.js";
 import { fileChangesChecker } from "./file-changes.js";
+import { withAdvice } from "./not-tested/advice.js";
 import { entriesOfStatuses, gapsOfWrittenOnce } from "./not-tested/entries.js";
 import { testedIn, type TestedLists } from "./not-tested/list.js";
 
@@ -90,7 +91,9 @@ function listTested(
   // If a node has answered while it was down, the clients talk to something else, and the faults have tested nothing.
   const hasDownNodeAnswered = answersOfDownNodes(history, clientPaths) !== null;
 
-  return testedIn({
+  const isOpaque = test.subject?.hasStatus === false;
+
+  const lists = testedIn({
     history,
     system: test.system,
     workload: test.workload,
@@ -102,10 +105,13 @@ function listTested(
     untriedPoints: record.untriedPoints,
     observedPoints: record.observedPoints,
     furtherEntries: [...notTestedByWrittenOnce(record, test), ...notTestedIfBypassed(history.others)],
-    mayMissNodes: !isVirtual && !showsWhomClientsReach(history, clientPaths, servingIn(test).answering),
+    mayMissNodes: !isVirtual && !isOpaque && !showsWhomClientsReach(history, clientPaths, servingIn(test).answering),
     isVirtual,
-    isOpaque: test.subject?.hasStatus === false,
   });
+
+  const { groups, capabilities } = record;
+  const situation = { system: test.system, plan: test.plan, groups, capabilities, isOpaque };
+  return { ...lists, notTested: withAdvice(lists.notTested, situation) };
 }
 
 /**

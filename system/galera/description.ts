@@ -51,6 +51,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     },
     crashPatterns: [/ got signal \d+ ;/, /Inconsistency detected/],
     needsSurvivor: true,
+    claimsDurability: false,
     electsLeaders: false,
     adminActions: {
       // All nodes rebuild the table, at the same point in the order of transactions.

@@ -61,6 +61,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     },
     crashPatterns: [/REDIS BUG REPORT START/],
     electsLeaders: true,
+    claimsDurability: false,
     onlyLeaderServes: true,
     adminActions,
     // Both are in bytes.

@@ -3,17 +3,34 @@
 // A `crash-point` fault can make a write, a rename or a sync fail. A system with a bug ignores the error and
 // acknowledges the write anyway. To show that, the error must have kept bytes from a file, the node must live on for
 // a while (the fault's `live_ms`) before it is killed, and the other replicas must not hide the loss.
+//
+// Many correct systems end at such an error, before they acknowledge anything. No read can then show a loss, and none
+// has to: a node that ends by itself has not ignored the error.
 import type { FaultSpan } from "../../../checker/index.js";
-import type { FileChange } from "../../../history/index.js";
+import { nodeEvents, type FileChange } from "../../../history/index.js";
 import { whyMostReplicasNotHit } from "./fault-rules.js";
 import type { Candidate, LossRule, Rejection } from "./rule.js";
-import type { RunFacts } from "./run-facts.js";
+import { isDuring, type RunFacts } from "./run-facts.js";
 
 /** The loss that an error can cause. An error cannot take what was stored before its fault began. */
 export const lossByError: LossRule = {
   sinceNs: ({ fault }) => fault.requested ?? 0,
   ignoresKeysKeptElsewhere: true,
+  isAverted: hasEndedByItself,
 };
+
+/** Whether the node ended during the fault, and not by the SIGKILL with which the fault would have ended it. */
+function hasEndedByItself({ fault, node, facts }: Candidate): boolean {
+  const exits = nodeEvents(facts.input.history.others, "exited");
+  const lastExit = exits.findLast((exit) => exit.node === node && isDuring(fault, exit.time));
+  if (lastExit === undefined) return false;
+
+  const { code, signal } = lastExit.detail;
+  return signal === null ? code !== null && code !== codeAfterSigkill : signal !== "SIGKILL";
+}
+
+/** A shell or an init process exits with this code if its child gets SIGKILL. */
+const codeAfterSigkill = 137;
 
 export function whyFailedWriteNotTested(candidate: Candidate): Rejection | null {
   return whyErrorNotTested(candidate, ["write-failed", "short"]);
@@ -27,6 +44,7 @@ function whyErrorNotTested(candidate: Candidate, errors: readonly FileChange["wh
   const { fault, node, facts } = candidate;
   const hadError = fileChangesOf(facts, fault, node).some((change) => errors.includes(change));
   if (!hadError) return { why: `no such error kept bytes from a file of ${node}` };
+  if (hasEndedByItself(candidate)) return null;
   if (!letsNodeLiveOn(facts, fault)) return { why: "it has no live_ms" };
   return whyMostReplicasNotHit(candidate);
 }

@@ -3,7 +3,7 @@
 // There are three tables: the entries that a fault can test, those that no fault can test, and those that depend on
 // what the nodes report. A witness of an entry is a fault of the run that would have exposed such a bug. A row of the
 // first table names the rules that a fault must pass to be its witness, beyond those that all faults must pass
-// (witness.ts). The ids are stored in verdicts, so do not rename them.
+// (witness.ts). advice.ts says how to test an entry. The ids are stored in verdicts, so do not rename them.
 import type { NotTested } from "../../../checker/index.js";
 import type { TestedByFault } from "../../../nemesis/index.js";
 import type { WrittenOnceCoverage } from "../../run-record.js";
@@ -31,10 +31,8 @@ import type { LossRule, WitnessRule } from "./rule.js";
 import type { RunFacts } from "./run-facts.js";
 
 export interface Entry {
-  /** A few words for the terminal. An entry without a topic appears only in the verdict and the report. */
+  /** The entry in a few words. Default: the words of its id. */
   readonly topic?: string;
-  /** The id of a more basic entry. The terminal shows this entry only if the more basic one has a witness. */
-  readonly after?: TestedByFault;
   /** Says what was not tested, and what it would take. */
   readonly message: string;
 }
@@ -50,8 +48,6 @@ export interface FaultEntry extends Entry {
   readonly loss?: LossRule;
   /** The crash points for which the entry stays on the list although it has a witness. */
   readonly untriedPoints?: (facts: RunFacts) => readonly string[];
-  /** Set if the terminal shows the entry for a Maelstrom program even if the run had no such fault. */
-  readonly isShownForPrograms?: true;
 }
 
 /** The rule for a fault that can lose any write, however old. */
@@ -74,13 +70,11 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   },
   "torn-writes": {
     topic: "torn writes",
-    after: "missing-fsyncs",
     message: "Torn writes were not tested. That takes a power cut that tears or zeroes a write which is not synced.",
     whyNoEffect: whyTornWriteNotTested,
   },
   "unsynced-names": {
     topic: "unsynced names",
-    after: "missing-fsyncs",
     message: "A folder that is never synced was not tested. ext4 hides that, so it takes the fault `unsynced-names`.",
     whyNoEffect: whyUnsyncedNamesNotTested,
     loss: lossOfUnsyncedData,
@@ -93,7 +87,6 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   partitions: {
     topic: "partitions",
     message: "Partitions and resets were not tested. That takes a cut of a link that the system uses.",
-    isShownForPrograms: true,
   },
   "clock-skew": {
     topic: "clock skew",
@@ -122,7 +115,6 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   },
   "failed-writes": {
     topic: "disk errors",
-    after: "missing-fsyncs",
     message:
       "A short write, or a write, rename or other change that fails, was not tested. That takes such an error at a crash point, and a node that may live on (`live_ms`).",
     whyNoEffect: whyFailedWriteNotTested,
@@ -130,8 +122,7 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
     untriedPoints: pointsWithoutFailedWrite,
   },
   "failed-syncs": {
-    topic: "disk errors",
-    after: "missing-fsyncs",
+    topic: "failed syncs",
     message:
       "A failed fsync that drops its pages, as on Linux, was not tested. That takes an error at a sync, with `live_ms` and `power_cut`.",
     whyNoEffect: whyFailedSyncNotTested,
@@ -148,7 +139,6 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
 export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
   "late-fsyncs": {
     topic: "late fsyncs",
-    after: "missing-fsyncs",
     message:
       "An fsync that comes just after the answer, or after a read has shown the value, may not have been tested. Only a power cut within that moment shows it.",
   },
@@ -158,25 +148,21 @@ export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
   },
   "unsynced-renames": {
     topic: "unsynced renames",
-    after: "missing-fsyncs",
     message:
       "A rename of a file that is not synced may not have been tested. Only a power cut soon after that rename shows it.",
   },
   "old-data": {
     topic: "old data",
-    after: "missing-fsyncs",
     message:
       "Data that is written once, and then lives only in a snapshot, may not have been tested. Nothing shows that a node has read such a key from a snapshot.",
   },
   "unnoticed-damage": {
     topic: "unnoticed damage",
-    after: "damaged-disks",
     message:
       "Damage that a node does not notice may not have been tested. Nothing shows that a read depended on the damaged bytes: a later write or another replica may hide them.",
   },
   "mmap-crashes": {
     topic: "crashes at mmap or io_uring writes",
-    after: "crash-points",
     message: "Crash points are system calls, so no fault was aimed at a write through mmap or io_uring.",
   },
   "timing-bugs": {
@@ -209,6 +195,7 @@ export const entriesOfStatuses = {
   },
   otherCopy: {
     id: "clients-reach-nodes",
+    topic: "whether the clients reach these nodes",
     isUnknown: true,
     message:
       "The clients may talk to another copy of the system, or all to one node: no kill or pause has shown whom they reach.",

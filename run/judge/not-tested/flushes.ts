@@ -58,8 +58,10 @@ export function whyNotFlushing({ node, facts }: Candidate): Rejection | null {
   if (isVirtual) return null;
 
   const isTraced = countsIn(facts).some((counts) => counts.node === node);
-  if (!isTraced)
-    return { why: `Minos could not see whether ${node} flushes its disk, which takes a kernel with tracefs` };
+  if (!isTraced) {
+    const why = `Minos could not see whether ${node} flushes its disk, which takes a kernel with tracefs`;
+    return { why, advice: "cut the power on a machine whose kernel has tracefs" };
+  }
 
   const missing = missingFlushesIn(facts).find((other) => serviceOf(system, other.node) === serviceOf(system, node));
   if (missing === undefined) return null;
@@ -68,6 +70,7 @@ export function whyNotFlushing({ node, facts }: Candidate): Rejection | null {
   const count = `${missing.unflushed} of ${missing.total} traced writes`;
   return {
     why: `${count} were acknowledged before ${missing.node} had flushed them, and a cut keeps what the disk has`,
+    advice: "call fsync or fdatasync before each answer",
   };
 }
 

@@ -11,17 +11,17 @@ import { runnerEvents, type Operation } from "../../../history/index.js";
 import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { SnapshotCounts } from "../../run-record.js";
-import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault, type Entry } from "./entries.js";
+import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault } from "./entries.js";
 import { warnOfMissingFlushes } from "./flushes.js";
 import { hasDataOnDisk } from "./power-cuts.js";
-import type { Candidate } from "./rule.js";
+import type { Candidate, Rejection } from "./rule.js";
 import { nodesOf, RunFacts, serviceOf, type WitnessInput } from "./run-facts.js";
 import { notTestedByStatuses } from "./statuses.js";
 import { findProof, isRejection, type Proof } from "./witness.js";
 
 /** Everything that decides the two lists. */
 export interface ListInput extends WitnessInput {
-  readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "clientCommand" | "claimsDurability">;
+  readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "claimsDurability">;
   readonly workload: WitnessInput["workload"] & Pick<Workload, "notTested">;
   /** The consistency model that the run requires. */
   readonly consistency?: string | undefined;
@@ -31,11 +31,6 @@ export interface ListInput extends WitnessInput {
   readonly furtherEntries?: readonly NotTested[];
   /** Set if no fault has shown that the clients talk to these nodes, and not to another copy of the system. */
   readonly mayMissNodes?: boolean;
-  /**
-   * Set if the nodes are programs that Minos sees only from outside. The terminal then shows only the entries that the
-   * run's faults were meant to test.
-   */
-  readonly isOpaque?: boolean;
 }
 
 export interface TestedLists {
@@ -59,23 +54,15 @@ export function testedIn(input: ListInput): TestedLists {
   const searches = idsOfFaultEntries.map((id) => searchWitnesses(id, facts, blindSpots));
   const tested = searches.flatMap(({ witnesses }) => witnesses);
 
-  const shownTopicOf = ({ after, topic }: Entry): string | undefined =>
-    after === undefined || tested.some((witness) => witness.id === after) ? topic : undefined;
-
-  const entries: NotTested[] = [];
+  const notTested: NotTested[] = [];
   for (const { id, remaining } of searches) {
-    if (remaining === null || id in blindSpots) continue;
-    entries.push({ ...remaining, topic: shownTopicOf(entriesOfFaults[id]) });
+    if (remaining !== null && !(id in blindSpots)) notTested.push(remaining);
   }
-  for (const [id, message] of Object.entries(blindSpots)) entries.push({ id, topic: wordsOf(id), message });
-  entries.push(...notTestedByClients(input), ...(input.furtherEntries ?? []));
-  for (const [id, entry] of Object.entries(entriesWithoutFault)) {
-    entries.push({ id, topic: shownTopicOf(entry), message: entry.message });
-  }
-  entries.push(...notTestedByStatuses(input));
-
-  const notTested = input.isOpaque === true ? withOnlyAskedTopics(entries, input.faults) : entries;
-  notTested.push(...unmetAssertions(input.history.others));
+  for (const [id, message] of Object.entries(blindSpots)) notTested.push({ id, topic: wordsOf(id), message });
+  if (input.mayMissNodes === true) notTested.push(entriesOfStatuses.otherCopy);
+  notTested.push(...(input.furtherEntries ?? []));
+  for (const [id, entry] of Object.entries(entriesWithoutFault)) notTested.push({ id, ...entry });
+  notTested.push(...notTestedByStatuses(input), ...unmetAssertions(input.history.others));
 
   // A system that promises no durability has no reason to flush.
   const mustFlush = input.system.claimsDurability === true;
@@ -118,6 +105,8 @@ function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSp
   const witnessByService = new Map<string, Witness>();
   // For each service, the sentence that says why its first fault is no witness.
   const firstRejectionByService = new Map<string, string>();
+  // For each service, what must change before any fault can be its witness.
+  const adviceByService = new Map<string, string>();
   for (const fault of faults) {
     if (!entryIdsOf(fault).includes(id)) continue;
 
@@ -126,12 +115,16 @@ function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSp
       if (witnessByService.has(service)) continue;
 
       const candidate = { fault, node, facts };
-      const finding = isWorkloadBlind
+      const finding: Proof | Rejection = isWorkloadBlind
         ? { why: "the workload would not notice the damage" }
         : findProof(candidate, entry);
       if (!isRejection(finding)) {
         witnessByService.set(service, witnessOf(id, candidate, finding, service));
-      } else if (!firstRejectionByService.has(service)) {
+        continue;
+      }
+
+      if (finding.advice !== undefined) adviceByService.set(service, finding.advice);
+      if (!firstRejectionByService.has(service)) {
         firstRejectionByService.set(service, ` Fault ${fault.fault} does not count: ${finding.why}.`);
       }
     }
@@ -142,8 +135,18 @@ function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSp
   if (services?.length === 0) return { id, witnesses, remaining: null };
 
   const scope = describeScope(services ?? points.map((point) => `"${point}"`));
-  const [, rejection = ""] = [...firstRejectionByService].find(([service]) => !witnessByService.has(service)) ?? [];
-  return { id, witnesses, remaining: { id, topic: entry.topic, message: entry.message + scope + rejection, services } };
+  const ofUntestedService = (textByService: ReadonlyMap<string, string>): string | undefined =>
+    [...textByService].find(([service]) => !witnessByService.has(service))?.[1];
+
+  const remaining: NotTested = {
+    id,
+    topic: entry.topic,
+    message: entry.message + scope + (ofUntestedService(firstRejectionByService) ?? ""),
+    advice: ofUntestedService(adviceByService),
+    isPartlyTested: points.length > 0 || undefined,
+    services,
+  };
+  return { id, witnesses, remaining };
 }
 
 /** Where an entry still lacks a witness. With neither services nor points, it lacks one everywhere. */
@@ -190,24 +193,6 @@ function witnessOf(id: TestedByFault, candidate: Candidate, { write, read }: Pro
 
 const describeOperation = ({ function: name, callNs }: Operation): string =>
   `the ${name} at ${(callNs / 1e9).toFixed(3)} s`;
-
-/** The entry that says that the clients may not have talked to these nodes at all, if it applies. */
-function notTestedByClients({ system, faults, mayMissNodes, isOpaque }: ListInput): readonly NotTested[] {
-  if (mayMissNodes !== true || isOpaque === true) return [];
-
-  // This entry is shown in the terminal only if the run has faults and the client is a command that the user wrote.
-  // Such a command opens its connections by itself, so Minos cannot know where they lead.
-  const isShown = system.clientCommand !== undefined && faults.length > 0;
-  const topic = isShown ? "whether the clients reach these nodes" : undefined;
-  return [{ ...entriesOfStatuses.otherCopy, topic }];
-}
-
-/** Hides from the terminal each entry that no fault of the run was meant to test, by removing its topic. */
-function withOnlyAskedTopics(entries: readonly NotTested[], faults: readonly FaultSpan[]): NotTested[] {
-  const alwaysShown = idsOfFaultEntries.filter((id) => entriesOfFaults[id].isShownForPrograms === true);
-  const shownIds = new Set<string>([...alwaysShown, ...faults.flatMap(entryIdsOf)]);
-  return entries.map((entry) => (shownIds.has(entry.id) ? entry : { ...entry, topic: undefined }));
-}
 
 /**
  * Returns the reason why the run is unknown, if none of its faults has tested anything. Otherwise the list is empty,

@@ -62,7 +62,10 @@ export function whyFsyncNotTested(candidate: Candidate): Rejection | null {
   if (hangMs > 0) return { why: "a disk that hangs is synced first" };
 
   const keepsDataOnDisk = facts.input.isVirtual || diskActivityOf(candidate)?.isReadBack === true;
-  if (!keepsDataOnDisk) return { why: `nothing shows that ${node} keeps its data on a disk that lost its power` };
+  if (!keepsDataOnDisk) {
+    const advice = "if it stores data, keep that in a volume, or in the `dataDirectory` of a module";
+    return { why: `nothing shows that ${node} keeps its data on a disk that lost its power`, advice };
+  }
 
   const losers = fault.targets.filter((target) => diskActivityOf({ ...candidate, node: target })?.isReadBack !== false);
   return whyReplicasHideLoss(candidate, losers) ?? whyNotFlushing(candidate);

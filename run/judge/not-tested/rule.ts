@@ -21,6 +21,8 @@ export interface Rejection {
    * unknown. Without this flag, the fault may have tested something, but there is no proof.
    */
   readonly testedNothing?: true;
+  /** What the user must change, if more faults of this kind would not count either. */
+  readonly advice?: string;
 }
 
 /** Returns why the candidate is no witness, or null if this rule has no objection. */
@@ -35,6 +37,8 @@ export interface LossRule {
    * as in a cache, so a later read of it would not show the node's loss.
    */
   readonly ignoresKeysKeptElsewhere?: true;
+  /** Whether the node has visibly done the right thing, so that no write was at risk and no read must show a loss. */
+  readonly isAverted?: (candidate: Candidate) => boolean;
 }
 
 /** Rejects a candidate that has certainly tested nothing. */

@@ -177,6 +177,19 @@ describe("an error of a file call", () => {
     });
   });
 
+  test("a replica that ends by itself at the error is a witness, although it has acknowledged nothing", () => {
+    const failedWrite = callError("write-failed", { beforeHit: idle });
+    const endingWith =
+      (code: number): Step =>
+      (timeNs, index) =>
+        failedWrite(timeNs, index).map((event) =>
+          event.type === "node" && event.what === "exited" ? { ...event, detail: { ...event.detail, code } } : event,
+        );
+
+    expect(testedErrors(endingWith(1), threeNodes)).toEqual(["failed-writes"]);
+    expect(testedErrors(endingWith(137), threeNodes)).toEqual([]);
+  });
+
   test.each<[claim: string, errors: readonly FileChange["what"][], untriedPoints: string]>([
     ["a short write alone leaves its point on the list", ["short"], '"write log", "rename x"'],
     ["a failed write alone leaves its point on the list", ["write-failed"], '"write log", "rename x"'],

@@ -39,7 +39,8 @@ export function findProof(candidate: Candidate, entry?: FaultEntry): Proof | Rej
   const rejection = whyIdle(candidate) ?? entry?.whyNoEffect?.(candidate) ?? null;
   if (rejection !== null) return rejection;
 
-  return entry?.loss === undefined ? { write, read } : findLoss(candidate, entry.loss);
+  const loss = entry?.loss;
+  return loss === undefined || loss.isAverted?.(candidate) === true ? { write, read } : findLoss(candidate, loss);
 }
 
 /**
