@@ -87,7 +87,6 @@ steps = {
     "fdatasync": lambda offset: os.fdatasync(log),
     "msync": lambda offset: mapping.flush(),
     "syncfs": lambda offset: checked(libc.syncfs(log)),
-    "sync": lambda offset: os.sync(),
     "sync_file_range": lambda offset: checked(libc.sync_file_range(log, ctypes.c_long(offset), ctypes.c_long(BLOCK), 7)),
     "fadvise": lambda offset: os.posix_fadvise(log, 0, 0, os.POSIX_FADV_DONTNEED),
     "fsync of every eighth": lambda offset: offset // BLOCK % 8 == 7 and os.fsync(log),
