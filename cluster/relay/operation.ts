@@ -50,6 +50,11 @@ export class RelayedOperation {
   connections = 0;
   /** How many of those connections were opened after the break. */
   newConnections = 0;
+  /**
+   * Whether the client simply waited on a silent connection until the fault ended, without another request or another
+   * connection. For such a client, the silence was only a delay.
+   */
+  hasWaitedOutSilence = false;
   /** The request that the relay has kept for the breakage `request-held`, or null. */
   held: HeldRequest | null = null;
   /**

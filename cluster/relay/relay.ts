@@ -188,7 +188,13 @@ export class Relay {
   #silence(connection: Connection, operation: RelayedOperation): void {
     connection.silentIn = operation;
     this.#withheld ??= [];
-    operation.faultOver.addEventListener("abort", this.#resume, { once: true });
+
+    const requestsAtBreak = operation.requests.length;
+    const onFaultOver = (): void => {
+      operation.hasWaitedOutSilence = operation.requests.length === requestsAtBreak && operation.newConnections === 0;
+      this.#resume();
+    };
+    operation.faultOver.addEventListener("abort", onFaultOver, { once: true });
   }
 
   /** Ends a silence. As TCP does after an outage, this delivers everything late, also to a side that has given up. */

@@ -154,8 +154,8 @@ async function relayTo(serve: (socket: Socket) => void) {
     server.close();
   });
   const address = await relay.listen({ host: "127.0.0.1", port: (server.address() as AddressInfo).port });
-  function carry(planned: RelayedOperation["planned"] = null) {
-    const operation = new RelayedOperation(planned, new AbortController().signal);
+  function carry(planned: RelayedOperation["planned"] = null, faultOver = new AbortController().signal) {
+    const operation = new RelayedOperation(planned, faultOver);
     relay.carry(operation);
     return operation;
   }
@@ -193,6 +193,26 @@ test.each([true, false])("a relay sees whether a client keeps its connection aft
   (keeps ? socket : connect(address).on("error", () => undefined)).write("get");
   await until("the next request has come", () => next.requests.length > 0);
   expect(isReused).toBe(keeps);
+});
+
+test.each([
+  { claim: "a client that only waits has waited out a silence", redials: false },
+  { claim: "a client that opens another connection has not waited out a silence", redials: true },
+])("$claim", async ({ redials }) => {
+  const { address, carry } = await relayTo((socket) => socket.on("data", () => socket.write("ok")));
+  const socket = connect(address).on("error", () => undefined);
+  carry().end(Boolean(await ask(socket, "hello")));
+
+  const faultOver = new AbortController();
+  const silent = carry({ how: "request-withheld", request: 1 }, faultOver.signal);
+  const answer = ask(socket, "commit");
+  await until("the link is silent", () => silent.broken !== null);
+  if (redials) connect(address).on("error", () => undefined);
+  await until("the relay has seen every connection", () => silent.newConnections === Number(redials));
+
+  faultOver.abort();
+  await answer;
+  expect(silent.hasWaitedOutSilence).toBe(!redials);
 });
 
 test("a held request arrives whole, also if its client has sent it in parts", async () => {

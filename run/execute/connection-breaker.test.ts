@@ -50,6 +50,19 @@ test("an operation that succeeds without a byte through its relay has gone aroun
   expect(clients.counts(n1)).toMatchObject({ bypassed: 1, relayed: 0, broken: 0 });
 });
 
+test("a refusal that comes after a silence is the server's own answer, and no break", () => {
+  const { clients, put } = under("silent-connections");
+  const waitsAndRollsBack = (relayed: RelayedOperation): undefined => {
+    relayed.requests.push(Buffer.from("commit"), Buffer.from("rollback"));
+    relayed.hasWaitedOutSilence = true;
+  };
+
+  const hits = Array.from({ length: 20 }, () => put(0, "fail", waitsAndRollsBack));
+
+  expect(hits).toContain(true);
+  expect(clients.counts(n1)).toMatchObject({ broken: 0 });
+});
+
 test("one break at a time waits until another client has written its key", () => {
   const { clients, put } = under("lost-answers");
   put(0, "ok");
@@ -139,6 +152,7 @@ test("a silence that the end of the fault lifts in time is no break", () => {
   const { clients, put } = under("silent-connections");
   const endingTheFault = (one: RelayedOperation): undefined => {
     one.requests.push(Buffer.from("put"));
+    one.hasWaitedOutSilence = one.planned !== null;
     if (one.planned !== null) clients.trouble([n1], null);
   };
   while (!put(0, "ok", endingTheFault));

@@ -177,11 +177,12 @@ export class Breaker {
       return;
     }
 
-    // A break does not count if the operation succeeded without a further request. The client then either did not need
-    // the answer that was dropped, or got the withheld bytes when the fault ended.
-    const isUnhurt =
-      broken.how === "answer-lost" || (broken.how.endsWith("withheld") && this.#faultEnded.signal.aborted);
-    if (outcome === "ok" && isUnhurt && requests.length === broken.request) return;
+    // A break does not count if the client did not need the answer that was dropped. Nor does it count if the client
+    // waited until the withheld bytes came. Its outcome then rests on the server's own answer, even if that is a refusal
+    // after which it sends further requests, such as a rollback.
+    const neededNoAnswer = broken.how === "answer-lost" && outcome === "ok" && requests.length === broken.request;
+    const wasOnlyDelayed = broken.how.endsWith("withheld") && operation.hasWaitedOutSilence && outcome !== "info";
+    if (neededNoAnswer || wasOnlyDelayed) return;
 
     this.#hasBroken = true;
     if (outcome === "info") this.#usedAllowances.set(thread, (this.#usedAllowances.get(thread) ?? 0) + 1);
