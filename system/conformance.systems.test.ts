@@ -129,8 +129,6 @@ const jump = { ...killOf({ by: "name", nodes: ["n1"] })[0], kind: "clock-jump", 
 const ownFields: Readonly<Record<string, object>> = {
   // Galera breaks the stronger levels without any fault.
   galera: { settings: "isolation=read-committed", faults: killOf({ by: "name", nodes: ["n3"] }) },
-  // A cold JVM may take seconds for its first write, and a kill before that tests nothing.
-  kafka: { time_limit_ms: "14s", faults: killOf({ by: "follower", group: 0 }, 7_000) },
   // Requests to a dead node fail at once, and may all miss a short kill. In a pause they wait.
   postgresql: {
     time_limit_ms: "10s",
@@ -153,6 +151,8 @@ async function runsValid(name: string, on: string, more: object = {}): Promise<v
     rate_per_s: 30,
     keys: 1,
     faults: killOf({ by: "follower", group: 0 }),
+    // A system may take seconds for its first write, and a kill before that tests nothing.
+    nemesis: { name: "kill", options: { after_first_write: true } },
     // Some followers serve no client.
     requirements: { ...lenientRequirements, operations_per_node: 0 },
     ...ownFields[name],
