@@ -37,6 +37,7 @@ export default ({ variant }) => ({
   name: "case",
   version: "1.0",
   functions: ["get", "put"],
+  electsLeaders: false,
   claimsDurability: true,
   timing: { electionTimeoutMs: 300, bootTimeoutMs: 6_000, loadAfterReturnMs: 500 },
   defaults: { nodes: 1, workload: "read-write", rate_per_s: 100, concurrency: 4, recovery_bound_ms: 5_000 },
