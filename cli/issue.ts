@@ -1,41 +1,47 @@
 // minos report --issue: turns a violation into a bug report for the system's maintainers. It writes Markdown that
-// describes the violation, and an archive with all that is needed to repeat it. Secrets that Minos recognizes are
-// replaced with made-up values (stand-ins) in both.
+// describes the violation, and an archive with all that is needed to repeat it.
+//
+// Both are meant to be published. So the Markdown quotes no file, no variable and no command of the user unless
+// `--include` names it, and the logs and errors in it lose the values that the archive withholds.
+import { isUtf8 } from "node:buffer";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { archivedPlan, archiveOf, replayOf, type StoredReport } from "../campaign/index.js";
-import { packageInfo, writeAtomically, UsageError } from "../common/index.js";
+import { archivedPlan, archiveOf, replayOf, type Archive, type StoredReport } from "../campaign/index.js";
+import { envFileLine, packageInfo, writeAtomically, UsageError } from "../common/index.js";
 import { processFolder } from "../cluster/index.js";
-import { hideInFile, masked } from "../history/index.js";
+import { hideInFile, privatePartsOf } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
-import { allowingCode, checkCommand, codeOf, sourceOf, type Asked } from "../plan/index.js";
-import { issueParagraphs, markdownList, writeReport, type ReportInput } from "../reports/index.js";
-import { logExcerpt, quoted, throughNpx, type Environment, type Plan } from "../run/index.js";
+import { allowingCode, checkCommand, codeOf, parseSettingPairs, sourceOf, type Asked } from "../plan/index.js";
+import { issueParagraphs, markdownList, systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
+import { logExcerpt, maskLogs, quoted, runDirectoryAt, throughNpx, type Environment, type Plan } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
-/**
- * The most characters of configuration files that the Markdown quotes. Files that do not fit are only in the archive.
- */
-const maxConfigurationLength = 12_000;
+/** The most characters of files that the Markdown quotes. Files that do not fit are only in the archive. */
+const maxQuotedLength = 12_000;
 const packTimeoutMs = 300_000;
 
-/** Quotes the configuration files, because the setting that explains a violation is often in one of them. */
-function configurationOf(files: readonly { readonly path: string; readonly content: Buffer | null }[]): string[] {
-  let room = maxConfigurationLength;
-  const paragraphs: string[] = [];
+const indented = (text: string): string => text.replaceAll(/^/gm, "    ");
+
+/** Quotes the variables and the files that the user has named. `tooLong` has the paths of the files that do not fit. */
+function configurationOf({ files, variables }: Archive["named"]) {
+  let room = maxQuotedLength;
+  const paragraphs = variables.map(({ name, value }) => indented(envFileLine(name, value)));
+  const tooLong: string[] = [];
 
   for (const { path, content } of files) {
+    if (content === null || !isUtf8(content)) continue;
     const text = String(content).trimEnd();
-    if (text.length > room) continue;
-    room -= text.length;
+    if (text.length > room) {
+      tooLong.push(path);
+      continue;
+    }
 
-    const title = path.replaceAll("<", "&lt;");
-    const indented = text.replaceAll(/^/gm, "    ");
-    paragraphs.push(`<details><summary>${title}</summary>\n\n${indented}\n\n</details>`);
+    room -= text.length;
+    paragraphs.push(`<details><summary>${path.replaceAll("<", "&lt;")}</summary>\n\n${indented(text)}\n\n</details>`);
   }
-  return paragraphs.length === 0 ? [] : ["## Configuration", ...paragraphs];
+  return { paragraphs: paragraphs.length === 0 ? [] : ["## Configuration", ...paragraphs], tooLong };
 }
 
 /** Sentences about what the reader must have to repeat the run. Each begins with a space. */
@@ -46,13 +52,22 @@ function needsOf(plan: Plan): string {
       ? " The run needs the system's programs."
       : " The run needs Docker with Compose, and the images that the compose file names.";
 
-  if (commands.length > 0) {
-    const commandList = masked(commands.join("` and `"));
-    text += ` The command \`${commandList}\` must work, with the libraries that it imports.`;
-  }
+  if (commands.length > 0) text += ` The command in \`${archivedPlan}\` must work, with the libraries that it imports.`;
   if (codeOf(plan).length > 0)
     text += " `--allow-code` lets Minos run the code in the archive with your rights, so read that first.";
   return text;
+}
+
+/**
+ * The name of the system in the Markdown. Unlike the title of the HTML report, it has no command, and only those values
+ * of `--set` that are plainly harmless.
+ */
+function publicTitleOf(plan: Plan): string {
+  const shownPairs = parseSettingPairs(plan.settings).map(([name, value]) =>
+    privatePartsOf({ name, value }).length === 0 ? `${name}=${value}` : `${name}=***`,
+  );
+  const settings = shownPairs.length === 0 ? {} : { settings: shownPairs.join(",") };
+  return systemOfPlan({ ...plan, system: basename(sourceOf(plan).file ?? plan.system), ...settings });
 }
 
 /** Packs this copy of Minos as an entry for the archive, because the reader cannot install it from npm. */
@@ -76,15 +91,20 @@ function repeatCommands(archive: string, minosPackage: string, folder: string, c
   ].join("\n");
 }
 
-/**
- * Writes the Markdown and the archive beside the HTML report at `page`. `subject` is the plan of a run, or the path of
- * a recorded history that is read with the options `asked`. Throws UsageError if there is no violation.
- */
+export interface IssueOptions {
+  /** The plan of a run, or the path of a recorded history. */
+  readonly subject: Plan | string;
+  /** The options with which a recorded history is read. */
+  readonly asked: Asked;
+  /** The files, folders and variables of `--include`. */
+  readonly included: readonly string[];
+}
+
+/** Writes the Markdown and the archive beside the HTML report at `page`. Throws UsageError if there is no violation. */
 export async function writeIssue(
   input: ReportInput | StoredReport,
   page: string,
-  subject: Plan | string,
-  asked: Asked,
+  { subject, asked, included }: IssueOptions,
   terminal: Terminal,
 ) {
   if (input.verdict.valid !== false) throw new UsageError("--issue: there is no violation", input.verdict.summary);
@@ -99,22 +119,24 @@ export async function writeIssue(
   const hasOptions = "seed" in (environment?.provenance ?? {});
   const needsReplay = input.plan.on === "simulation" && !hasOptions;
   const run = needsReplay && "document" in input ? input.document : null;
-  const fileOf = (plan: Plan) => (run === null ? plan : replayOf({ plan, run, verdict: input.verdict }));
+  const planFileOf = (plan: Plan) => (run === null ? plan : replayOf({ plan, run, verdict: input.verdict }));
   const planOrFiles = isHistory ? [subject, asked.transactionOrder ?? []].flat() : subject;
-  const { entries, settings, folder, lines, isSameBuild } = await archiveOf(planOrFiles, page, fileOf);
+  const packed = await archiveOf({ subject: planOrFiles, resultFile: page, included, planFileOf });
+  const { entries, folder, leftOut } = packed;
 
   // While Minos packs the files and scans the logs, it learns further secrets to mask. People attach the HTML report to
-  // their issue too, so the report is written again, without these secrets.
+  // their issue too, and also logs. So the report is written again, and the stored logs are masked again.
   for (const log of input.logs ?? []) hideInFile(log.lines.join("\n"), true);
   writeReport(page, input);
+  if (!isHistory) maskLogs(runDirectoryAt(dirname(page)));
 
   const minos = packMinos();
   const { packArchive } = await import("../docker/index.js");
   writeAtomically(archive, gzipSync(await packArchive([...entries, minos])));
   // What the archive holds, with one line for each entry.
-  const holds = [...lines, `${minos.path}; Minos itself`];
+  const holds = [...packed.holds, `${minos.path}; Minos itself`];
   const isFromLibrary = !hasOptions && !needsReplay && !isHistory;
-  if (isFromLibrary) holds.push("the test that called Minos; please add it");
+  if (isFromLibrary) leftOut.push("the test that called Minos, because Minos does not know its file");
 
   const subcommand = needsReplay ? "replay --any-build" : "run --plan";
   const command = isHistory
@@ -124,19 +146,31 @@ export async function writeIssue(
   const zeroMs = environment?.clock_zero_unix_ms ?? null;
   const logAt = (node: string, causeNs: number) =>
     logExcerpt({ folder: join(dirname(page), "nodes", node), node, zeroMs, causeNs });
+  const publicInput = isHistory ? input : { ...input, subject: { ...input.subject, title: publicTitleOf(subject) } };
+  const configuration = configurationOf(packed.named);
   const paragraphs = [
-    ...issueParagraphs(input, builtInKinds, logAt),
-    ...configurationOf(settings),
+    ...issueParagraphs(publicInput, builtInKinds, logAt),
+    ...configuration.paragraphs,
     "## How to repeat it",
     `You need the attached archive and Node.js 20.19 or later.${isHistory ? "" : needsOf(subject)}`,
     repeatCommands(archive, minos.path, folder, command),
-    "Exit code 1 means a violation. On real nodes the timing differs each time, so it may take several runs. A stand-in is a made-up value in place of a secret, and should work as it is. The archive holds:",
+    "Exit code 1 means a violation. On real nodes the timing differs each time, so it may take several runs. A stand-in is a made-up value in place of a private one, and should work as it is. The archive holds:",
+    markdownList([...entries, minos].map(({ path }) => path)),
   ];
-  writeAtomically(markdown, `${paragraphs.join("\n\n")}\n\n${markdownList(holds)}\n`);
+  // The paths that were left out are private too, so only the terminal names them.
+  if (leftOut.length > 0)
+    paragraphs.push("Some files were left out. If the run needs one, ask the author of this report.");
+  writeAtomically(markdown, `${paragraphs.join("\n\n")}\n`);
 
   terminal.out(`${markdown}\n${archive} holds:\n  ${holds.join("\n  ")}`);
-  if (!isSameBuild)
+  if (leftOut.length > 0) terminal.out(`It leaves out:\n  ${leftOut.join("\n  ")}`);
+  for (const path of configuration.tooLong)
+    terminal.err(`warning: ${path} is too long to quote, and only in the archive`);
+  if (!packed.isSameBuild)
     terminal.err("warning: this is not the run's compose project. Restore its files and its variables.");
-  terminal.out("Minos cannot recognise every secret. Read these files before you send them.");
-  return { markdown, archive, holds };
+  terminal.out("To pack and quote a file, or the real value of a variable, add --include FILE or --include VARIABLE.");
+  terminal.out(
+    "Code, configuration and logs may hold a secret that Minos cannot recognise. Read them before you send them.",
+  );
+  return { markdown, archive, holds, left_out: leftOut };
 }

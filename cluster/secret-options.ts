@@ -5,20 +5,23 @@
 // is stored under that name in the user's cache, so the run can still be repeated on this machine. On another machine,
 // the variable MINOS_MASKED_1A2B3C4D supplies it.
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   credentialForms,
   hiddenValues,
   hide,
-  hideEnvironment,
   isPlainValue,
   isSecretName,
   placeholder,
+  withhold,
+  withholdEnvironment,
+  withholdRandomWords,
 } from "../history/index.js";
 import { namesIn, readText } from "./real/os/index.js";
+import { findProgram } from "./real/programs.js";
 import { cacheFolder } from "./real/private-folder.js";
-import { UsageError } from "../common/index.js";
+import { orElse, UsageError } from "../common/index.js";
 
 /**
  * The names of settings that are not secret: those that choose a behaviour, a size or a location. The pattern lists
@@ -133,7 +136,36 @@ export function hideCommand(command: string): void {
   hideForms(command, [...credentialForms, ...logins], true);
   for (const [, option = "", value = ""] of command.matchAll(unclearOptions))
     if (!isHarmless("", value.replace(/=.*/, ""))) hideFound(value, option, true);
-  hideEnvironment(process.env);
+  withholdKeysIn(command);
+  withholdEnvironment(process.env);
+}
+
+/** The words of a shell command, without their quotes. */
+export const wordsOf = (command: string): readonly string[] => command.match(/[^\s"';|()]+/g) ?? [];
+
+/** Withholds the arguments of a shell command that look like generated keys. The name of a file may look so too. */
+export function withholdKeysIn(command: string): void {
+  for (const word of wordsOf(command)) if (!existsSync(word)) withholdRandomWords(word);
+}
+
+/** A larger file is most likely data or a program, and no configuration. */
+const maxSearchedBytes = 2 ** 16;
+
+/** Withholds the words of a small file that look like generated keys. Does nothing for any other path. */
+export function withholdKeysOfFile(path: string): void {
+  const stats = orElse(null, () => statSync(path));
+  // The files in /proc have no size, and reading one may block.
+  const isSmallFile = stats?.isFile() === true && stats.size > 0 && stats.size <= maxSearchedBytes;
+  if (isSmallFile) withholdRandomWords(readText(path) ?? "");
+}
+
+/** Withholds each argument of a program that is not plainly harmless. `words` begins with the program. */
+export function withholdArguments(words: readonly string[]): void {
+  for (const word of words.slice(1)) {
+    // A word with spaces is a script for a shell, and most of its words are too common to be masked in a log.
+    if (/\s/.test(word)) withholdRandomWords(word);
+    else if (!existsSync(word) && findProgram(word) === null) withhold({ name: "", value: word });
+  }
 }
 
 /**

@@ -1,11 +1,12 @@
 // Secrets in files get stand-ins, and all else stays as it is. Each case has its own made-up value, because a process
 // never forgets a secret.
 import { expect, test } from "vitest";
-import { hideInFile, privateKey, withStandIns } from "./secrets-in-files.js";
+import { hideInFile, privateKey, secretsInFile } from "./secrets-in-files.js";
+import { withStandIns } from "./stand-ins.js";
 
 function shared(text: string, isCode = false): string {
   hideInFile(text, isCode);
-  return withStandIns(text).text.replaceAll(/Masked_\d+/g, "Masked");
+  return withStandIns(text).text.replaceAll(/(?:Masked_|masked)\d+x*/g, "Masked");
 }
 
 test.each([
@@ -66,10 +67,10 @@ test("in code only a literal is a secret, and it has the same stand-in in every 
 
 test("a key in hexadecimal or Base64 keeps its length and its prefix, and two keys stay different", () => {
   const [one, other] = ["c0ffee16", "c0ffee17"].map((part) => shared(`rpc_secret=${part.repeat(8)}`));
-  expect(one).toMatch(/^rpc_secret=(?=.{64}$)\d+A+$/);
+  expect(one).toMatch(/^rpc_secret=(?=.{64}$)\d+a+$/);
   expect(one).not.toBe(other);
   expect(shared("gossip_key: cGluZTE3cGluZTE3cGluZQ==")).toMatch(/^gossip_key: (?=.{24}$)\d+A+==$/);
-  expect(shared(`access_key: GK${"c0ffee18".repeat(3)}`)).toMatch(/^access_key: GK(?=.{24}$)\d+A+$/);
+  expect(shared(`access_key: GK${"c0ffee18".repeat(3)}`)).toMatch(/^access_key: GK(?=.{24}$)\d+a+$/);
 });
 
 test("no line of a private key remains, also inside JSON", () => {
@@ -78,4 +79,16 @@ test("no line of a private key remains, also inside JSON", () => {
     expect(shared(text)).not.toMatch(/Quince|Rowan/);
     expect(withStandIns(text).names).toEqual([privateKey]);
   }
+});
+
+test.each([
+  ["one line is one secret, also if it looks like a pair", "ab=cd\n", ["ab=cd"]],
+  ["each line of a login is a secret", "robin\r\ntwo words\n", ["robin", "two words"]],
+  ["the keys of JSON stay", '{\n  "user": "robin",\n  "code": "a: b"\n}', ["robin", "a: b"]],
+  ["headings and the keys of pairs stay", "[default]\nid = robin\nCODE=wren", ["robin", "wren"]],
+  ["the padding of Base64 makes no pair", "-----BEGIN KEY-----\nmadeup==\n-----END KEY-----", ["madeup=="]],
+])("in a declared secret file, %s", (_, text, values) => {
+  const found = secretsInFile(text).map(({ text: value, index }) => text.slice(index, index + value.length));
+
+  expect(found).toEqual(values);
 });

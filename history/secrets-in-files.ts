@@ -1,17 +1,10 @@
 // Finds the secrets in configuration files and in source code, so that a user can share the files of a failed run.
 //
-// The shared files must still work. So a secret is not replaced by stars, but by a *stand-in* of the same form, which
-// is the same in every file. `hideInFile` registers the secrets of a file with secrets.ts, and `withStandIns` replaces
-// them. The patterns are heuristics, built from the named pieces below.
-import {
-  commonWord,
-  hiddenSecrets,
-  hiddenLongestFirst,
-  hide,
-  isPlainValue,
-  readableValues,
-  secretWord,
-} from "./secrets.js";
+// A run needs its configuration and its code, so such a file cannot be withheld as a whole. `hideInFile` registers the
+// secrets that it recognises with secrets.ts, and stand-ins.ts replaces them. The patterns are heuristics, built from
+// the named pieces below.
+import type { Part } from "./harmless-values.js";
+import { hide, isPlainValue, secretWord } from "./secrets.js";
 
 /** A name that announces a secret, such as `db.password`, `ERLANG_COOKIE` or `token_2`. */
 const secretName = String.raw`(?<![\w.-])[\w.-]{0,48}?(?:${secretWord}|[_-]pw|cookie|encrypt)(?:ord|d|s)?(?:key|[_-]?\d+|[_-](?:sha|hash|base)\w*)?`;
@@ -61,6 +54,8 @@ const inConnectionString = new RegExp(`(${secretName}=)${bareValue}`, "gi");
 const notASecret = /^(?:[$<{[%*&|>=?]|[~^]?\d+\.\d+\.|\.{0,2}\/[a-z][\w.-]*\/|\.\/)/;
 /** The name under which the content of a PEM key is registered and reported. */
 export const privateKey = "a private key";
+/** The name under which the content of a file that is just one password is registered and reported. */
+export const wholeFile = "its content";
 
 /** A quoted string on one line. */
 const quotedString = /(["'`]).*?\1/g;
@@ -84,7 +79,7 @@ export function hideInFile(text: string, isCode: boolean): void {
     if (!isShortSetting && !isPlainValue(value) && !notASecret.test(value)) hide(value, before);
   }
 
-  if (!isCode && wholeFileSecret.test(text)) for (const line of text.trim().split(/\s+/)) hide(line, "its content");
+  if (!isCode && wholeFileSecret.test(text)) for (const line of text.trim().split(/\s+/)) hide(line, wholeFile);
 
   // A log may quote a single line of a key, so each line is hidden by itself too.
   for (const [, body = ""] of text.matchAll(pemBody)) {
@@ -93,43 +88,24 @@ export function hideInFile(text: string, isCode: boolean): void {
   }
 }
 
+/** Captures what precedes the value in a line such as `user=app`, `user: app` or `"user": "app",`, and the value. */
+const pairInLine = /^(\s*"?[A-Za-z_][a-z_.-]*"?\s*(?:=|: )\s*["']?|\s*[A-Z_]+=["']?)([^=\s].*?)["']?,?\s*$/;
 /**
- * Matches values that stay as they are, because a stand-in would break the file: the word "secret", a URL with a user,
- * a template, or a list of addresses. A password inside such a value is registered separately, and is replaced.
+ * Matches a line that only gives a file its structure: brackets, a heading such as `[default]`, or the frame of PEM.
  */
-const structuredValue = /^secret$|:\/\/\S*@|\$\{|^(?:[\w.=@/:-]+:\d{2,5}(?:,|$)){2,}$/;
-
-/** Captures a prefix of up to two letters, such as `GK`, and a key in hexadecimal. */
-const hexKey = /^([a-z]{0,2}?)([\da-f-]{16,})$/i;
-/** Captures an empty prefix, and a key in Base64. */
-const base64Key = /^()([\da-z+/]{20,}=*)$/i;
+const structuralLine = /^\s*(?:[[\]{},]*|\[[a-z ]+\]|"?[a-z_]+"?:\s*[[{]?|-----[A-Z ]+-----)\s*$/;
 
 /**
- * What replaces a hidden value. A key in hexadecimal or Base64 keeps its length and its prefix, so that it still
- * parses.
+ * The secrets in a file that is declared to be secret. Each line is one. If there are several lines, the keys of pairs
+ * are left out, so that a program can still parse the file when it has stand-ins.
  */
-export function standInOf(value: string): string {
-  if (commonWord.test(value) || readableValues.has(value) || structuredValue.test(value)) return value;
+export function secretsInFile(text: string): readonly Part[] {
+  const lines = [...text.matchAll(/\S(?:.*\S)?/g)];
+  return lines.flatMap(({ 0: line, index }) => {
+    if (lines.length === 1) return { text: line, index };
+    if (structuralLine.test(line)) return [];
 
-  // Each secret gets its position in the registry as a number, so that different secrets get different stand-ins.
-  const number = String([...hiddenSecrets.keys()].indexOf(value) + 1);
-  const [, prefix = "", key] = hexKey.exec(value) ?? base64Key.exec(value) ?? [];
-  if (key === undefined) return `Masked_${number}`;
-
-  const filler = key.slice(number.length).replaceAll(/[^=-]/g, "A");
-  return prefix + number + filler;
-}
-
-/** The text with a stand-in for each hidden value, and the names of the values that were replaced. */
-export function withStandIns(original: string): { readonly text: string; readonly names: readonly string[] } {
-  let text = original;
-  const names = new Set<string>();
-  for (const [value, { patterns, name }] of hiddenLongestFirst()) {
-    if (patterns.size === 0 || standInOf(value) === value) continue;
-
-    const replaced = text.replaceAll(new RegExp([...patterns].join("|"), "g"), standInOf(value));
-    if (replaced !== text) names.add(name);
-    text = replaced;
-  }
-  return { text, names: [...names] };
+    const [, key = "", value = line] = pairInLine.exec(line) ?? [];
+    return { text: value, index: index + key.length };
+  });
 }

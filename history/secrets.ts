@@ -4,6 +4,8 @@
 // A secret is recognised in two ways. Code that knows one, for example from an environment variable, registers it with
 // `hide`, and it is then masked wherever it appears. Besides, the common forms of credentials, such as `password=…`,
 // are masked by their form. The registry is global to the process.
+//
+// Logs and reports also lose the values that merely may be secrets; see withheld-values.ts.
 
 /**
  * Matches the end of a name that refers to a secret but does not hold one, as in `TOKEN_FILE` or `--auth-mode`.
@@ -64,11 +66,11 @@ export const readableValues = new Set<string>();
 let anyHiddenValue: RegExp | null = null;
 
 /** The hidden values, the longest first. One secret may contain another, so the longer one must be replaced first. */
-export const hiddenLongestFirst = (): readonly (readonly [value: string, entry: HiddenValue])[] =>
+const hiddenLongestFirst = (): readonly (readonly [value: string, entry: HiddenValue])[] =>
   [...hiddenSecrets].sort(([left], [right]) => right.length - left.length);
 
 /** Escapes the ASCII punctuation of a text for a regular expression. */
-const escapeRegExp = (text: string): string =>
+export const escapeRegExp = (text: string): string =>
   text.replaceAll(/[^\w\s]/g, (character) => (character > "~" ? character : `\\${character}`));
 
 /**
@@ -82,7 +84,7 @@ export const commonWord =
  * The pattern that finds a value anywhere in a text, without its name. A value of fewer than 12 characters matches only
  * if no letter or digit touches it, because it could be a part of an unrelated word.
  */
-function patternOf(value: string): string {
+export function patternOf(value: string): string {
   const isShortWord = /^[a-z]{1,11}$/i.test(value);
   // A short word is not masked inside a path, an option or a longer name.
   if (isShortWord) return String.raw`(?<![\w/.-])${value}(?![\w/-]|\.\w)`;
@@ -211,14 +213,21 @@ const quotingFields = [
   "version",
 ];
 
-/** A copy of a JSON document in which each message and command is `masked`. The fields in `except` are left alone. */
-export function maskedValue<Value>(value: Value, except: readonly string[] = []): Value {
+/**
+ * A copy of a JSON document in which each message and command is `masked`, or has passed another `mask`. The fields in
+ * `except` are left alone.
+ */
+export function maskedValue<Value>(
+  value: Value,
+  except: readonly string[] = [],
+  mask: (text: string, field: string) => string = (text) => masked(text),
+): Value {
   const visit = (child: unknown, field: string): unknown => {
     if (dataFields.includes(field) || except.includes(field)) return child;
     if (typeof child === "string") {
       // In other fields, a single word is left alone. It is a name or a path that a reader of the document may need.
       const mayHoldSecret = /[\s=@]/.test(child) || quotingFields.includes(field);
-      return mayHoldSecret ? masked(child) : child;
+      return mayHoldSecret ? mask(child, field) : child;
     }
 
     if (typeof child !== "object" || child === null) return child;

@@ -38,6 +38,7 @@ export { prepareRun, storedTest, testOf, type PreparedRun } from "./prepare.js";
 export { entryNamed, installClient, installDebian, installVersion } from "./sources/catalogue.js";
 export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
 export { controlLine, rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
+export { parseSettingPairs } from "./settings.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { moduleAdvice, type SetupAdvice } from "./sources/advice.js";
 export { huntsInSimulation, sourceOf } from "./sources/index.js";
@@ -45,8 +46,10 @@ export {
   isModule,
   isPath,
   type Extension,
+  type NeededPath,
   type SourceOptions,
   type SystemChoice,
+  type SystemInputs,
   type SystemSource,
 } from "./sources/source.js";
 export * from "./systems.js";

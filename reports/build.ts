@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { writeAtomically } from "../common/index.js";
-import { masked } from "../history/index.js";
+import { redacted } from "../history/index.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { escapeHtml, markup } from "./html.js";
 import { payloadElement } from "./payload.js";
@@ -49,8 +49,9 @@ export function fillViewer(viewerHtml: string, input: StreamedReport): string {
 
   const data = Buffer.from(encodePayload(input)).toString("base64");
   const windowTitle = escapeHtml(`${headline(input)} · ${input.plan.name} · Minos`);
-  const heading = markup`<p><strong>${headline(input)}</strong>: ${masked(input.verdict.summary)}</p>`;
-  const noscript = markup`<noscript>${heading}<p>${masked(input.rerun)}</p></noscript>`.text;
+  const sentence = (text: string): string => redacted(text, { isOwnSentence: true });
+  const heading = markup`<p><strong>${headline(input)}</strong>: ${sentence(input.verdict.summary)}</p>`;
+  const noscript = markup`<noscript>${heading}<p>${sentence(input.rerun)}</p></noscript>`.text;
 
   return [
     viewerHtml.slice(0, title.index),

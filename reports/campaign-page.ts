@@ -4,7 +4,7 @@
 // page has no script, and loads nothing.
 import type { Violation } from "../checker/index.js";
 import { plural } from "../common/index.js";
-import { maskedValue } from "../history/index.js";
+import { redactedValue } from "../history/index.js";
 import {
   htmlPage,
   stateStyles,
@@ -110,7 +110,7 @@ const statesWorstFirst: readonly RunState[] = ["violation", "crash", "bad usage"
 
 /** The page as HTML, with all secrets masked. */
 export function campaignPage(unmasked: CampaignPage): string {
-  const page = maskedValue(unmasked);
+  const page = redactedValue(unmasked);
   const { name, valid, headline, runs, lines, canary, allRuns, combinations = [], live = false } = page;
   const verdict = page.heading ?? verdictTitles[`${valid}`];
   const items = lines.map((line) => markup`<li>${line}</li>`);

@@ -2,7 +2,7 @@
 // calls of operations and their ends (`ok`, `fail` or `info`) become compressed columns. Faults, phases and other
 // events become small JSON records. The events may come from a generator, so that millions of them are never in memory
 // at once.
-import { maskedValue, type HistoryEvent, type JsonValue, type Sequence } from "../history/index.js";
+import { redactedValue, type HistoryEvent, type JsonValue, type Sequence } from "../history/index.js";
 import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
 import { ByteWriter } from "./encoding/bytes.js";
@@ -145,7 +145,8 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     operations: dictionaries,
   };
 
-  packer.add(jsonSection, new TextEncoder().encode(JSON.stringify(maskedValue(payload))));
+  // The dictionaries of the operations hold the values of the history, and errors that are redacted already.
+  packer.add(jsonSection, new TextEncoder().encode(JSON.stringify(redactedValue(payload, ["operations"]))));
   packer.add(linearizationsSection, linearizations);
   return packer.join();
 }

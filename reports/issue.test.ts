@@ -1,13 +1,18 @@
 // The Markdown for an issue, and the facts that it shares with the first screen, on small made-up runs.
-import { expect, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import type { Violation } from "../checker/index.js";
 import { systemViolation } from "../checker/index.js";
 import { judged, second } from "../checker/testing/judged.js";
 import { smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../checker/testing/small-run.js";
-import type { FaultEvent } from "../history/index.js";
+import { withhold, type FaultEvent } from "../history/index.js";
+import { fillViewer } from "./build.js";
 import { issueParagraphs } from "./issue.js";
+import { payloadOf } from "./testing/payload-of.js";
 import { sampleRun } from "./testing/sample-run.js";
 import { ring, sampleTransactions } from "./testing/sample-transactions.js";
+import { forgetSecrets } from "../history/testing/forget-secrets.js";
+
+afterEach(forgetSecrets);
 
 const { plan } = sampleRun({ outcome: "valid", loadSeconds: 30, ratePerSecond: 1 });
 const kinds = new Map([
@@ -101,4 +106,23 @@ test("transactions come with the reason for each edge of their cycle", () => {
   const text = issueParagraphs(sampleTransactions(ring(2)), kinds).join("\n");
   expect(text).toMatch(/^\| A \|.*\n\| B \|/m);
   expect(text).toMatch(/^- A comes before B: .*\n- B comes before A: /m);
+});
+
+test("a withheld value leaves the logs and errors of the Markdown and the page, and stays in the history's values", () => {
+  withhold({ name: "UNLOCK", value: "73519824" });
+  const events = smallRun(
+    [put("k", 1, 0), put("k", 73519824, 2), get("k", 1, 8), get("k", null, 9, { outcome: "fail" })],
+    [],
+    second,
+  );
+  const withError = events.map((event) => (event.type === "fail" ? { ...event, error: "code 73519824" } : event));
+  const logs = [{ node: "n1", title: "", lines: ["unlocked with 73519824"], timesNs: [0] }];
+  const input = { plan, environment: null, events: withError, verdict: judged(events), rerun: "", logs };
+
+  const text = issueParagraphs(input, kinds).join("\n");
+  const { payload } = payloadOf(fillViewer("<title></title></body>", input));
+
+  expect(text).toMatch(/\| put 73519824 \|[^]*unlocked with \*\*\*/);
+  expect(payload.logs[0]?.lines).toEqual(["unlocked with ***"]);
+  expect(payload.operations.errorTemplates).toEqual(['"code ***"']);
 });

@@ -2,7 +2,7 @@
 // knows that system but has never seen Minos, so the text explains each fault and each term that it uses. The facts
 // come from the same functions as those on the report's first screen.
 import type { Violation } from "../checker/index.js";
-import { masked } from "../history/index.js";
+import { masked, redacted } from "../history/index.js";
 import type { ReportInput } from "./encode-payload.js";
 import { isRecorded, type LogExcerpt } from "./payload.js";
 import { runOfReport } from "./picture/core.js";
@@ -45,9 +45,11 @@ const markdownSyntax = /[\\`*<|]|\](?=\()|(?<!\w)@/g;
 const middleOfLongText = /(?<=^.{200}).+(?=.{200})/s;
 
 /** Escapes text from the system under test, so that it cannot become markup or mention a GitHub user. */
-const escapeMarkdown = (text = ""): string => oneLine(text).replaceAll(markdownSyntax, "\\$&");
-/** Masks secrets, and replaces line breaks and other control characters by spaces. */
-const oneLine = (text: string): string => masked(text).replaceAll(/\p{Cc}+/gu, " ");
+const escapeMarkup = (text: string): string => oneLine(text).replaceAll(markdownSyntax, "\\$&");
+/** Makes a sentence fit for the Markdown. The sentence may quote the system, so it also loses the withheld values. */
+const escapeMarkdown = (text = ""): string => escapeMarkup(redacted(text, { isOwnSentence: true }));
+/** Replaces line breaks and other control characters by spaces. */
+const oneLine = (text: string): string => text.replaceAll(/\p{Cc}+/gu, " ");
 /** A heading with its paragraphs, or nothing if all of them are empty. */
 const section = (title: string, parts: readonly string[]) => (parts.some(Boolean) ? [`## ${title}`, ...parts] : []);
 
@@ -137,11 +139,12 @@ function describeOperations(run: Run, violation: Violation, rows: readonly numbe
     const { asked, answered } = describeOperation(run, row);
     const error = run.operations.error(row);
     const times = [operation.callNs, operation.endNs].map((ns) => (ns === null ? "never" : seconds(ns, 4)));
-    const errorNote = error === null ? "" : `: ${error}`;
+    const errorNote = error === null ? "" : `: ${redacted(error)}`;
     const culpritNote = row === violation.culprit ? " (wrong)" : "";
     const answer = `${answered}${errorNote}${culpritNote}`;
     const cells = [badgeOf(run, index + 1), ...times, describeClient(operation), operation.key, asked, answer];
-    const shortened = cells.map((cell) => escapeMarkdown(masked(cell).replace(middleOfLongText, "…")));
+    // A value of the history may equal a withheld one by chance, and the reader needs it to see the violation.
+    const shortened = cells.map((cell) => escapeMarkup(masked(cell).replace(middleOfLongText, "…")));
     return `| ${shortened.join(" | ")} |`;
   });
 
@@ -158,7 +161,7 @@ function describeOperations(run: Run, violation: Violation, rows: readonly numbe
 function formatLog({ node, lines, timesNs = [] }: LogExcerpt, atNs: number, maxCharacters: number): string {
   const times = timesNs.map((ns) => seconds(ns));
   const timedLines = lines.map(
-    (line, index) => `\n    ${times[index] ?? ""} ${oneLine(line).slice(0, maxLogLineCharacters)}`,
+    (line, index) => `\n    ${times[index] ?? ""} ${oneLine(redacted(line)).slice(0, maxLogLineCharacters)}`,
   );
   // A line is kept if the line that stands `logLinesAfter` lines above it was written by `atNs`, so the excerpt goes on
   // for that many lines after `atNs`. Then whole lines are cut off its start until it fits.

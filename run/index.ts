@@ -58,6 +58,6 @@ export { afterFirstWrite } from "./prepare/prepare.js";
 export { verdictOf } from "./judge/verdict.js";
 export { watchPrefix } from "./execute/watch-prefix.js";
 export { failure, failureOf, type Failure } from "./failure.js";
-export { logExcerpt } from "./stored-runs/log-excerpts.js";
+export { logExcerpt, maskLogs } from "./stored-runs/log-excerpts.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";

@@ -26,7 +26,10 @@ const outputs = {
   edn: "write the history in the format of Jepsen's history.edn; a long run does not write that file by itself",
 };
 
-type ReportOptions = JudgeOptions & Partial<Record<keyof typeof outputs, string>> & { readonly issue?: true };
+interface ReportOptions extends JudgeOptions, Partial<Record<keyof typeof outputs, string>> {
+  readonly issue?: true;
+  readonly include?: readonly string[];
+}
 
 const footer = `
 A recorded history is judged as by minos check, with the same options. Its page is written to the current folder.
@@ -36,7 +39,12 @@ export function registerReport(command: Command, session: Session): void {
   command
     .description("build the HTML report of a stored run or a recorded history, or a picture of it")
     .argument("[history]", "a run's directory, or any history that minos check reads", "store/latest")
-    .option("--issue", "write a violation as Markdown for a bug report, and an archive that repeats it");
+    .option("--issue", "write a violation as Markdown for a bug report, and an archive that repeats it")
+    .option(
+      "--include <name>",
+      "with --issue: pack and quote this file, or the real value of this variable; repeat it for several",
+      (name: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), name],
+    );
   for (const [name, meaning] of Object.entries(outputs)) command.addOption(outputOption(`--${name} <file>`, meaning));
   withJudgeOptions(command)
     .addHelpText("after", footer)
@@ -49,6 +57,9 @@ async function performReport(path: string, options: ReportOptions, session: Sess
     const message = "--png needs Chromium or Chrome: there is none on PATH and none named by MINOS_CHROMIUM";
     throw new UsageError(message, "--svg needs no browser");
   }
+
+  if (options.include !== undefined && options.issue === undefined)
+    throw new UsageError("--include applies only to a bug report", "add --issue");
 
   const run = runAt(path);
   const built = await endedBySignals(() =>
@@ -68,10 +79,13 @@ async function performReport(path: string, options: ReportOptions, session: Sess
   if (judgedAgain) terminal.err(summary);
   terminal.out(page);
 
+  // The bug report comes first, because Minos then learns of further values that a picture must not show.
+  const subject = run === null ? relative(".", path) : readStoredPlan(run);
+  const issueOptions = { subject, asked: judgeSettings(options).reading, included: options.include ?? [] };
+  const issue = options.issue && (await writeIssue(input, page, issueOptions, terminal));
+
   const pictures = await writePictures(input, options, terminal);
   if (options.edn !== undefined) writeEdn(input, resolve(options.edn), terminal);
-  const subject = run === null ? relative(".", path) : readStoredPlan(run);
-  const issue = options.issue && (await writeIssue(input, page, subject, judgeSettings(options).reading, terminal));
   terminal.document({ report: page, pictures, issue, valid, summary, judged_again: judgedAgain });
 }
 

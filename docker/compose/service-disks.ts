@@ -7,11 +7,10 @@
 import type { IncomingMessage } from "node:http";
 import { posix } from "node:path";
 import type Docker from "dockerode";
-import { allOrFirstError } from "../../common/index.js";
+import { isWithin, allOrFirstError } from "../../common/index.js";
 import { ClusterError, type DamagedFile, type DiskFile, type NodeName } from "../../cluster/index.js";
 import { callEngine, NodeDisk } from "../index.js";
 import { dataDirectoryOf } from "./file/data.js";
-import { isWithin } from "./file/host-paths.js";
 import type { Mount } from "./file/model.js";
 
 interface DataVolume {

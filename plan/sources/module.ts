@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { completeSystem, type Backend, type SystemDescription } from "../../cluster/index.js";
 import { messageOf, UsageError } from "../../common/index.js";
-import { hideEnvironment } from "../../history/index.js";
+import { withholdEnvironment } from "../../history/index.js";
 import { kindsWith, type FaultDefinition } from "../../nemesis/index.js";
 import { actAs, ModuleError, sha256Of, systemOf, workloadOf, type SystemWithParts } from "../../run/index.js";
 import type { Workload, WorkloadDefinition } from "../../workloads/index.js";
@@ -21,7 +21,7 @@ type Exports = Readonly<Record<string, unknown>>;
 export async function systemOfModule(path: string, choice: SystemChoice = {}): Promise<SystemWithParts> {
   const file = resolve(path);
   // The module may pass secrets from the environment to its nodes, and these must not show in the run's files.
-  hideEnvironment(process.env);
+  withholdEnvironment(process.env);
   const exported = await exportsOf(file, `--system ${path}`);
   const asUsageError = <T>(validate: () => T): T => {
     try {

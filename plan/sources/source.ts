@@ -27,18 +27,24 @@ type Choice = SourceOptions &
  */
 export type SystemChoice = { readonly [Field in keyof Choice]?: Choice[Field] | undefined };
 
-/** The files and variables that a system reads, which an archive of a failed run must hold. */
-interface Inputs {
-  /** The files and folders that the system reads. */
-  readonly paths: readonly string[];
+/** A file or a folder that a system reads. */
+export interface NeededPath {
+  readonly path: string;
+  /** Whether the system is known not to read a file below `path`, such as one that `.dockerignore` lists. */
+  readonly isIgnored?: (file: string) => boolean;
+}
+
+/** The files and variables that a system reads, which an archive of a failed run must hold. All paths are absolute. */
+export interface SystemInputs {
+  readonly needed: readonly NeededPath[];
   /** The paths to which its nodes write. */
   readonly writable: readonly string[];
-  /** The paths that the system uses, but that belong to the machine and not to the folder of the compose project. */
-  readonly outside: readonly string[];
-  /** The environment variables that the system needs. Each key is a file such as `.env`, with the lines to append. */
-  readonly variables: Readonly<Record<string, string>>;
+  /** The files of variables, such as `.env`, each with the variables that it must set. A file may not exist yet. */
+  readonly variables: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** The files that are declared to hold secrets, whether or not the run needs them. */
+  readonly secretFiles: readonly string[];
   /** The value that the field `build` of a plan would have now. It tells whether the inputs have changed. */
-  readonly build: string;
+  readonly build?: string;
 }
 
 /** The answers for one choice of a system. `sourceOf` gives them without loading anything. */
@@ -65,7 +71,7 @@ export interface SystemSource {
   /** The fields of the plan that hold paths, made relative to the folder `root`, for another checkout. */
   relocate(root: string): Partial<Plan>;
   /** What the system reads besides `commands` and `paths`. Rejects as `load` does. */
-  inputs?(): Promise<Inputs>;
+  inputs?(): Promise<SystemInputs>;
   /** The system reads more of the working folder than `paths`, so a run of another commit needs a whole checkout. */
   readonly needsCheckout?: true;
   /** What a machine must have besides Minos, such as "the system etcd". */

@@ -7,7 +7,14 @@
 // `decode-operations.ts` makes the same predictions, so the two files must change together.
 //
 // In a column of optional values, 0 means "absent", and every other value is stored plus one.
-import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../../history/index.js";
+import {
+  redacted,
+  type CompleteEvent,
+  type HistoryEvent,
+  type InvokeEvent,
+  type JsonValue,
+  type TimeNs,
+} from "../../history/index.js";
 import { ByteWriter, signedLimit } from "./bytes.js";
 import {
   byColumn,
@@ -191,7 +198,9 @@ export class OperationsEncoder {
 
     bytes.outcome.unsigned(outcomes.indexOf(end.type));
     this.#values.write(bytes.output, end.type === "info" ? null : jsonText(end.output), pending.key);
-    this.#errors.write(bytes.error, jsonText(end.error), pending.key);
+    // An error is redacted before its numbers are taken out, because a secret could not be found in the pieces.
+    const error = typeof end.error === "string" ? redacted(end.error) : end.error;
+    this.#errors.write(bytes.error, jsonText(error), pending.key);
     bytes.attempts.unsigned(end.attempts === undefined ? 0 : nonNegative(end.attempts) + 1);
     numbers.systemIndex.write(end.systemIndex === undefined ? 0 : nonNegative(end.systemIndex) + 1);
     return pending.row;

@@ -1,6 +1,6 @@
 // A run as one SVG picture for chat and pull requests, drawn without a browser. It shows the
 // verdict, the counterexample, the whole run with its faults, and the command that repeats it.
-import { maskedValue } from "../../history/index.js";
+import { redactedValue } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
 import { pairEvents, type OperationEvents } from "../encoding/columns.js";
 import { endOf, gatherFaults } from "../gather.js";
@@ -63,7 +63,7 @@ function messagesOf({ verdict }: ReportInput): readonly string[] {
 export function drawPicture(input: ReportInput): Picture {
   setPageClock(pageClock(input.plan));
   try {
-    return draw(maskedValue(input, ["events", "status", "trace"]));
+    return draw(redactedValue(input, ["events", "status", "trace"]));
   } finally {
     setPageClock();
   }

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import * as v from "valibot";
 import { logFile, logRestartsFile, logTimesFile, type LogMark } from "../../cluster/index.js";
-import { hiddenValues, masked } from "../../history/index.js";
+import { hiddenValues, redacted, withheldVariables } from "../../history/index.js";
 import type { LogExcerpt } from "../../reports/index.js";
 import { maxLineBytes } from "../read-lines.js";
 import { markSchema, timeOfLine } from "./node-logs.js";
@@ -78,11 +78,11 @@ export function logExcerpt({ folder, node, zeroMs, causeNs, isOneLife = false }:
 }
 
 /**
- * Masks the secrets in a run's logs. This must happen at the end of the run, because a process that builds a report
- * later does not know the secrets. A mask is as long as its secret, so the byte offsets in the marks stay true.
+ * Masks the secrets and the withheld values in a run's logs. This must happen at the end of the run, because a process
+ * that builds a report later may not know them. A mask is as long as its text, so the offsets in the marks stay true.
  */
 export function maskLogs(directory: RunDirectory): void {
-  if (hiddenValues().length === 0) return;
+  if (hiddenValues().length === 0 && withheldVariables().length === 0) return;
   const nodeLogs = storedNodes(directory).map((node) => join("nodes", node, logFile));
   for (const name of ["compose.log", join("client", logFile), ...nodeLogs]) {
     const file = join(directory.path, name);
@@ -105,7 +105,7 @@ function maskLog(file: string): void {
       const end = length < buffer.length || endOfLastLine === 0 ? length : endOfLastLine;
       // Latin-1 maps each byte to one character and back, so all other bytes are written back unchanged.
       const text = buffer.toString("latin1", 0, end);
-      const maskedText = masked(text, true);
+      const maskedText = redacted(text, { keepsLength: true });
       if (maskedText !== text) writeSync(descriptor, maskedText, offset, "latin1");
       offset += end;
     }

@@ -1,18 +1,32 @@
 // Collects the files with which someone else can repeat a run in an empty folder, for a bug report.
 //
-// The archive holds the plan, the files that the plan names (such as a compose file or a client's script), and the
-// files that these name in turn (`inputs.ts`). The files keep their positions relative to each other, so that relative
-// paths between them still work. Each secret that is found is replaced by a stand-in: a harmless value that is the same
-// wherever the secret appears.
-import { isUtf8 } from "node:buffer";
+// The archive holds the plan and the files of the project that the run needs (inputs.ts). The files keep their
+// positions relative to each other, so that relative paths between them still work. The values of variables, declared
+// secrets, and the secrets that Minos recognises in other files are replaced by stand-ins (contents.ts). The user can
+// overrule each of these decisions by naming a file or a variable.
 import { existsSync, statSync } from "node:fs";
-import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
-import { upwards } from "../../../common/index.js";
-import { findProgram, hideCredentials, unmasked } from "../../../cluster/index.js";
-import { hide, hideInFile, placeholder, privateKey, standInOf, withStandIns } from "../../../history/index.js";
-import { codeOf, sourceOf, withRelativePaths } from "../../../plan/index.js";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
+import { isWithin, upwards, UsageError } from "../../../common/index.js";
+import { hideCredentials, unmasked, withholdArguments, withholdKeysOfFile, wordsOf } from "../../../cluster/index.js";
+import {
+  hiddenSecrets,
+  hideInFile,
+  keepInFiles,
+  keepReadable,
+  placeholder,
+  privateKey,
+  replaceInFiles,
+  standInOf,
+  wholeFile,
+  withheldVariables,
+  withhold,
+  type Variable,
+} from "../../../history/index.js";
+import { codeOf, parseSettingPairs, sourceOf, withRelativePaths, type SystemInputs } from "../../../plan/index.js";
 import type { Plan } from "../../../run/index.js";
-import { isConfiguration, readInputs, type Input } from "./inputs.js";
+import { contentOf, registerPrivateValues, withholdInherited } from "./contents.js";
+import { selectInputs, type Input } from "./inputs.js";
+import { pathLikeWord, pathsInCommand } from "./references.js";
 
 /** The name of the plan's file in an archive. */
 export const archivedPlan = "minos-plan.json";
@@ -26,142 +40,180 @@ export interface ArchiveEntry {
   readonly content: Buffer | null;
 }
 
+export interface ArchiveRequest {
+  /** The plan of the run, or the paths of a recorded history's files. */
+  readonly subject: Plan | string[];
+  /** A file in the run's folder. That folder is not packed. */
+  readonly resultFile: string;
+  /** The files, folders and variables that the user has named with `--include`. */
+  readonly included?: readonly string[];
+  /** Turns the plan into what the archive stores under `archivedPlan`, such as a replay file. */
+  readonly planFileOf?: (plan: Plan) => object;
+}
+
 export interface Archive {
   readonly entries: ArchiveEntry[];
-  /** The entries that are configuration files of the system. */
-  readonly settings: ArchiveEntry[];
   /** The folder of the archive that corresponds to the current working directory. */
   readonly folder: string;
-  /** A line for the user about each input: its path, and whether it was left out or changed. */
-  readonly lines: string[];
+  /** A line for the user about each entry: its path in the archive, and how it differs from the run's file. */
+  readonly holds: string[];
+  /** A line about each path that is not packed, with the reason. The paths start at the working directory. */
+  readonly leftOut: string[];
+  /** The entries and the variables that the user has named, which a bug report may quote. */
+  readonly named: { readonly files: readonly ArchiveEntry[]; readonly variables: readonly Variable[] };
   /** False if the system's files are known to differ from the build that the run has tested. */
   readonly isSameBuild: boolean;
 }
 
-/** Matches each word of a text that could be a path. */
-const pathLikeWord = /[\w.@+/-]+/g;
-/** Matches paths below /usr/bin, /dev and /etc, and the interpreters of Python, Java and Node.js. */
-const systemPath = /^\/(?:usr\/bin|dev|etc)\/|\/bin\/(?:python|java$|node$)/;
+const noInputs: SystemInputs = { needed: [], writable: [], variables: new Map(), secretFiles: [] };
 
 const changedMsOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.mtimeMs;
 
-/** Whether a path is part of the machine and not of the user's project, such as an interpreter or the folder /tmp. */
-function belongsToMachine(path: string): boolean {
-  if (systemPath.test(path) || findProgram(basename(path)) === path) return true;
-  const isOutsideProject = isAbsolute(path) && relative(".", path).startsWith("..");
-  return isOutsideProject && statSync(path).isDirectory();
-}
-
-/** The existing files and folders that a shell command names, also as a module of Python or a class of Java. */
-function pathsIn(command: string): readonly string[] {
-  const words = [command, ...command.split(/["']/), ...(command.match(pathLikeWord) ?? [])];
-  const candidates = words.flatMap((word) => [word, `${word.replaceAll(".", "/")}.py`, `${word}.java`]);
-  return candidates.filter((path) => existsSync(path) && !belongsToMachine(path)).map((path) => resolve(path));
-}
+/** Captures the name before a placeholder, as in `TOKEN=masked-1a2b3c4d`, if there is one, and the placeholder. */
+const namedPlaceholder = new RegExp(String.raw`(?<=(?:(\w+)=)?)(${placeholder.source})`, "g");
 
 /**
- * The text of a plan's file, fit for another machine. Each of `absolutePaths` becomes relative. A stored plan has
- * placeholders for its secrets, which only this machine can resolve, and each of those becomes a stand-in.
- * Throws UsageError if this machine does not know the value behind a placeholder.
+ * The secret behind a placeholder of a stored plan, which only this machine can resolve.
+ * Throws UsageError if this machine does not know it.
  */
+const secretBehind = (mask: string, name = "an argument"): Variable => ({
+  name,
+  value: unmasked(mask, "the option with"),
+  isSecret: true,
+});
+
+/** Registers the private values in the options of a plan, and in the environment that its commands inherit. */
+function registerOptions(plan: Plan): void {
+  for (const [, name, mask = ""] of JSON.stringify(plan).matchAll(namedPlaceholder)) {
+    const secret = secretBehind(mask, name);
+    withhold(secret);
+    replaceInFiles(secret);
+    hideCredentials(secret.value);
+  }
+
+  // A system that comes with Minos publishes the choices of its settings, while those of a user's code may mean
+  // anything.
+  const isUsersOwn = codeOf(plan).length > 0;
+  for (const [name, value] of parseSettingPairs(plan.settings)) {
+    if (isUsersOwn) withhold({ name, value: unmasked(value, "--set") });
+    else keepReadable(value);
+  }
+
+  for (const command of sourceOf(plan).commands) withholdArguments(wordsOf(command));
+  withholdInherited(process.env);
+}
+
+/** The text of a plan's file, fit for another machine: with stand-ins, and with each of `absolutePaths` relative. */
 function portablePlanText(planFile: object, absolutePaths: readonly string[]): string {
-  const text = JSON.stringify(planFile, null, 2).replaceAll(placeholder, (name) => {
-    const secret = unmasked(name, "the option with");
-    // Register the secret, and any password inside it, so that they also get stand-ins in the other files.
-    hide(secret, "");
-    hideCredentials(secret);
-    return withStandIns(standInOf(secret)).text;
-  });
-  return text.replaceAll(pathLikeWord, (word) => (absolutePaths.includes(word) ? `./${relative(".", word)}` : word));
+  const inJson = (text: string): string => JSON.stringify(text).slice(1, -1);
+  return JSON.stringify(planFile, null, 2)
+    .replaceAll(namedPlaceholder, (_, name: string | undefined, mask: string) =>
+      inJson(standInOf(secretBehind(mask, name))),
+    )
+    .replaceAll(pathLikeWord, (word) => (absolutePaths.includes(word) ? `./${relative(".", word)}` : word));
 }
 
 /**
- * Packs the inputs of a run, or the files of a recorded history.
- *
- * @param subject The plan of the run, or the paths of the history's files.
- * @param resultFile A file in the run's folder. That folder is not packed.
- * @param planFileOf Turns the plan into what the archive stores under `archivedPlan`, such as a replay file.
+ * Exempts from stand-ins the variables that the user has named, and the secrets that are the whole point of a named
+ * file, such as a private key. Returns those variables. Throws UsageError for a name that is neither a variable nor a
+ * path.
  */
-export async function archiveOf(
-  subject: Plan | string[],
-  resultFile: string,
-  planFileOf = (plan: Plan): object => plan,
-): Promise<Archive> {
+function keepNamedValues(included: readonly string[], inputs: ReadonlyMap<string, Input>): readonly Variable[] {
+  const secrets = [...hiddenSecrets].map(([value, { name }]) => ({ name, value, isSecret: true }));
+  const known = [...withheldVariables(), ...secrets].filter(({ name }) => name !== "");
+
+  return included.flatMap((wanted) => {
+    const input = inputs.get(resolve(wanted));
+    const text = input?.kind === "text" ? input.text : "";
+    const ofWholeFile = known.filter(({ name }) => [privateKey, wholeFile, basename(wanted)].includes(name));
+    for (const secret of ofWholeFile) if (text.includes(secret.value)) keepInFiles(secret);
+
+    const variables = existsSync(wanted) ? [] : known.filter(({ name }) => name === wanted);
+    if (variables.length === 0 && !existsSync(wanted) && wanted !== archivedPlan)
+      throw new UsageError(
+        `--include ${wanted}: there is no such file, and the run has no such variable`,
+        "without --include, the command lists what it leaves out and what has a stand-in",
+      );
+    for (const variable of variables) keepInFiles(variable);
+    return [...new Map(variables.map((variable) => [variable.value, variable])).values()];
+  });
+}
+
+/** Packs the inputs of a run, or the files of a recorded history. Rejects with UsageError. */
+export async function archiveOf(request: ArchiveRequest): Promise<Archive> {
+  const { subject, resultFile, included = [], planFileOf = (plan) => plan } = request;
   const plan = Array.isArray(subject) ? undefined : subject;
+  const source = plan && sourceOf(plan);
   const historyFiles = Array.isArray(subject) ? subject : [];
   const commands = plan === undefined ? [] : codeOf(plan);
-  // What the system itself needs, such as a compose file and the files that it mounts. `writable` are the folders that
-  // nodes write to, `outside` the paths that belong to this machine, and `build` is the hash of the files as they are.
-  const sourceInputs = plan && (await sourceOf(plan).inputs?.());
-  const { paths = historyFiles, writable = [], outside = [], variables = {}, build } = sourceInputs ?? {};
+  const systemInputs = (await source?.inputs?.()) ?? noInputs;
 
-  const namedPaths = [...commands.flatMap(pathsIn), ...paths.map((path) => resolve(path))];
-  const inputs = readInputs(namedPaths, writable, resultFile, !plan);
-  // `variables` has the environment variables that the system needs, as lines to append to files such as `.env`.
-  for (const [path, assignments] of Object.entries(variables)) {
-    if (assignments === "") continue;
-    const existing = String(inputs.get(path)?.content ?? "");
-    inputs.set(path, { content: `${existing}\n${assignments}\n`, mode: 0o644 });
-  }
-
-  // Register the secrets of all files before any file is packed, because one file may repeat the secret of another.
-  for (const [path, { content }] of inputs) {
-    if (typeof content === "string") hideInFile(content, !plan || !isConfiguration(path));
-  }
-  if (plan) {
-    const content = portablePlanText(planFileOf(withRelativePaths(plan)), namedPaths);
-    inputs.set(resolve(archivedPlan), { content, mode: 0o644 });
-  }
+  const commandPaths = commands.flatMap(pathsInCommand);
+  const needed = [...commandPaths.map((path) => ({ path })), ...systemInputs.needed];
+  const { inputs, leftOut } = selectInputs({
+    ...systemInputs,
+    needed,
+    included: [...historyFiles, ...included.filter(existsSync)].map((path) => resolve(path)),
+    projectFolders: [process.cwd(), ...(source?.file === undefined ? [] : [dirname(resolve(source.file))])],
+    resultFile,
+  });
 
   // The root of the archive is the nearest folder, from the working directory upwards, that contains all inputs.
-  const holdsAll = (folder: string) => [...inputs.keys()].every((path) => !relative(folder, path).startsWith(".."));
+  const holdsAll = (folder: string) => [...inputs.keys()].every((path) => isWithin(path, folder));
   const root = [...upwards(process.cwd())].find(holdsAll) ?? sep;
+  // The archive shows the names of its files anyway, and a variable that holds such a name must keep it.
+  for (const path of inputs.keys()) for (const name of relative(root, path).split(sep)) keepReadable(name);
+
+  for (const [path, input] of inputs) {
+    // The values of a history look random, and are what the report is about.
+    if (plan !== undefined) registerPrivateValues(path, input);
+    else if (input.kind === "text") hideInFile(input.text, true);
+  }
+  // A node may print a file that is left out.
+  for (const path of leftOut.keys()) withholdKeysOfFile(path);
+  if (plan !== undefined) registerOptions(plan);
+  const variables = keepNamedValues(included, inputs);
+
+  if (plan !== undefined) {
+    const absolutePaths = needed.map(({ path }) => path);
+    const text = portablePlanText(planFileOf(withRelativePaths(plan)), absolutePaths);
+    inputs.set(resolve(archivedPlan), { kind: "text", text, mode: 0o644 });
+  }
+
   // A run writes its `plan.json` when it begins, so the time of that file is the time of the run's start.
   const runBeganMs = (plan && changedMsOf(join(dirname(resultFile), "plan.json"))) ?? Infinity;
-  const { entries, lines } = packInputs(inputs, root, runBeganMs);
-  for (const command of commands) {
-    if (pathsIn(command).length === 0) lines.push(`${command}; left out, because it names no file here`);
-  }
-  for (const path of outside) lines.push(`${path}; left out, because it is outside the project`);
+  const packed = [...inputs].map(([file, input]) => packInput(file, input, root, runBeganMs));
+  const namedFiles = packed.filter(({ file }) => included.some((name) => resolve(name) === file));
+  const missingCommands = commands.filter((command) => pathsInCommand(command).length === 0);
 
   return {
-    entries,
-    settings: plan === undefined ? [] : entries.filter(isSettingsFile),
+    entries: packed.map(({ entry }) => entry),
     folder: relative(root, "."),
-    lines,
-    isSameBuild: build === undefined || build === plan?.build,
+    holds: packed.map(({ line }) => line),
+    leftOut: [
+      ...[...leftOut].map(([path, reason]) => `${relative(".", path) || "."}, because ${reason}`),
+      ...missingCommands.map((command) => `${command}, because it names no file here`),
+    ],
+    named: { files: namedFiles.map(({ entry }) => entry), variables },
+    isSameBuild: systemInputs.build === undefined || systemInputs.build === plan?.build,
   };
 }
 
-const isSettingsFile = ({ path, content }: ArchiveEntry): boolean =>
-  content !== null && isUtf8(content) && isConfiguration(path) && !path.endsWith(archivedPlan);
-
 /**
- * Turns the inputs into entries below `root`, with stand-ins for their secrets, and describes each in a line.
- * The line warns of a file that was changed after the Unix time `runBeganMs`.
+ * Turns an input into an entry below `root`, and describes it in a line. The line warns of a file that was changed
+ * after the Unix time `runBeganMs`.
  */
-function packInputs(
-  inputs: ReadonlyMap<string, Input>,
-  root: string,
-  runBeganMs: number,
-): Pick<Archive, "entries" | "lines"> {
-  const entries: ArchiveEntry[] = [];
-  const lines: string[] = [];
+function packInput(file: string, input: Input, root: string, runBeganMs: number) {
+  const path = relative(root, file).replaceAll(sep, "/") || ".";
+  const { content, mode, replacedNames } = contentOf(file, input);
 
-  for (const [file, { content, mode, leftOut }] of inputs) {
-    const path = relative(root, file).replaceAll(sep, "/") || ".";
-    const { text, names: secretNames = [] } = typeof content === "string" ? withStandIns(content) : {};
+  const notes: string[] = [];
+  if (input.kind === "secret") notes.push("a stand-in for the secret file");
+  if (replacedNames.length > 0) notes.push(`has stand-ins for ${replacedNames.join(", ")}`);
+  if (replacedNames.includes(privateKey)) notes.push("the run may need one of your own");
+  if (input.kind === "binary") notes.push("not searched for secrets");
+  if (content !== null && (changedMsOf(file) ?? 0) > runBeganMs) notes.push("changed after the run");
 
-    const notes: string[] = [];
-    if (leftOut) notes.push(`left out, because ${leftOut}`);
-    if (secretNames.length > 0) notes.push(`has stand-ins for ${secretNames.join(", ")}`);
-    if (leftOut !== undefined || secretNames.includes(privateKey)) notes.push("the run may need one of your own");
-    if (Buffer.isBuffer(content)) notes.push("not searched for secrets");
-    if (content !== undefined && (changedMsOf(file) ?? 0) > runBeganMs) notes.push("changed after the run");
-    lines.push([path, ...notes].join("; "));
-
-    if (mode === undefined) continue;
-    entries.push({ path, mode, content: content === undefined ? null : Buffer.from(text ?? content) });
-  }
-  return { entries, lines };
+  const entry: ArchiveEntry = { path, mode, content };
+  return { file, entry, line: [path, ...notes].join("; ") };
 }

@@ -1,20 +1,52 @@
-// Finds and reads the files that a run needs: those that its plan names, and those that these name in turn.
+// Decides which files go into the archive of a run, and reads them.
 //
-// The search parses no language. It looks for import statements and for words that look like file names, and follows
-// each that exists on the disk. So it may pack a file that is not needed, or miss one whose name a program computes.
+// A file goes in only if it belongs to the project (project.ts) and something shows that the run needs it: the plan or
+// the compose file names it, or a program uses it (references.ts). Whatever else the search meets is left out with a
+// reason, which the user can overrule with `--include`.
+//
+// A folder such as `./conf` is needed with all its files. But a mount of `.`, or a `COPY . .`, says nothing about the
+// notes and keys that lie beside the code. Of such a *source folder*, only programs go in, and the files that the
+// configuration names.
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { basename, dirname, extname, join, sep } from "node:path";
-import { messageOf } from "../../../common/index.js";
+import { basename, dirname, join, relative } from "node:path";
+import { isWithin, messageOf, parseEnvFile } from "../../../common/index.js";
+import type { NeededPath, SystemInputs } from "../../../plan/index.js";
+import { projectAround, realPathOf } from "./project.js";
+import {
+  isConfiguration,
+  isManifest,
+  isProgramFile,
+  pathLikeWord,
+  referencesIn,
+  withoutComments,
+} from "./references.js";
 
-/** A file or a folder that a run needs. */
-export interface Input {
-  /** A string for a text, which is searched for secrets. Absent for a folder, and for a file that is left out. */
-  readonly content?: Buffer | string;
-  /** The Unix permission bits. Absent if the input gets no entry in the archive. */
-  readonly mode?: number;
-  /** Why the file, or everything in the folder, is not packed. It continues "left out, because". */
-  readonly leftOut?: string;
+/** A file or a folder that goes into the archive. `mode` has the Unix permission bits. */
+export type Input =
+  | { readonly kind: "folder" }
+  | { readonly kind: "text"; readonly text: string; readonly mode: number }
+  /** A compiled program, or another file that cannot be searched for secrets. */
+  | { readonly kind: "binary"; readonly content: Buffer; readonly mode: number }
+  /** A file such as `.env`. With `isExported`, its lines begin with `export`, because a shell reads it. */
+  | { readonly kind: "variables"; readonly variables: Readonly<Record<string, string>>; readonly isExported: boolean }
+  /** A file that is declared to be secret. The archive gets a made-up one. */
+  | { readonly kind: "secret"; readonly content: Buffer };
+
+export interface InputRequest extends SystemInputs {
+  /** The working folder, and the folder of the file that describes the system. */
+  readonly projectFolders: readonly string[];
+  /** The files and folders that the user wants in the archive. */
+  readonly included: readonly string[];
+  /** A file of the run. A folder that contains it holds results, and is skipped. */
+  readonly resultFile: string;
+}
+
+export interface Selection {
+  /** What goes into the archive, by absolute path. */
+  readonly inputs: Map<string, Input>;
+  /** Why each other path, or all that is in it, is not packed. A reason continues "left out, because". */
+  readonly leftOut: ReadonlyMap<string, string>;
 }
 
 /** A folder with more files than this is packed empty. */
@@ -22,114 +54,160 @@ const maxFilesInFolder = 200;
 /** A larger file is left out, because GitHub takes attachments of only up to 25 MB. */
 const maxFileBytes = 20 * 2 ** 20;
 
-/** Matches hidden files other than `.dockerignore`, and the folders of installed packages and of build output. */
-const ignoredName = /^(?:\.(?!dockerignore$).*|node_modules|__pycache__|venv|target)$/;
-/** Captures the module in `from "./a.js"`, `require("./a")`, `new URL("a.json"` or Python's `import a.b`. */
-const importedName = /(?:(?:from|import|require|URL|dirname,) ?\(?["']|^\s*(?:from|import) (?!.*["']))([\w./-]*\w)/gm;
-const lineComment = /(?:^|\s)(?:#|\/\/) .*/g;
-/** Matches a word with a dot or a slash in it, and any word after the `env_file:` of a compose file. */
-const fileName = /(?<![\w./-])[\w./-]*[./][\w-]+|(?<=env_file: )[\w-]+/g;
-/** The files that list the packages of a program. */
-const manifests = ["package.json", "requirements.txt", "go.mod", "go.sum"];
+/** Matches the folders of version control, of installed packages and of build output, which nobody misses. */
+const generatedName = /^(?:\.git|\.venv|node_modules|__pycache__|venv|target)$/;
+const envFileName = /^\.env(?:\.|$)|\.env$/;
 
-const isCode = (path: string): boolean => /\.(?:[cm]?[jt]s|py|go|java|rb|rs|clj|kt|cs|php|c|cpp)$/.test(path);
-const isYamlOrShell = (path: string): boolean => /\.(?:ya?ml|sh)$/.test(path);
-const isText = (content: Buffer): boolean => isUtf8(content) && !content.includes(0);
-const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+export const isText = (content: Buffer): boolean => isUtf8(content) && !content.includes(0);
+/** An executable of Linux has "ELF" after its first byte. */
+const isExecutable = (content: Buffer): boolean => content.toString("latin1", 1, 4) === "ELF";
 
-/**
- * Whether a file may hold settings, and so passwords. Such a file is searched for secrets more eagerly than code: if it
- * has only a single word, that may be a password. A manifest is exempt, because its single word names a package.
- */
-export const isConfiguration = (path: string): boolean =>
-  !isCode(path) && ![...manifests, ".dockerignore"].includes(basename(path));
+/** A path that the search has reached. With `isImported`, a program takes code from it. */
+type Candidate = NeededPath & { readonly isImported?: boolean };
 
-/**
- * The files that a program, a shell script or a YAML file names, and the modules and folders that a program imports.
- */
-function pathsNamedIn(path: string, text: string): readonly string[] {
-  if (!isCode(path) && !isYamlOrShell(path)) return [];
-  const folder = dirname(path);
-  const extension = extname(path);
+class InputSearch {
+  readonly inputs = new Map<string, Input>();
+  readonly leftOut = new Map<string, string>();
+  /** The files of source folders that wait for a mention, each with the words that would be one. */
+  readonly #unmentioned = new Map<string, readonly string[]>();
+  /** The words in the configuration files that were read so far, and the last segments of the paths among them. */
+  readonly #mentions = new Set<string>();
+  readonly #isInProject: (path: string) => boolean;
 
-  const imported = isCode(path) ? [...text.matchAll(importedName)].map(([, name = ""]) => name) : [];
-  // The files that an imported name may mean: the name as it is, with the importing file's extension, as the TypeScript
-  // source of a `.js` file, and as a dotted name of Python or Java.
-  const spellingsOf = (name: string): readonly string[] => [
-    name,
-    name + extension,
-    name.replace(/js$/, "ts"),
-    name.replaceAll(".", "/") + extension,
-  ];
-  const modules = imported.flatMap(spellingsOf).map((name) => join(folder, name));
+  constructor(private readonly request: InputRequest) {
+    this.#isInProject = projectAround(request.projectFolders);
+  }
 
-  const words = [...(isCode(path) ? manifests : []), ...(text.replaceAll(lineComment, "").match(fileName) ?? [])];
-  const files = [...new Set(words)].flatMap((word) => [join(folder, word), join(process.cwd(), word)]);
-  return [...modules.filter(existsSync), ...files.filter(isFile)];
-}
+  run(): void {
+    for (const path of this.request.included) this.#visit({ path });
+    for (const needed of this.request.needed) this.#visit(needed);
 
-/**
- * Reads the paths and everything that they lead to. Returns the inputs by their absolute paths.
- *
- * @param writable The folders that nodes write to. One that holds binary files is packed empty.
- * @param resultFile A file of the run. The folder that contains it is skipped.
- * @param isHistory The paths are a recorded history, which is needed even if it is large or binary.
- */
-export function readInputs(
-  paths: readonly string[],
-  writable: readonly string[],
-  resultFile: string,
-  isHistory = false,
-): Map<string, Input> {
-  // Reading an input may add to this set. The loop at the end also visits the additions.
-  const queue = new Set(paths);
-
-  const filesBelow = (folder: string): readonly string[] =>
-    readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-      const path = join(folder, entry.name);
-      if (ignoredName.test(entry.name) || resultFile.startsWith(path + sep)) return [];
-      if (entry.isDirectory()) return filesBelow(path);
-      // A link may lead anywhere, so it is not followed.
-      return entry.isFile() ? [path] : [];
-    });
-
-  const readFolder = (path: string): Input => {
-    const files = filesBelow(path);
-    if (files.length > maxFilesInFolder) return { mode: 0o777, leftOut: `it has ${files.length} files` };
-
-    // A binary file is not packed, unless it is a program. So of a data folder only the text files would arrive, and a
-    // database may refuse to start on such a remnant. Therefore a data folder is packed empty.
-    const holdsData = writable.includes(path) && files.some((file) => !isText(readFileSync(file)));
-    if (holdsData) return { mode: 0o777, leftOut: "it holds data" };
-    for (const file of files) queue.add(file);
-    return { mode: 0o777 };
-  };
-
-  const readInput = (path: string): Input => {
-    const stats = statSync(path);
-    if (stats.isDirectory()) return readFolder(path);
-    const isLarge = stats.size > maxFileBytes;
-    if (!stats.isFile() || (isLarge && !isHistory)) return { leftOut: "it is too large, or no regular file" };
-
-    const content = readFileSync(path);
-    const isExecutable = (stats.mode & 0o111) !== 0;
-    const mode = isExecutable ? 0o755 : 0o644;
-    // Compiled programs are packed although they are binary. An executable of Linux has "ELF" after its first byte.
-    const isProgram = content.toString("latin1", 1, 4) === "ELF" || /\.(?:jar|class|wasm)$/.test(path);
-    if (isProgram || (isHistory && (isLarge || !isText(content)))) return { content, mode };
-    if (!isText(content)) return { leftOut: "it is not text, and may be a key" };
-
-    for (const named of pathsNamedIn(path, content.toString())) queue.add(named);
-    return { content: content.toString(), mode };
-  };
-
-  const inputs = new Map<string, Input>();
-  for (const path of queue) {
-    try {
-      inputs.set(path, readInput(path));
-    } catch (error) {
-      inputs.set(path, { leftOut: messageOf(error) });
+    // A file that is packed because of a mention may mention further files.
+    for (;;) {
+      const mentioned = [...this.#unmentioned].find(([, words]) => words.some((word) => this.#mentions.has(word)));
+      if (mentioned === undefined) break;
+      this.#unmentioned.delete(mentioned[0]);
+      this.#visit({ path: mentioned[0] });
     }
   }
-  return inputs;
+
+  #isIncluded(path: string): boolean {
+    return this.request.included.some((included) => isWithin(realPathOf(path), realPathOf(included)));
+  }
+
+  #visit(candidate: Candidate): void {
+    const { path } = candidate;
+    // A folder may be reached again on other terms, such as from a build and from a mount.
+    const known = this.inputs.get(path);
+    if (known !== undefined && known.kind !== "folder") return;
+
+    try {
+      const reason = this.#pack(candidate);
+      if (reason === undefined) this.leftOut.delete(path);
+      else this.leftOut.set(path, reason);
+    } catch (error) {
+      this.leftOut.set(path, messageOf(error));
+    }
+  }
+
+  /** Notes why a path is not packed on one way to it. Another way may still lead to it. */
+  #skip(path: string, reason: string): void {
+    if (!this.inputs.has(path)) this.leftOut.set(path, reason);
+  }
+
+  /** Adds a path to the inputs, or returns the reason against that. */
+  #pack(candidate: Candidate): string | undefined {
+    const { path } = candidate;
+    if (!this.#isInProject(path) && !this.#isIncluded(path)) return "it is outside the project";
+
+    const isSame = (other: string): boolean => realPathOf(other) === realPathOf(path);
+    const variables = [...this.request.variables].find(([file]) => isSame(file))?.[1];
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats === undefined && variables === undefined) return "it does not exist";
+    if (stats?.isDirectory() === true) return this.#packFolder(candidate);
+    if (stats?.isFile() === false) return "it is no regular file";
+    if ((stats?.size ?? 0) > maxFileBytes && !this.#isIncluded(path)) return "it is too large";
+
+    const content = stats === undefined ? Buffer.alloc(0) : readFileSync(path);
+    const mode = ((stats?.mode ?? 0) & 0o111) === 0 ? 0o644 : 0o755;
+    const isSecret = this.request.secretFiles.some((secret) => isWithin(realPathOf(path), realPathOf(secret)));
+
+    if (isSecret && !this.request.included.some(isSame)) {
+      this.inputs.set(path, { kind: "secret", content });
+    } else if (variables !== undefined || envFileName.test(basename(path))) {
+      const text = content.toString();
+      const isExported = /^export /m.test(text);
+      this.inputs.set(path, { kind: "variables", variables: variables ?? parseEnvFile(text, process.env), isExported });
+    } else if (isText(content) && content.length <= maxFileBytes) {
+      this.#packText(path, content.toString(), mode);
+    } else if (isExecutable(content) || isProgramFile(path) || this.#isIncluded(path)) {
+      this.inputs.set(path, { kind: "binary", content, mode });
+    } else {
+      return "it is not text, and may be a key";
+    }
+    return undefined;
+  }
+
+  #packText(path: string, text: string, mode: number): void {
+    this.inputs.set(path, { kind: "text", text, mode });
+
+    const words = isConfiguration(path) ? (withoutComments(text).match(pathLikeWord) ?? []) : [];
+    for (const word of words) {
+      this.#mentions.add(basename(word));
+      if (word.includes("/")) this.#mentions.add(`/${basename(word)}`);
+    }
+
+    const { used, mentioned } = referencesIn(path, text);
+    for (const file of used) if (!this.inputs.has(file)) this.#visit({ path: file, isImported: true });
+    for (const file of mentioned) this.#skip(file, `${basename(path)} only mentions it`);
+  }
+
+  #packFolder({ path: folder, isIgnored, isImported = false }: Candidate): string | undefined {
+    this.inputs.set(folder, { kind: "folder" });
+    const isIncluded = this.#isIncluded(folder);
+    const files = this.#filesBelow(folder).filter((file) => isIgnored?.(file) !== true);
+    if (files.length > maxFilesInFolder && !isIncluded) return `it has ${files.length} files`;
+
+    const holdsProject = this.request.projectFolders.some((projectFolder) => isWithin(projectFolder, folder));
+    const isSourceFolder = (isImported || holdsProject) && !isIncluded;
+    // A binary file is not packed, unless it is a program. So of a data folder only the text files would arrive, and a
+    // database may refuse to start on such a remnant. Therefore a data folder is packed empty.
+    const mayHoldData = this.request.writable.includes(folder) && !isSourceFolder && !isIncluded;
+    if (mayHoldData && files.some((file) => !isText(readFileSync(file)))) return "it holds data";
+
+    for (const file of files) {
+      // The configuration may name the file, or a folder such as `/app/conf` that directly holds it.
+      const parent = relative(folder, dirname(file));
+      const mentions = parent === "" ? [basename(file)] : [basename(file), `/${basename(parent)}`];
+      if (!isSourceFolder || isProgramFile(file) || isManifest(file)) {
+        this.#visit({ path: file });
+      } else {
+        this.#unmentioned.set(file, mentions);
+        this.#skip(file, "nothing shows that the run needs it");
+      }
+    }
+    return undefined;
+  }
+
+  #filesBelow(folder: string): readonly string[] {
+    return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (generatedName.test(entry.name) || isWithin(this.request.resultFile, path)) return [];
+
+      // A link to a folder is not followed, because it may lead in a circle.
+      const isLinkToFile = entry.isSymbolicLink() && existsSync(path) && statSync(path).isFile();
+      if (entry.name.startsWith(".")) this.#skip(path, "it is hidden");
+      else if (entry.isDirectory()) return this.#filesBelow(path);
+      else if (entry.isFile() || isLinkToFile) return path;
+      else this.#skip(path, "it is no regular file");
+      return [];
+    });
+  }
+}
+
+/** Reads the needed paths and all that they lead to. */
+export function selectInputs(request: InputRequest): Selection {
+  const search = new InputSearch(request);
+  search.run();
+  return { inputs: search.inputs, leftOut: search.leftOut };
 }

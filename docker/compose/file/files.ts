@@ -2,15 +2,15 @@
 // compose.minos.yml, in which the user can add settings for Minos without changing the project's own files.
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { parseEnv } from "node:util";
 import { readText } from "../../../cluster/index.js";
+import { parseEnvFile } from "../../../common/index.js";
 
 /** Returns the path of compose.minos.yml beside a compose file. `minos init` writes `x-minos` there. */
 export const minosFileOf = (file: string): string => join(dirname(file), "compose.minos.yml");
 
 /** Returns the variables that Compose sees for a project in this folder. The environment overrides `.env`. */
 export const variablesIn = (folder: string): Readonly<Record<string, string | undefined>> => ({
-  ...parseEnv(readText(join(folder, ".env")) ?? ""),
+  ...parseEnvFile(readText(join(folder, ".env")) ?? "", process.env),
   ...process.env,
 });
 

@@ -17,9 +17,6 @@ const folderOfSocketsOrDevices = /^\/(?:dev|run)$/;
 /** Matches everything in /proc, /sys and /dev, except /dev/shm. */
 const kernelInterface = /^\/(?:proc|sys|dev(?!\/shm))(?:\/|$)/;
 
-/** Whether `path` is `folder` or lies below it. */
-export const isWithin = (path: string, folder: string): boolean => join(path, "/").startsWith(join(folder, "/"));
-
 /**
  * Returns the result of `lstat`, or undefined if the path does not exist. Returns null if this user may not look at the
  * path. It may then still exist, and the Docker engine, which runs as root, can mount it.

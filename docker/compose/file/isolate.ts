@@ -4,7 +4,8 @@
 // folder for each run. An external volume or network is replaced by a new, empty one.
 import { realpathSync } from "node:fs";
 import { relative } from "node:path";
-import { assertSmall, hostPathOf, isSocketOrDevice, isWithin, statsOf } from "./host-paths.js";
+import { isWithin } from "../../../common/index.js";
+import { assertSmall, hostPathOf, isSocketOrDevice, statsOf } from "./host-paths.js";
 import { escapeDollars, mapValues, type Model, type Mount, type Resource } from "./model.js";
 import { isExternalVolume, type Allowance } from "./safety.js";
 

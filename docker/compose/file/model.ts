@@ -16,9 +16,19 @@ export interface Mount extends UntypedFields {
   readonly volume?: UntypedFields & { readonly subpath?: string };
 }
 
+export interface Build extends UntypedFields {
+  /** An absolute path, or a URL. */
+  readonly context?: string;
+  readonly additional_contexts?: Readonly<Record<string, string>>;
+  readonly dockerfile?: string;
+  readonly dockerfile_inline?: string;
+  readonly args?: UntypedFields;
+  readonly labels?: UntypedFields;
+}
+
 export interface Service extends UntypedFields {
   readonly image?: string;
-  readonly build?: UntypedFields & { readonly labels?: UntypedFields };
+  readonly build?: Build;
   readonly entrypoint?: readonly string[] | null;
   readonly command?: readonly string[] | null;
   readonly container_name?: string;
@@ -57,11 +67,19 @@ export interface Resource extends UntypedFields {
   readonly labels?: UntypedFields;
 }
 
+/** A secret or a config, whose content comes from a file or from the variable that `environment` names. */
+export interface Content extends UntypedFields {
+  readonly file?: string;
+  readonly environment?: string;
+}
+
 export interface Model extends UntypedFields {
   readonly name: string;
   readonly services: Readonly<Record<string, Service>>;
   readonly networks?: Readonly<Record<string, Resource>>;
   readonly volumes?: Readonly<Record<string, Resource>>;
+  readonly secrets?: Readonly<Record<string, Content>>;
+  readonly configs?: Readonly<Record<string, Content>>;
 }
 
 export const mapValues = <T, U>(record: Readonly<Record<string, T>> = {}, map: (value: T, key: string) => U) =>
@@ -76,6 +94,9 @@ export const without = <T extends UntypedFields>(record: T, ...fields: readonly 
  * each `$$` of its second argument as one `$`.
  */
 export const escapeDollars = (text: string): string => text.replaceAll("$", "$$$$");
+
+/** Turns a value of the model into the text that a container gets. */
+export const unescapeDollars = (text: string): string => text.replaceAll("$$", "$");
 
 /** Returns the names of a service's containers: the service's name, or `NAME-1`, `NAME-2`, … for several replicas. */
 export function replicasOf(name: string, { deploy, scale }: Service): readonly string[] {

@@ -1,9 +1,10 @@
 /**
  * A compose project with forty made-up secrets, in the forms and places where real projects keep them.
  *
- * The list was written without a look at the code that masks and packs, so it does not favour what that code knows. Each
- * secret has a marker that occurs nowhere else, and a test searches for the markers in whatever Minos publishes. The
- * node is as careless as a real server with debug logging: it prints its environment, its arguments and its secrets.
+ * The list was written without a look at the code that masks and packs, so it does not favour what that code knows.
+ * Each secret has a marker that occurs nowhere else, and a test searches for the markers in whatever Minos publishes.
+ * The node is as careless as a real server with debug logging: it prints its environment, its arguments and its
+ * secrets.
  */
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -58,7 +59,7 @@ services:
     build:
       context: ./image
       args:
-        BASE: \${PYTHON_IMAGE:-python:3-slim}
+        BASE: \${PYTHON_IMAGE:-minos.local/python}
         MIRROR: ${secrets["a build argument"]}
     command:
       - python3
@@ -89,7 +90,7 @@ services:
     volumes: ["data:/data", "./app:/app:ro", "./conf:/conf:ro"]
     stop_grace_period: 1s
   backup:
-    image: \${PYTHON_IMAGE:-python:3-slim}
+    image: \${PYTHON_IMAGE:-minos.local/python}
     profiles: [backup]
     environment:
       - UPSTREAM=${secrets["environment as a list, under an innocent name"]}

@@ -1,0 +1,82 @@
+// Finds what the build of an image reads from its context. The context is often the whole repository, while the build
+// reads only what its Dockerfile copies and its `.dockerignore` lets through.
+import { existsSync } from "node:fs";
+import { isAbsolute, join, relative, resolve } from "node:path";
+import { namesIn, readText } from "../../../cluster/index.js";
+import { unescapeDollars, type Build } from "./model.js";
+
+/** A file or a folder that a build reads. */
+export interface BuildInput {
+  readonly path: string;
+  /** Whether `.dockerignore` keeps a file below `path` out of the build. */
+  readonly isIgnored?: (file: string) => boolean;
+}
+
+const wildcards: Readonly<Record<string, string>> = { "**/": "(?:.*/)?", "**": ".*", "*": "[^/]*", "?": "[^/]" };
+
+/**
+ * Turns one of Docker's patterns into a regular expression, which matches a relative path and all that lies below it.
+ */
+function patternOf(glob: string): RegExp {
+  const normalized = join(".", glob).replace(/\/$/, "");
+  const source = normalized.replaceAll(/\*\*\/?|[*?]|\[[\w^-]+\]|[^\w/]/g, (token) =>
+    token.length > 2 && token.startsWith("[") ? token : (wildcards[token] ?? `\\${token}`),
+  );
+  return new RegExp(`^${source}(?:/|$)`);
+}
+
+/**
+ * Returns the test for the rules of a `.dockerignore`. The last rule that matches decides, and `!` makes an exception.
+ */
+function ignoreTestOf(text: string, context: string): (file: string) => boolean {
+  const lines = text.split("\n").map((line) => line.trim());
+  const rules = lines
+    .filter((line) => line !== "" && !line.startsWith("#"))
+    .map((line) => ({ ignores: !line.startsWith("!"), pattern: patternOf(line.replace(/^!/, "")) }));
+  return (file) => rules.findLast(({ pattern }) => pattern.test(relative(context, file)))?.ignores === true;
+}
+
+/** The paths and patterns that a Dockerfile takes from its context with `COPY`, `ADD` and `RUN --mount`. */
+function sourcesIn(dockerfile: string): readonly string[] {
+  const instructions = dockerfile.replaceAll(/^\s*#.*\n/gm, "").replaceAll(/\\\s*\n/g, " ");
+  const copies = [...instructions.matchAll(/^\s*(?:COPY|ADD)\s+(?!.*--from=)(.*)/gim)].flatMap(([, operands = ""]) => {
+    const words = [...operands.matchAll(/"([^"]*)"|[^\s,[\]]+/g)].map(([word, quoted]) => quoted ?? word);
+    // The last word is the destination.
+    return words.filter((word) => !word.startsWith("--")).slice(0, -1);
+  });
+
+  const mounts = [...instructions.matchAll(/--mount=(\S+)/g)].map(([, options = ""]) => options);
+  const binds = mounts.filter((options) => !/\bfrom=|\btype=(?!bind)/.test(options));
+  return [...copies, ...binds.map((options) => /\b(?:source|src)=([^,]+)/.exec(options)?.[1] ?? ".")];
+}
+
+/** The existing paths that a source means. A build argument in the source may have any value, as a wildcard does. */
+function expand(source: string, context: string): readonly string[] {
+  let paths = [context];
+  for (const segment of source.replaceAll(/\$\{[^}]*\}|\$\w+/g, "*").split("/")) {
+    const matches = (folder: string) => namesIn(folder).filter((name) => patternOf(segment).test(name));
+    const namesAt = (folder: string) => (/[*?[]/.test(segment) ? matches(folder) : [segment]);
+    paths = paths.flatMap((folder) => namesAt(folder).map((name) => join(folder, name)));
+  }
+  return paths.filter(existsSync);
+}
+
+/** Lists what a build reads on this machine. A context that is a URL has nothing there. */
+export function buildInputsOf(build: Build): readonly BuildInput[] {
+  const context = unescapeDollars(build.context ?? "");
+  if (!isAbsolute(context)) return [];
+
+  const { dockerfile_inline: inline } = build;
+  const dockerfile = resolve(context, build.dockerfile ?? "Dockerfile");
+  const ignoreFile = [`${dockerfile}.dockerignore`, join(context, ".dockerignore")].find(existsSync);
+  const isIgnored = ignoreTestOf(ignoreFile === undefined ? "" : (readText(ignoreFile) ?? ""), context);
+
+  const sources = sourcesIn(inline === undefined ? (readText(dockerfile) ?? "") : unescapeDollars(inline));
+  const copied = sources.flatMap((source) => expand(source, context));
+  const furtherContexts = Object.values(build.additional_contexts ?? {}).filter(isAbsolute);
+  const ownFiles = [inline === undefined ? dockerfile : [], ignoreFile ?? []].flat();
+  return [
+    ...[...ownFiles, ...furtherContexts].map((path) => ({ path })),
+    ...copied.map((path) => ({ path, isIgnored })),
+  ];
+}

@@ -1,0 +1,112 @@
+// A value is private unless it is plainly harmless. A private one is masked in logs and gets a stand-in in files, and
+// it never changes a history. All values are made up.
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { privatePartsOf } from "./harmless-values.js";
+import { keepReadable, masked } from "./secrets.js";
+import { replaceInFiles, standInOf, withStandIns } from "./stand-ins.js";
+import { redacted, redactedValue, withhold } from "./withheld-values.js";
+import { forgetSecrets } from "./testing/forget-secrets.js";
+
+afterEach(forgetSecrets);
+
+beforeEach(() => {
+  forgetSecrets();
+  keepReadable("ledger-db");
+});
+
+const variableOf = (line: string) => ({ name: line.split("=")[0] ?? "", value: line.slice(line.indexOf("=") + 1) });
+
+test.each([
+  "WORKERS=4",
+  "VERBOSE=true",
+  "ELECTION=1500",
+  "SEGMENT=1048576",
+  "CACHE=512mb",
+  "RUST_LOG=info",
+  "SYNC_MODE=write-through",
+  "HTTP_PORT=18231",
+  "PEERS=ledger-db:7001,n2:7001",
+  "LISTEN=http://0.0.0.0:2379",
+  "STATE=/var/lib/data",
+  "JAVA_OPTS=-Xmx512m -XX:+UseG1GC",
+  "DB_PASSWORD=ledger-db",
+])("%s is plainly harmless", (line) => {
+  expect(privatePartsOf(variableOf(line))).toEqual([]);
+});
+
+test.each([
+  ["DOOR=sunflower", ["sunflower"]],
+  ["UNLOCK=4711", ["4711"]],
+  ["DB_PASSWORD=5000", ["5000"]],
+  ["SYNC_MODE=madeup1x7q", ["madeup1x7q"]],
+  ["PHRASE=true blue heron", ["true blue heron"]],
+  ["UPSTREAM=10.1.2.3", ["10.1.2.3"]],
+  ["DB=postgres://shop:a=b;c@ledger-db:5432/orders?sslmode=disable", ["shop", "a=b;c", "orders"]],
+  ["DB=host=ledger-db user=robin", ["robin"]],
+  ["HOOK=https://chat.example.com/T0/madeup", ["chat.example.com", "T0", "madeup"]],
+])("the private parts of %s are %j", (line, parts) => {
+  expect(privatePartsOf(variableOf(line)).map(({ text }) => text)).toEqual(parts);
+});
+
+const phrase = 'made "up" & wörd/s!';
+const base64Of = (text: string): string => Buffer.from(text).toString("base64");
+
+test.each([
+  ["as it is", phrase],
+  ["in JSON", JSON.stringify(phrase)],
+  ["in JSON that has only ASCII", JSON.stringify(phrase).replace("ö", "\\u00f6")],
+  ["in a URL", encodeURIComponent(phrase)],
+  ["in a form", new URLSearchParams({ a: phrase }).toString().slice(2)],
+  ["in hexadecimal", Buffer.from(phrase).toString("hex")],
+  ...["", "a:", "abc:"].map((user) => [`in Base64 behind ${user.length} bytes`, base64Of(user + phrase)]),
+])("a withheld value is masked %s", (_, printed = "") => {
+  withhold({ name: "GREETING", value: phrase });
+
+  expect(redacted(`got ${printed}`)).toMatch(/^got .{0,6}\*\*\*.{0,4}$/);
+  expect(redacted(printed, { keepsLength: true })).toHaveLength(printed.length);
+});
+
+test("a short value is masked as a word, and not inside another word or a timestamp", () => {
+  withhold({ name: "DOOR", value: "wren" });
+  withhold({ name: "UNLOCK", value: "8317" });
+
+  expect(redacted("12:00:01.8317 wrench wren a%3Dwren 8317")).toBe("12:00:01.8317 wrench *** a%3D*** ***");
+});
+
+test("a withheld value changes neither what a history records, nor a value or a sentence about one", () => {
+  withhold({ name: "UNLOCK", value: "9263" });
+  const data = { input: 9263, output: "9263", message: "a get returned 9263" };
+
+  expect(masked("wrong code 9263")).toBe("wrong code 9263");
+  expect(redactedValue({ ...data, lines: ["code 9263"] })).toEqual({ ...data, lines: ["code ***"] });
+});
+
+test.each([
+  ["32 bytes of hex", "0badc0de".repeat(8), /^[\da-f]{64}$/],
+  ["a number", "73915", /^1\d{4}$/],
+  ["a UUID", "0badc0de-0bad-c0de-0bad-0badc0de0bad", /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/],
+  ["the length of a passphrase", "Made up, and exactly of 32 bytes", /^Masked_\w{25}$/],
+  ["an IP address", "10.9.8.7", /^192\.0\.2\.\d+$/],
+  ["a URL", "amqp://robin:madeup@ledger-db:5672", /^amqp:\/\/masked\d+:masked\d+@ledger-db:5672$/],
+])("a stand-in keeps the form of %s", (_, value, form) => {
+  const standIn = standInOf({ name: "ANY", value });
+
+  expect(standIn).toMatch(form);
+  expect(standIn).not.toBe(value);
+});
+
+test("a password has the same stand-in by itself and encoded in a URL", () => {
+  const password = standInOf({ name: "DB_PASSWORD", value: "made/up@42" });
+
+  expect(standInOf({ name: "DB", value: "db://root:made%2Fup%4042@ledger-db" })).toBe(
+    `db://root:${password}@ledger-db`,
+  );
+});
+
+test("an ordinary word is replaced where it is a value, and not where it is a keyword or a module", () => {
+  const variable = { name: "DB_NAME", value: "pickle" };
+  replaceInFiles(variable);
+  const code = 'import pickle\nconnect(db="%", url="db://n1/%")\npickle: 1';
+
+  expect(withStandIns(code.replaceAll("%", "pickle")).text).toBe(code.replaceAll("%", standInOf(variable)));
+});
