@@ -38,6 +38,11 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "call-interrupted": [endingBy("call-interrupted"), /n1 exited/, /SA_RESTART/],
   "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
   "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],
+  "recovery-not-promised": [
+    { ...waitedOut(servingNothing), exemptions: { needsOperator: "all its members were down" } },
+    /served no request.*"no leader", but all its members were down/,
+    /leave that fault out/,
+  ],
   "node-not-back": [
     restarting(
       failing(
@@ -50,7 +55,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   ],
   "stopped-working": [
     { ...readOnlyForGood, requirements: { completed_operations: 1000 } },
-    /put worked at first, but 0 of \d+ operations succeeded from .* ended with "read-only"/,
+    /accepted no write from .* ended with "read-only"/,
     /why the system no longer serves/,
   ],
   "no-quorum": [

@@ -22,6 +22,9 @@ interface Circumstances {
   readonly isClientBroken: boolean;
 }
 
+/** This violation names its node already. */
+const hungStartFingerprint = "unavailable/availability/start";
+
 /** The classes of violations that a client could cause by garbling a value. */
 const wrongValueClasses: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);
 
@@ -88,7 +91,7 @@ function downgradeForInitialValue(result: CheckerResult, absentAnswer: JsonValue
  */
 function withNodesThatStayedDown(result: CheckerResult, run: PackedRun): CheckerResult {
   const [first, ...rest] = result.violations;
-  if (first === undefined) return result;
+  if (first === undefined || first.fingerprint === hungStartFingerprint) return result;
 
   const description = nodesNotBack(run);
   if (description === null) return result;

@@ -34,6 +34,8 @@ export { checkLinearizability, type LinearizabilityResult } from "./linearizabil
 export { decide, type Decision } from "./decide.js";
 export { Agreement } from "./checkers/agreement.js";
 export { endsUnsettled } from "./checkers/not-settled.js";
+export { bootsPerRestart } from "./recovery/hung-start.js";
+export { WriteStalls } from "./recovery/write-stalls.js";
 export { checkCounter } from "./checkers/counter.js";
 export { validateDeliveryOperation } from "./checkers/delivery.js";
 export { checkMonotonic, validateMonotonicOperation } from "./checkers/monotonic.js";

@@ -35,21 +35,27 @@ export function replicaCheckers(run: PackedRun, logs: DecidedLogs | null): reado
 
 /** The checkers of the quiet phase, in which all faults are healed and the system must recover within its bound. */
 function recoveryCheckers(run: PackedRun): Checker[] {
-  const { groups, groupOfKey, recoveryBoundMs: boundMs, statuses, history, faults } = run;
+  const { groups, groupOfKey, recoveryBoundMs: boundMs, statuses, history } = run;
   if (groups === undefined || boundMs === undefined) return [];
   // A run that was cut short has no complete quiet phase to judge. The interruption already makes its verdict unknown.
   if (!reachedEnd(run) || interruptionsOf(run).length > 0) return [];
 
   const checkers: Checker[] = [];
   if (groupOfKey !== undefined) {
-    const input = { history, groups, groupOfKey, boundMs, faults, passive: run.setup?.declared?.passive };
+    const input = { ...run, groups, groupOfKey, boundMs };
     checkers.push(timeBoundChecker("availability", () => checkAvailability(input)));
   }
   if (statuses !== undefined) {
     const quietSinceNs = startOfPhase(history.others, "quiet");
-    checkers.push(timeBoundChecker("catch-up", () => checkCatchUp({ statuses, groups, quietSinceNs, boundMs })));
+    const check = () => unlessOperatorIsNeeded(checkCatchUp({ statuses, groups, quietSinceNs, boundMs }), run);
+    checkers.push(timeBoundChecker("catch-up", check));
   }
   return checkers;
+}
+
+function unlessOperatorIsNeeded(result: CheckerResult, { exemptions }: PackedRun): CheckerResult {
+  const why = exemptions?.needsOperator;
+  return why === undefined ? result : downgrade(result, "recovery-not-promised", why);
 }
 
 /** A checker whose violations are missed time bounds, which a busy machine excuses (see downgrade.ts). */

@@ -144,6 +144,13 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     groups: listOf(isInteger),
     waited_ms: isNumber,
   }),
+  "unreadable-keys": object<RunnerDetails["unreadable-keys"]>({
+    node: isString,
+    keys: listOf(isString),
+    tries: isInteger,
+    tried_ms: isNumber,
+    error: orNull(isString),
+  }),
   convergence: object<RunnerDetails["convergence"]>({ outcome: oneOf(["missed", "off"]) }),
   "replicas-compared": object<RunnerDetails["replicas-compared"]>({
     nodes: listOf(isString),

@@ -81,6 +81,19 @@ export interface RunnerDetails {
     readonly waited_ms: number;
   };
   /**
+   * At the end of the run, a node answered its last reads of these keys only with errors. The keys were written once,
+   * outside of the history, and their writes were acknowledged.
+   */
+  readonly "unreadable-keys": {
+    readonly node: string;
+    readonly keys: readonly string[];
+    /** How many reads failed in a row, and how long that took. */
+    readonly tries: number;
+    readonly tried_ms: number;
+    /** The error of the last read. */
+    readonly error: string | null;
+  };
+  /**
    * Under a weak consistency model, the replicas should agree by the end of the run. They did not in time (`missed`),
    * or the plan did not require it (`off`).
    */

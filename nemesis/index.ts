@@ -31,6 +31,7 @@ export { agreedLeader, type ClusterView } from "./faults/view.js";
 export type { Observation } from "./faults/confirmation.js";
 export { delayWithTimer } from "./executors/delay.js";
 export { damageChecker, isDamage } from "./faults/damage/checker.js";
+export { damageKinds } from "./faults/disk-damage.js";
 export * from "./scenes.js";
 export { electionsPerRound, roughOptions, defaultElectionMs, type RoughOptions } from "./generators/rough/rounds.js";
 export { WorldHost } from "./executors/simulated/world-host.js";

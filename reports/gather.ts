@@ -102,6 +102,7 @@ const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
   "cluster-error",
   "dropped-arrivals",
   "not-settled",
+  "unreadable-keys",
 ]);
 
 function markOf(event: NodeEvent | RunnerEvent): MarkRecord {

@@ -12,6 +12,7 @@ export function judgedStatuses(samples: readonly StatusSample[]): NonNullable<Ju
     timeNs: time_ns,
     node,
     incarnation: status?.incarnation ?? process ?? undefined,
+    isReady: status?.ready === true,
     groups: status?.groups ?? [],
   }));
 }

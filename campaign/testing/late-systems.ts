@@ -37,6 +37,8 @@ const electionTicks = 10;
 export interface Lateness {
   /** How long a node refuses requests after its start. */
   readonly refusesMs?: number;
+  /** Which requests it refuses in that time. Default: all. */
+  readonly refuses?: (request: Pick<Request, "function" | "key">) => boolean;
   /** Followers refuse requests, and the description says so. */
   readonly onlyLeaderServes?: true;
   /** How long a deposed leader keeps leading; null: leaders never change. */
@@ -135,7 +137,8 @@ class LateNode implements DeterministicNode {
   ): void {
     const observed = this.#values[key] ?? null;
     const { incarnation } = this.#options;
-    if (incarnation > 1 && this.#ticks * tickMs < (this.#late.refusesMs ?? 0))
+    const { refusesMs = 0, refuses = () => true } = this.#late;
+    if (incarnation > 1 && this.#ticks * tickMs < refusesMs && refuses({ function: name, key }))
       return answer({ id, refused: "not yet" }, output);
     const { expected, new: replacement = null } = (name === "cas" ? input : {}) as Readonly<Record<string, JsonValue>>;
     if (name === "cas" && observed !== expected)

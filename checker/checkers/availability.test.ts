@@ -194,5 +194,9 @@ test("availability: the answers of a watcher do not hide that no write succeeds"
     groupOfKey: () => 0,
     boundMs: 2_000,
   };
-  expect([[], ["events"]].map((passive) => checkAvailability({ ...input, passive }).valid)).toEqual([true, false]);
+  const validWith = (passive: readonly string[]) => {
+    const declared = { functions: ["events", "put-entry"], reads: ["events"], passive, finalReads: [] };
+    return checkAvailability({ ...input, setup: { keys: [], options: {}, declared } }).valid;
+  };
+  expect([validWith([]), validWith(["events"])]).toEqual([true, false]);
 });

@@ -4,39 +4,40 @@
 // within the *recovery bound*, a time limit. That time starts with the first request that the group gets, because a
 // group that nobody asks cannot show that it has recovered. For the report, this checker also measures the longest gap
 // between two answers, and how soon after each fault the next answer came.
+//
+// One answer does not show a whole recovery. So the groups that have answered are then searched for writes that are
+// never accepted again, for values that cannot be read, and for nodes that hang while they start (../recovery/).
 import { lackedProcess, transactionFunction } from "../../history/index.js";
-import type { History, JsonValue, TimeNs } from "../../history/index.js";
+import type { JsonValue, TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { commonestError, withCommonestError } from "../common/errors.js";
 import { dueNs, startOfPhase } from "../common/events.js";
-import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
-import type { JudgeGroup } from "../common/judge-input.js";
+import type { PackedRun } from "../common/packed-run.js";
 import {
   resultOf,
   systemViolation,
+  withWarnings,
   type CheckerResult,
   type UnknownReason,
   type Violation,
 } from "../common/verdict.js";
 import { keysOf } from "../common/access.js";
+import { findHungStarts, isExplainedByStart } from "../recovery/hung-start.js";
+import { findStalledWrites } from "../recovery/stalled-writes.js";
+import { describeGroup, judgeSymptom, maxListedOperations, type RecoveringRun } from "../recovery/symptom.js";
+import { findUnreadable, warnOfOverwrittenErrors } from "../recovery/unreadable.js";
 
-export interface AvailabilityInput {
-  readonly history: History;
-  readonly groups: readonly JudgeGroup[];
-  readonly groupOfKey: (key: JsonValue) => number;
-  /** The recovery bound: the time within which each group must answer in the quiet phase. */
-  readonly boundMs: number;
-  readonly faults?: readonly FaultSpan[];
-  /** The functions whose success does not show that the system is available. Their operations are ignored. */
-  readonly passive?: readonly string[] | undefined;
-}
+/** A run, of which only the history, the groups and the recovery bound are required. */
+export type AvailabilityInput = Pick<RecoveringRun, "history" | "groups" | "groupOfKey" | "boundMs"> &
+  Partial<PackedRun>;
 
 /** The groups that serve the keys of the operation with this index. */
 type GroupsOf = (index: number) => readonly number[];
 
 /** What one group did in the quiet phase. */
 interface Recovery {
+  readonly group: number;
   /** What messages call the group: "group 2", or "the system" if there is only one. */
   readonly subject: string;
   readonly quietSinceNs: TimeNs;
@@ -50,8 +51,6 @@ interface Recovery {
   readonly firstAnswerNs: TimeNs | null;
 }
 
-const maxListedOperations = 20;
-
 export function checkAvailability(input: AvailabilityInput): CheckerResult {
   const quietSinceNs = startOfPhase(input.history.others, "quiet");
   if (quietSinceNs === null) {
@@ -59,28 +58,39 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     return resultOf("availability", [], undefined, [reason]);
   }
 
-  const groupsOf = groupsOfOperations(input);
-  const violations: Violation[] = [];
-  const unknown: UnknownReason[] = [];
+  const run: RecoveringRun = { mode: "run", initial: null, faults: [], ...input, quietSinceNs };
+  const groupsOf = groupsOfOperations(run);
+  const findings: (Violation | UnknownReason)[] = [];
+  // The groups that have missed their bound. Their further symptoms would only repeat that.
+  const lateGroups = new Set<number>();
   // For the report: how long after the start of the quiet phase each group first answered.
   const served: { group: number; after_ms: number | null }[] = [];
-  for (const { group } of input.groups) {
-    const recovery = recoveryOf(group, input, groupsOf, quietSinceNs);
+  for (const { group } of run.groups) {
+    const recovery = recoveryOf(group, run, groupsOf, quietSinceNs);
     const { firstAnswerNs, deadlineNs } = recovery;
     served.push({ group, after_ms: firstAnswerNs === null ? null : milliseconds(firstAnswerNs - quietSinceNs) });
     if (firstAnswerNs !== null && firstAnswerNs <= deadlineNs) continue;
 
-    const finding = whyBoundWasNotTested(recovery, input) ?? judgeMissedBound(recovery, input);
-    if ("code" in finding) unknown.push(finding);
-    else violations.push(finding);
+    findings.push(whyBoundWasNotTested(recovery, run) ?? judgeMissedBound(recovery, run));
+    lateGroups.add(group);
   }
 
-  const details = { quiet_since_ns: quietSinceNs, served, ...gapsOf(input, groupsOf) };
-  return resultOf("availability", violations, details, unknown);
+  const symptoms = [
+    ...findHungStarts(run, lateGroups),
+    ...findStalledWrites(run, lateGroups),
+    ...findUnreadable(run, lateGroups),
+  ];
+  findings.push(...symptoms.map((symptom) => judgeSymptom(symptom, run)));
+
+  const violations = findings.filter((finding): finding is Violation => !("code" in finding));
+  const unknown = findings.filter((finding) => "code" in finding);
+  const details = { quiet_since_ns: quietSinceNs, served, ...gapsOf(run, groupsOf) };
+  const result = resultOf("availability", violations, details, unknown);
+  return withWarnings(result, findings.length === 0 ? warnOfOverwrittenErrors(run) : []);
 }
 
 function recoveryOf(group: number, input: AvailabilityInput, groupsOf: GroupsOf, quietSinceNs: TimeNs): Recovery {
-  const { history, groups, boundMs } = input;
+  const { history, boundMs } = input;
   const isRequest = (index: number): boolean =>
     history.callNs(index) >= quietSinceNs && groupsOf(index).includes(group);
 
@@ -97,7 +107,8 @@ function recoveryOf(group: number, input: AvailabilityInput, groupsOf: GroupsOf,
 
   const boundStartNs = requests === 0 ? quietSinceNs : Math.max(quietSinceNs, firstRequestNs);
   return {
-    subject: groups.length > 1 ? `group ${group}` : "the system",
+    group,
+    subject: describeGroup(group, input),
     quietSinceNs,
     isRequest,
     requests,
@@ -120,17 +131,27 @@ function whyBoundWasNotTested(recovery: Recovery, { history, boundMs }: Availabi
   return unknownReason("final-reads-missing", message);
 }
 
-/** A missed bound is a violation, unless the commonest error says that the requests may never have left the client. */
-function judgeMissedBound(recovery: Recovery, { history, boundMs }: AvailabilityInput): Violation | UnknownReason {
-  const { subject, quietSinceNs, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
+/**
+ * A missed bound is a violation, unless the system may need an operator, the requests may never have left the client,
+ * or a node needed about as long for its restart as for its first boot.
+ */
+function judgeMissedBound(recovery: Recovery, run: RecoveringRun): Violation | UnknownReason {
+  const { history, boundMs, exemptions } = run;
+  const { group, subject, quietSinceNs, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
   const [healedAt = "", answeredAt = ""] = secondsOf(quietSinceNs, firstAnswerNs ?? quietSinceNs);
   const silence = firstAnswerNs === null ? "served no request" : `served no request until ${answeredAt}`;
   const isUnserved = (index: number): boolean =>
     isRequest(index) && history.callNs(index) < (firstAnswerNs ?? Infinity);
   const errors = withCommonestError(history.where(isUnserved));
 
+  if (exemptions?.needsOperator !== undefined)
+    return unknownReason("recovery-not-promised", `${subject} ${silence}${errors}, but ${exemptions.needsOperator}`);
   if (lackedProcess(commonestError(history.where(isUnserved))?.reason ?? ""))
     return unknownReason("client-broke-contract", `${subject} ${silence}, but it may not have received any${errors}`);
+  if (firstAnswerNs !== null && isExplainedByStart(group, firstAnswerNs, run)) {
+    const excuse = "but a node was starting, and the first boot was slow too";
+    return unknownReason("not-settled", `${subject} ${silence}, which is after the recovery bound, ${excuse}${errors}`);
+  }
 
   const operations: number[] = [];
   for (let index = 0; index < history.length && operations.length < maxListedOperations; index++)
@@ -145,7 +166,8 @@ function judgeMissedBound(recovery: Recovery, { history, boundMs }: Availability
  * Returns the function that finds the groups of an operation. An operation of a `passive` function gets no group. The
  * group of each key is cached, unless the history has transactions, which may touch several keys.
  */
-function groupsOfOperations({ history, groupOfKey, passive }: AvailabilityInput): GroupsOf {
+function groupsOfOperations({ history, groupOfKey, setup }: RecoveringRun): GroupsOf {
+  const passive = setup?.declared?.passive;
   const groupsByKey: (readonly number[] | undefined)[] = history.keys.map(() => undefined);
   const hasTransactions = history.hasFunction(transactionFunction);
   return (index) => {
@@ -187,7 +209,8 @@ class LongestGap {
 }
 
 /** The longest gap between answers, per group and overall, and each fault's recovery time. */
-function gapsOf({ history, groups, faults = [], passive }: AvailabilityInput, groupsOf: GroupsOf) {
+function gapsOf({ history, groups, faults, setup }: RecoveringRun, groupsOf: GroupsOf) {
+  const passive = setup?.declared?.passive;
   const overall = new LongestGap();
   const gapOfGroup = new Map(groups.map(({ group }) => [group, new LongestGap()]));
   for (let index = 0; index < history.length; index++) {

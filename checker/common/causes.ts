@@ -88,6 +88,12 @@ export const causes = {
     advice:
       "if it ends by design and relies on its restart policy, list it in `x-minos.may_exit`; else remove the policy, and the exit counts as a crash",
   },
+  "recovery-not-promised": {
+    owner: "setup",
+    code: "not-settled",
+    meaning: "the system did not recover from a fault after which it may need an operator or a restart",
+    advice: "leave that fault out of --nemesis, or let a restart of the node follow it",
+  },
   "node-not-back": {
     owner: "system",
     code: "not-settled",

@@ -19,6 +19,8 @@ export interface StatusSample {
   readonly node: string;
   /** Identifies the process that answered, and so changes with each restart. Absent if unknown. */
   readonly incarnation?: number | string | undefined;
+  /** Whether the node answered, and said that it is ready. Absent if unknown. */
+  readonly isReady?: boolean;
   readonly groups: readonly {
     readonly group: number;
     // The next fields are optional parts of a node's status. Checkers ignore missing fields and empty strings.
@@ -118,6 +120,10 @@ export interface Observed {
   readonly groupOfKey?: (key: JsonValue) => number;
   /** In a run, the time within which each group must serve again after the last fault is healed. */
   readonly recoveryBoundMs?: number;
+  /** In a run, how long the first boot of the cluster took. A restart is compared with it. Default: 0. */
+  readonly firstBootMs?: number;
+  /** In a run, in how far the system need not recover from the faults that it has had. */
+  readonly exemptions?: RecoveryExemptions;
   /** In a run, whether the workload ends by reading every key through every node. Default true. */
   readonly finalReads?: boolean;
   /** In a run, whether followers refuse reads. One final read of each key is then enough. */
@@ -136,6 +142,18 @@ export interface Observed {
   readonly warnings?: readonly string[];
   /** See `Verdict.limitations`. Default: none for a run, and the limits of any history for a recorded one. */
   readonly limitations?: readonly string[];
+}
+
+/** The reasons why a correct system may not recover by itself. Each text is a clause for a message. */
+export interface RecoveryExemptions {
+  /** The nodes that need not serve, because a fault has damaged their disks or removed them from their group. */
+  readonly nodes?: readonly string[];
+  /** Why the system says that it needs an operator. No outage is a violation then. */
+  readonly needsOperator?: string | undefined;
+  /** Why a node may refuse some requests until it is restarted. */
+  readonly needsRestart?: string | undefined;
+  /** What else may keep a correct system from recovering in full. */
+  readonly doubt?: string | undefined;
 }
 
 /** What a workload knows at the start of a run. */

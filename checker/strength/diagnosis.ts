@@ -11,6 +11,7 @@
 import {
   brokenContractIn,
   filter,
+  nodeEvents,
   runnerEvents,
   some,
   type CountedReason,
@@ -23,6 +24,7 @@ import { keysWritten } from "../common/access.js";
 import { adviceOf, causeOf, causesFirst, ownerOf, ranksAbove, unknownReason, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
+import type { FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
 import type { Outages } from "./outages.js";
@@ -58,6 +60,7 @@ const symptomsOfSlowNodes: ReadonlySet<Cause> = new Set([
 
 /** The causes that explain a lack of answers. */
 const causesOfFewAnswers: ReadonlySet<Cause> = new Set([
+  "recovery-not-promised",
   "node-not-back",
   "stopped-working",
   "client-broke-contract",
@@ -81,6 +84,7 @@ function followsFrom(root: Cause, cause: Cause): boolean {
   if (symptoms.has(cause) || cause === "clients-busy") return true;
 
   const isAboutErrors = cause === "operations-time-out" || cause === "operations-fail";
+  if (root === "recovery-not-promised") return isAboutErrors || cause === "fault-not-ended";
   if (root === "node-not-back" || root === "stopped-working") return isAboutErrors || cause === "client-broke-contract";
   return root === "client-broke-contract" && isAboutErrors;
 }
@@ -181,6 +185,8 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun, outages
   const code = reasons.some((reason) => reason.code === "weak") ? "weak" : "vacuous";
 
   const isStarved = starvation !== null || reasons.some((reason) => reason.code === "starved");
+  if (!isStarved && (causes.has("node-not-back") || causes.has("recovery-not-promised"))) return [];
+
   const maySuspectSystem = !isStarved && brokenClient(history) === null;
   const notBack = maySuspectSystem && expectsEachNodeToServe(run) ? nodesNotBack(run) : null;
   if (notBack !== null) return [unknownReason("node-not-back", notBack)];
@@ -300,6 +306,13 @@ function starvedNodes(
   fromNs: TimeNs,
   toNs: TimeNs,
 ): string | null {
+  // A fault is not seen to end if its node never gets ready again. But for that node, it is over with the restart.
+  const starts = nodeEvents(history.others, "started");
+  const endOf = ({ healRequested, confirmedOff }: FaultSpan, node: string): TimeNs =>
+    confirmedOff ??
+    starts.find((start) => start.node === node && start.time >= (healRequested ?? Infinity))?.time ??
+    Infinity;
+
   // By node: the sum of its waits, and the end of the last one.
   const waits = new Map<string, { readonly sumNs: number; readonly untilNs: TimeNs }>();
   for (const event of runnerEvents(history.others, "node-starved")) {
@@ -310,8 +323,8 @@ function starvedNodes(
     const beganNs = Math.max(untilNs, event.time - waitedMs * 1e6);
     const endedNs = Math.min(toNs, event.time);
     const isDuringFault = faults.some(
-      ({ targets, requested, confirmedOff }) =>
-        targets.includes(node) && (requested ?? Infinity) < endedNs && (confirmedOff ?? Infinity) > beganNs,
+      (fault) =>
+        fault.targets.includes(node) && (fault.requested ?? Infinity) < endedNs && endOf(fault, node) > beganNs,
     );
     if (endedNs > beganNs && !isDuringFault) waits.set(node, { sumNs: sumNs + endedNs - beganNs, untilNs: endedNs });
   }

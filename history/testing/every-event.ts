@@ -34,6 +34,7 @@ const runnerDetails: RunnerDetails = {
   "dropped-arrivals": { count: 12 },
   "no-write": { waited_ms: 60_000 },
   "not-settled": { nodes: ["n2"], groups: [0], waited_ms: 5_000 },
+  "unreadable-keys": { node: "n2", keys: ["once7"], tries: 50, tried_ms: 5_000, error: "checksum mismatch" },
   convergence: { outcome: "missed" },
   "replicas-compared": { nodes: ["n1", "n2"], incomplete: "n3 gave no digest" },
   "used-links": { links: ["n1>n2"] },

@@ -532,13 +532,13 @@ class ConfirmingExecutor implements Executor {
     // Now all nodes with intact disks must get ready, and the links between them must deliver.
     const { nodes, exits } = this.#cluster;
     const intactNodes = nodes.filter((node) => !damaged.has(node) && exits?.isFinishedJob(node) !== true);
-    const { unusedMs, bootMs, settleMs } = this.#limits;
+    const { unusedMs, bootMs, slowRestartMs, settleMs } = this.#limits;
     const linksDeliver = confirmOnUsedLinks(links, confirmFlowing(links, beforeHeal), { unusedMs, healed: true });
     const allHealthy = confirmAllHealthy(intactNodes, linksDeliver);
 
     const stopRestarting = new AbortController();
     const restarting = keepRestarting(this.#cluster, intactNodes, this.#delay, stopRestarting.signal);
-    const { confirmed, evidence } = await this.#confirm(allHealthy, signal, bootMs);
+    const { confirmed, evidence } = await this.#confirm(allHealthy, signal, Math.max(bootMs, slowRestartMs));
     stopRestarting.abort();
     await restarting;
     if (!confirmed) problems.push(`the cluster is not whole: ${JSON.stringify(evidence)}`);

@@ -22,6 +22,8 @@ export const defaultExecutorLimits = {
   confirmMs: 10_000,
   /** Longest wait for a started node to get ready. It applies only if it is longer than `confirmMs`. */
   bootMs: 0,
+  /** The final heal waits at least this long for a node to get ready, so that a slow start is not taken for a hang. */
+  slowRestartMs: 0,
   /** Longest wait for a process to exit after the stop signal. It applies only if it is longer than `confirmMs`. */
   stopMs: 0,
   /** Time between two samples of a target. */

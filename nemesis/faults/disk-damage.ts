@@ -17,6 +17,9 @@ import { isNewProcess, confirmStopped } from "./processes.js";
 /** The kinds of fault that harm a node's disk. */
 export type DiskDamage = "damage-file" | "latent-error" | "wipe-disk";
 
+/** The same kinds as values. A node that has had such a fault may refuse to serve for good. */
+export const damageKinds: ReadonlySet<string> = new Set<DiskDamage>(["damage-file", "latent-error", "wipe-disk"]);
+
 export const diskDamageFaults = [
   defineKind("latent-error", {
     tests: ["damaged-disks"],

@@ -7,7 +7,7 @@
 // (paced/), further clients that only read (real/background-readers.ts), the checks of the growing history, and the
 // freeze of all nodes at a violation (real/freeze.ts). What only gathers evidence is in collectors/. Time and clients
 // come from the cluster's runtime, so a real and a simulated run differ mostly there.
-import { assertionChecker, type Violation } from "../../checker/index.js";
+import { assertionChecker, bootsPerRestart, type Violation } from "../../checker/index.js";
 import {
   capabilitiesOf,
   lacksRoom,
@@ -41,6 +41,7 @@ import { noProgress, type RunObserver } from "../progress.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
 import { backgroundReaderCount, runBackgroundReaders } from "./real/background-readers.js";
 import { realRuntime } from "./real/runtime.js";
+import { withReadsBeforeWrites } from "./read-before-write.js";
 import { Recording } from "./recording.js";
 import { RunLoop } from "./run-loop.js";
 import type { RunFolder } from "../run-folder.js";
@@ -82,6 +83,8 @@ export class Execution {
   readonly #freeze: Freeze | null;
   /** How many threads of background readers run in addition to those of the load. */
   readonly #readerCount: number;
+  /** How long the first boot of the cluster took. */
+  #bootMs = 0;
   #workload: WorkloadRun | null = null;
   #executor: Executor | null = null;
   /** The report of the final heal, or null before it. */
@@ -198,6 +201,7 @@ export class Execution {
     const recording = this.#recording;
 
     const report = await this.cluster.boot(signal);
+    this.#bootMs = report.bootMs;
     folder?.booted(report);
     const logsHint = folder === null ? null : `see the nodes' logs in ${folder.directory.path}/nodes`;
     const leaderless = await this.#watch.start(input, signal, logsHint);
@@ -260,7 +264,8 @@ export class Execution {
 
     const threadCount = plan.concurrency + this.#readerCount;
     this.#workload = createLoad(this.input, groups, recording.note);
-    const { run, pace, writtenOnce } = pacing(this.input, this.#workload, {
+    const workload = withReadsBeforeWrites(this.input, this.#workload, recorder);
+    const { run, pace, writtenOnce } = pacing(this.input, workload, {
       leaders: this.#watch,
       runtime: freeze ?? runtime,
       recorder,
@@ -438,7 +443,11 @@ export class Execution {
       faults: plan.nemesis.faults,
       kinds: kindsWith(system.faults),
       random: createRandom(plan.seed, "nemesis"),
-      limits: { ...limitsOf(system.timing), recoveryMs: plan.recovery_bound_ms },
+      limits: {
+        ...limitsOf(system.timing),
+        recoveryMs: plan.recovery_bound_ms,
+        slowRestartMs: bootsPerRestart * this.#bootMs,
+      },
       groups: this.#watch.groups,
       services: system.services,
       leaderOf: this.#watch.leaderOf,

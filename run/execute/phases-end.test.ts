@@ -1,5 +1,6 @@
 // How the phases end: after a violation, and with nodes whose files were damaged.
 import { expect, test } from "vitest";
+import { History } from "../../history/index.js";
 import { eventually } from "../../test/testing/clock.js";
 import { performPhases, type PhasesOptions } from "./phases.js";
 import { Recording } from "./recording.js";
@@ -20,9 +21,9 @@ function start(recording: Recording, more: object = {}) {
     nodes: ["n1"],
     groups: () => [],
     statusOf: () => null,
-    recorder: { subscribe: () => () => undefined },
+    recorder: { subscribe: () => () => undefined, history: new History() },
     recording,
-    loop: { drive },
+    loop: { drive, reconnect: () => undefined },
     run: { load: { droppedArrivals: () => 0 }, finalReads: () => ({}) },
     nemesis: { run: () => Promise.resolve(), finalHeal: () => Promise.resolve({ healed: true }) },
     nowNs: () => 0,
@@ -60,8 +61,8 @@ test("only a damaged node may leave a final read unanswered", async () => {
   const { done } = start(new Recording(() => undefined), {
     plan: { recovery_bound_ms: 0 },
     groups: () => [{ group: 0, members: Object.keys(ends) }],
-    recorder: { subscribe },
-    loop: { drive },
+    recorder: { subscribe, history: new History() },
+    loop: { drive, reconnect: () => undefined },
     nemesis: { run: async () => undefined, finalHeal: async () => ({ healed: true, corrupt: ["n2", "n3"] }) },
   });
   expect((await done)?.groups).toEqual([{ group: 0, members: ["n1", "n3"] }]);

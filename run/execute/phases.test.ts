@@ -70,6 +70,26 @@ test("a system that exceeds the recovery bound is reported as not settled, witho
   expect(unsettled).toMatchObject([{ detail: { nodes: ["n1", "n2", "n3"], groups: [0] } }]);
 });
 
+const refusedRequests = {
+  writes: (request: { function: string }) => request.function !== "get",
+  "key-writes": (request: { function: string; key: string }) => request.function !== "get" && request.key === "k1",
+  reads: (request: { function: string; key: string }) => request.function === "get" && request.key === "k1",
+};
+
+test.for(Object.entries(refusedRequests))(
+  "the run tries for long enough to show that a system refuses %s for good",
+  async ([shape, refuses]) => {
+    const { verdict } = await run({ stepsDownAfterMs: null, refusesMs: Infinity, refuses }, kill, 500);
+    const fingerprints = new Set(verdict.violations.map(({ fingerprint }) => fingerprint));
+    expect([...fingerprints], verdict.summary).toEqual([`unavailable/availability/${shape}`]);
+  },
+);
+
+test.for(Object.entries(refusedRequests))("a system that refuses %s for four seconds is valid", async ([, refuses]) => {
+  const { verdict } = await run({ stepsDownAfterMs: null, refusesMs: 4_000, refuses }, kill, 500);
+  expect(verdict.valid, verdict.summary).toBe(true);
+});
+
 test("a system whose followers refuse everything settles and is valid, if its description says so", async () => {
   const { verdict, unsettled } = await run({ stepsDownAfterMs: null, onlyLeaderServes: true }, kill, 500);
   expect(unsettled).toEqual([]);

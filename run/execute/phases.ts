@@ -3,18 +3,21 @@
 //   load         Clients send operations while the nemesis injects its faults.
 //   heal         The nemesis ends whatever is still broken. The load goes on.
 //   quiet        The load goes on until the system has settled (settling.ts), or the recovery bound has passed.
+//                While the writes of some key keep failing, it goes on until that is decided (stall-watch.ts).
 //   final-read   Every key is read through every server. Then lagging replicas get time to catch up.
 import type { GroupLayout, GroupStatus, NodeName, Runtime, System, Plan } from "../../cluster/index.js";
-import { transactionFunction, type Recorder, type RunnerDetails } from "../../history/index.js";
+import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
 import type { WorkloadRun } from "../../workloads/index.js";
 import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";
 import { Settling } from "./settling.js";
+import { watchStalls } from "./stall-watch.js";
+import type { WrittenOnce } from "./written-once.js";
 import { endsUnsettled, growingRun, isWeaker, linearizable, resultsOf } from "../../checker/index.js";
 
 export interface PhasesOptions {
-  readonly plan: Pick<Plan, "recovery_bound_ms" | "consistency" | "convergence">;
+  readonly plan: Pick<Plan, "recovery_bound_ms" | "operation_timeout_ms" | "consistency" | "convergence">;
   readonly system: Pick<System, "timing" | "initialValue" | "groupOfKey" | "onlyLeaderServes" | "guaranteesRecovery">;
   /** The servers that must each answer. */
   readonly nodes: readonly NodeName[];
@@ -28,11 +31,11 @@ export interface PhasesOptions {
   /** Runs additional clients until the signal aborts. */
   readonly background?: ((signal: AbortSignal) => Promise<void>) | undefined;
   /** The keys that are written only once have final reads of their own (written-once.ts). */
-  readonly writtenOnce?: { readFinally(signal: AbortSignal): Promise<void> } | undefined;
+  readonly writtenOnce?: Pick<WrittenOnce, "readFinally" | "unreadableKeys"> | undefined;
   readonly nemesis: Executor;
   /** The clock that stamps events. */
   readonly nowNs: () => number;
-  readonly runtime: Pick<Runtime, "delay" | "loadOver">;
+  readonly runtime: Pick<Runtime, "delay" | "loadOver" | "inside">;
   /** Ends the final reads. */
   readonly interrupted: AbortSignal;
   /** Resolves when the faults may begin, or to false if they never may. It is called before the load begins. */
@@ -90,6 +93,11 @@ export async function performPhases(options: PhasesOptions): Promise<PhasesResul
   if (recording.brokenOff !== null || recording.decided.signal.aborted) return null;
   recording.record({ type: "phase", phase: "final-read" });
   const [silent] = await Promise.all([readFinally(options, refused, corrupt), writtenOnce?.readFinally(interrupted)]);
+  const excused = () => new Set([...notServing(options, refused), ...corrupt]);
+  if (writtenOnce !== undefined) {
+    for (const detail of await writtenOnce.unreadableKeys(excused, interrupted))
+      recording.record({ type: "runner", what: "unreadable-keys", detail });
+  }
 
   const servingGroups = groups().map(({ group, members }) => ({
     group,
@@ -127,7 +135,11 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
   });
 
   const reads = run.finalReads(plan.recovery_bound_ms, notServing(options, refused));
-  await loop.drive(reads, interrupted).finally(unsubscribe);
+  const cancelReconnect = reconnectIfReadsStall(options);
+  await loop.drive(reads, interrupted).finally(() => {
+    cancelReconnect();
+    unsubscribe();
+  });
   const detail = { reason: "its files were damaged, and it did not answer all final reads" };
   for (const node of silent) recording.record({ type: "node", node, what: "refused", expected: true, detail });
 
@@ -156,11 +168,13 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   // Until this is set, the load is asked to go on beyond its time limit.
   let hasSettled = false;
   let isLoadRunning = true;
+  /** Tells whether failing writes need more tries before they can be judged. It is set in the quiet phase. */
+  let isStallUndecided = (): boolean => false;
 
   recording.record({ type: "phase", phase: "load" });
   const mayBegin = options.untilFaults?.();
   const loading = loop
-    .drive(run.load, loadEnded.signal, () => !hasSettled)
+    .drive(run.load, loadEnded.signal, () => !hasSettled || isStallUndecided())
     .catch(fail)
     .finally(() => {
       isLoadRunning = false;
@@ -181,7 +195,14 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   if (!report.healed) settling.returned(quiet.sinceNs);
 
   recording.record({ type: "phase", phase: "quiet" });
-  if (options.system.guaranteesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoadRunning);
+  if (options.system.guaranteesRecovery !== false) {
+    const { plan, system, groups, recorder } = options;
+    const groupOfKey = (key: JsonValue): number => system.groupOfKey(key, groups());
+    const { history } = recorder;
+    const reconnect = options.runtime.inside === undefined ? (): void => loop.reconnect() : null;
+    isStallUndecided = watchStalls({ plan, history, groupOfKey, setup: run.setup, nowNs, reconnect });
+    await untilSettled(options, settling, quiet, () => isLoadRunning);
+  }
   hasSettled = true;
 
   // The system may settle long before the load reaches its time limit. From here on, whatever would have ended the
@@ -244,6 +265,20 @@ async function untilSettled(
     }
     await pause(options);
   }
+}
+
+/**
+ * Gives the final reads new clients if they are not done after half of the recovery bound. A client that keeps a broken
+ * connection looks just like a node that has not recovered. Returns the function that cancels this.
+ */
+function reconnectIfReadsStall({ plan, loop, runtime }: PhasesOptions): () => void {
+  const done = new AbortController();
+  const reconnect = (): void => {
+    if (!done.signal.aborted) loop.reconnect();
+  };
+  // The clients of a simulation need no such test.
+  if (runtime.inside === undefined) void runtime.delay(plan.recovery_bound_ms / 2, done.signal).then(reconnect);
+  return () => done.abort();
 }
 
 interface CatchUpOptions {

@@ -38,8 +38,8 @@ interface Thread {
   readonly node: NodeName;
   /** The thread's current process. It changes after each `info`. */
   process: number;
-  /** The node of the thread's client. It is the pinned one, unless an operation has named another. */
-  connected: NodeName;
+  /** The node of the thread's client. It is the pinned one, unless an operation has named another. Null if it needs a new client. */
+  connected: NodeName | null;
   /** The operation that the thread has started and not completed. */
   open: PlannedOperation | null;
   /** Whether that operation's request has left, and its answer has not come. */
@@ -81,6 +81,11 @@ export class RunLoop {
   /** Operations that are open in the history. Excludes clients that are still connecting. */
   get operationsUnderWay(): number {
     return this.#threads.filter((thread) => thread.isUnderWay).length;
+  }
+
+  /** Gives each thread a new client for its next operation. */
+  reconnect(): void {
+    for (const thread of this.#threads) thread.connected = null;
   }
 
   /** Ends all open operations as indeterminate. */

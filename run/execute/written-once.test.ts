@@ -1,7 +1,7 @@
 // Drives the keys that are written once against replicas in memory, on a clock that the test moves.
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Violation } from "../../checker/index.js";
-import type { Invocation, System } from "../../cluster/index.js";
+import { nodeName, type Invocation, type System } from "../../cluster/index.js";
 import type { JsonValue, Outcome } from "../../history/index.js";
 import { builtInWorkloads, defineWorkload, formOf, type Workload } from "../../workloads/index.js";
 import type { PreparedTest } from "../prepare/test.js";
@@ -221,4 +221,18 @@ test("only real nodes with get and put get such keys, under a workload whose pro
 test("a put that the client only buffers promises nothing, unless the workload requires it", () => {
   expect(begin(formOf(set, { functions: [] }, { form: "native" }), { buffered: ["put"] }).keys).toBeUndefined();
   expect(begin(register, { buffered: ["put"] }).keys).toBeDefined();
+});
+
+test("a key that one node cannot read is tried for the recovery bound, unless that node need not answer", async () => {
+  const world = begin();
+  await world.load(16);
+  world.outcomeOf = ({ function: name, node, key }) =>
+    name === "get" && node === "n1" && key === "once1" ? "fail" : "ok";
+  await world.end();
+
+  const unreadable = world.keys?.unreadableKeys(() => new Set(), signal);
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(await unreadable).toMatchObject([{ node: "n1", keys: ["once1"] }]);
+  expect((await unreadable)?.[0]?.tried_ms).toBeGreaterThanOrEqual(2_000);
+  expect(await world.keys?.unreadableKeys(() => new Set([nodeName("n1")]), signal)).toEqual([]);
 });

@@ -9,7 +9,7 @@ import { setMaxListeners } from "node:events";
 import { allowsStaleReads, judgesRegisters, type Violation } from "../../checker/index.js";
 import type { ClientReply, Driver, NodeName, Runtime } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
-import type { HistoryEvent, InvokeEvent, JsonValue } from "../../history/index.js";
+import type { HistoryEvent, InvokeEvent, JsonValue, RunnerDetails } from "../../history/index.js";
 import { isDamage } from "../../nemesis/index.js";
 import { keysChanged } from "../../workloads/index.js";
 import { servingIn } from "../prepare/prepare.js";
@@ -40,6 +40,16 @@ interface Client {
    * true again with the next successful read.
    */
   isAwaited: boolean;
+  /** The final reads that have failed since the client's last success. Absent if there are none. */
+  failing?: FailingReads | undefined;
+}
+
+interface FailingReads {
+  readonly keys: Set<string>;
+  readonly sinceNs: number;
+  readonly untilNs: number;
+  readonly tries: number;
+  readonly error: string | null;
 }
 
 /**
@@ -60,6 +70,10 @@ const sweepAfterFault = { newest: 8, older: 16, waitMs: 1_000 };
 const sweepAtEnd = { newest: 32, older: 224, waitMs: 5_000 };
 /** Damage to a node's files may have hit any key, so that node gets a read of each older key, up to this many. */
 const maxAfterDamage = 2_000;
+/** A node that alternates between answers and errors gets at most this many recovery bounds for its final reads. */
+const maxBoundsOfRetries = 3;
+/** A client connects anew after so many failed final reads, in case that only its connection is broken. */
+const triesPerConnection = 3;
 /** Hooks that do nothing. These requests are not in the history, so nothing needs their times. */
 const untimed = { called: () => undefined, returned: () => undefined };
 
@@ -179,6 +193,29 @@ export class WrittenOnce {
     }
   }
 
+  /**
+   * Call this after `readFinally`. Waits while some node answers only with errors, until that has lasted for the
+   * recovery bound, and returns what each such node could not read. `without` gives the nodes that need not answer.
+   */
+  async unreadableKeys(
+    without: () => ReadonlySet<NodeName>,
+    signal: AbortSignal,
+  ): Promise<readonly RunnerDetails["unreadable-keys"][]> {
+    const { driver, runtime } = this.options;
+    const boundMs = this.test.plan.recovery_bound_ms;
+    const failures = () =>
+      this.#clients.flatMap(({ node, failing }) => {
+        if (failing === undefined || without().has(node)) return [];
+        const { keys, tries, sinceNs, untilNs, error } = failing;
+        return [{ node, keys: [...keys], tries, tried_ms: Math.floor((untilNs - sinceNs) / 1e6), error }];
+      });
+
+    const giveUpNs = driver.now() + maxBoundsOfRetries * boundMs * 1e6;
+    while (failures().some(({ tried_ms: triedMs }) => triedMs < boundMs) && driver.now() < giveUpNs && !signal.aborted)
+      await runtime.delay(retryMs, signal);
+    return failures();
+  }
+
   get coverage(): WrittenOnceCoverage {
     // If only the leader serves, it is enough that its two clients have read all their keys. Otherwise all clients must
     // have done so. The number of clients with unread keys must stay below this limit.
@@ -224,20 +261,26 @@ export class WrittenOnce {
     const { clientsRoute, onlyLeaderServes } = servingIn(this.test);
     const callNs = driver.now();
     const reader = clientsRoute ? "The system" : client.node;
-    const { outcome, output } = await this.#send(client, "get", written.key, null);
+    const { outcome, output, error } = await this.#send(client, "get", written.key, null);
     if (this.over.signal.aborted) return false;
 
+    const isDuringLoad = this.checker.lostFromNs === Infinity;
     client.isAwaited = outcome === "ok" || (client.isAwaited && !onlyLeaderServes);
     client.unread.delete(written);
     if (outcome !== "ok") {
       // The key goes to the end of the queue.
       client.unread.add(written);
+      if (!isDuringLoad) {
+        const { keys = new Set<string>(), sinceNs = callNs, tries = 0 } = client.failing ?? {};
+        client.failing = { keys: keys.add(written.key), sinceNs, untilNs: driver.now(), tries: tries + 1, error };
+        if ((tries + 1) % triesPerConnection === 0) driver.retire(client.thread);
+      }
       return false;
     }
 
+    client.failing = undefined;
     const isRight = this.checker.take({ written, reader, callNs, output });
     // A violation is reported at once only so that it can end the load. During the final reads, the load has ended.
-    const isDuringLoad = this.checker.lostFromNs === Infinity;
     if (!isRight && isDuringLoad) {
       const [violation] = this.checker.check({}).violations;
       if (violation !== undefined) onViolation(violation);

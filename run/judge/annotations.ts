@@ -6,6 +6,7 @@ import { canaryOf } from "../canary/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import { withDocumentation } from "./documented.js";
+import { isBeyondClockTolerance } from "./exemptions.js";
 import { withFileCauses } from "./file-changes.js";
 import { withKnownBugs } from "./known-bugs.js";
 
@@ -67,7 +68,7 @@ export function annotate(verdict: Verdict, run: AnnotatedRun): Verdict {
 const hasClientCommand = ({ system }: PreparedTest): boolean => system.clientCommand !== undefined;
 
 function withClockWarning(verdict: Verdict, faults: readonly FaultSpan[]): Verdict {
-  const isBeyondTolerance = faults.some(({ kind, isTolerated }) => kind.startsWith("clock-") && isTolerated !== true);
+  const isBeyondTolerance = faults.some(isBeyondClockTolerance);
   const warning = "a clock was more wrong than the system says that it tolerates, so this violation need not be a bug";
   return withWarnings(verdict, verdict.valid === false && isBeyondTolerance ? [warning] : []);
 }

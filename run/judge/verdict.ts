@@ -15,6 +15,7 @@ import type { RunRecord, SnapshotCounts } from "../run-record.js";
 import { annotate } from "./annotations.js";
 import { notTestedIfBypassed } from "./broken-connections.js";
 import { effectiveFaults } from "./documented.js";
+import { exemptionsOf } from "./exemptions.js";
 import { fileChangesChecker } from "./file-changes.js";
 import { withAdvice } from "./not-tested/advice.js";
 import { entriesOfStatuses, gapsOfWrittenOnce } from "./not-tested/entries.js";
@@ -38,6 +39,8 @@ export function verdictOf(
       ? {}
       : {
           recoveryBoundMs: plan.recovery_bound_ms,
+          firstBootMs: record.bootMs,
+          exemptions: exemptionsOf({ system, groups: record.groups, events, faults }),
           statuses: judgedStatuses(record.samples),
           decisions: record.decisions,
         };

@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { libraryClient } from "minos-suite";
 
-/** A garbled value is an answer too. As an error, it would be a failed read, which no checker judges. */
+/** A garbled value is an answer too. As an error, it would be a failed read, whose value no checker sees. */
 function valueOf(answer) {
   try {
     return JSON.parse(answer);

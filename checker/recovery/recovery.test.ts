@@ -1,0 +1,238 @@
+// Judges made histories of systems that recover only in part, and of correct systems that look alike.
+import { describe, expect, test } from "vitest";
+import { createRandom } from "../../common/index.js";
+import { noProcess } from "../../history/index.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
+import { judgeRecoveringRun, restartNs } from "../testing/recovering-run.js";
+import type { MadeRequest, RecoveringRunOptions } from "../testing/recovering-run.js";
+import { runnerEvent } from "../testing/small-run.js";
+
+/** What the checker `availability` has found: the last part of each fingerprint, and each cause. */
+function findingsIn(options: RecoveringRunOptions): readonly string[] {
+  const result = judgeRecoveringRun(options).checkers.find(({ checker }) => checker === "availability");
+  if (result === undefined) throw new Error("availability was not checked");
+  return [
+    ...result.violations.map(({ fingerprint }) => fingerprint.replace("unavailable/availability/", "violation: ")),
+    ...result.unknown.map(({ cause }) => `unknown: ${cause}`),
+  ];
+}
+
+const messagesOf = (options: RecoveringRunOptions) =>
+  judgeRecoveringRun(options).violations.map(({ message }) => message);
+
+/** A system that answers these requests with an error once n1 has restarted. */
+const refusing = (isRefused: (request: MadeRequest) => boolean, error = "no") => ({
+  errorOf: (request: MadeRequest) => (request.age >= 0 && isRefused(request) ? error : null),
+});
+const isWrite = (request: MadeRequest): boolean => request.function !== "get";
+
+const readOnly = refusing(isWrite, "the segment is full");
+const stuckKey = refusing((request) => isWrite(request) && request.key === "k1", "the key is locked");
+const unreadableKey = refusing(
+  (request) => !isWrite(request) && request.node === "n1" && request.key === "k1",
+  "checksum mismatch",
+);
+const silentNode = refusing(({ node }) => node === "n1", "timed out");
+const hangingNode = { ...silentNode, readyAt: Infinity };
+
+describe("writes", () => {
+  test("a system that serves reads and never accepts a write again is unavailable", () => {
+    expect(messagesOf(readOnly)).toEqual([
+      'The system accepted no write from 3.001 s on (270 tries in 8.9 s without a fault; 270 ended with "the segment is full"). All faults were healed, and it must recover within 5 s.',
+    ]);
+  });
+
+  test("the message of a stuck key names it", () => {
+    expect(messagesOf(stuckKey)).toEqual([
+      expect.stringMatching(
+        /^The system accepted no write of key "k1" from 2\.\d+ s on \(6\d tries .*"the key is locked"/,
+      ),
+    ]);
+  });
+
+  test.for<[string, RecoveringRunOptions, string]>([
+    ["writes that time out count like errors", { ...readOnly, outcome: "info" }, "writes"],
+    ["transactions count as writes", { ...readOnly, write: "transaction" }, "writes"],
+    ["a function of a user's workload counts as a write", { ...readOnly, write: "deposit" }, "writes"],
+    ["clients that choose their nodes show a stall too", { ...readOnly, clientsRoute: true }, "writes"],
+    [
+      "a few writes after the restart hide no stall",
+      refusing((request) => isWrite(request) && request.age > 1),
+      "writes",
+    ],
+    ["a stuck key is found in transactions", { ...stuckKey, write: "transaction" }, "key-writes"],
+    [
+      "one stuck group is found beside one that works",
+      {
+        ...stuckKey,
+        groups: [0, 1].map((group) => ({ group, members: ["n1", "n2", "n3"] })),
+        groupOfKey: (key) => Number(key === "k1"),
+      },
+      "writes",
+    ],
+  ])("%s", ([, options, shape]) => {
+    expect(findingsIn(options)).toEqual([`violation: ${shape}`]);
+  });
+
+  test.for<[string, RecoveringRunOptions]>([
+    ["a system that is read-only for a while", refusing((request) => isWrite(request) && request.age < 4)],
+    ["a replica that refuses writes for good", refusing((request) => isWrite(request) && request.node === "n1")],
+    ["a stall that the run did not try for the whole bound", { ...readOnly, loadUntil: 4 }],
+    ["a client whose writes never worked", { errorOf: (request) => (isWrite(request) ? "denied" : null) }],
+    [
+      "a key that was never writable",
+      { errorOf: (request) => (isWrite(request) && request.key === "k1" ? "bad key" : null) },
+    ],
+    ["a client that could not send its writes", refusing(isWrite, noProcess)],
+  ])("%s is not accused", ([, options]) => {
+    expect(findingsIn(options)).toEqual([]);
+  });
+
+  test("a system in which nine writes of ten conflict is not accused", () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const random = createRandom(seed, "conflicts");
+      const conflicting = refusing((request) => isWrite(request) && random.chance(0.9), "aborted");
+      expect(findingsIn({ ...conflicting, write: "transaction" })).toEqual([]);
+    }
+  });
+
+  test("a refusal that the system also gave before any fault, as for a lock that is taken, is only suspicious", () => {
+    const isTaken = ({ age }: MadeRequest): boolean => age >= 0 || age === -2.5;
+    const errorOf = (request: MadeRequest) => (isWrite(request) && isTaken(request) ? "the lock is taken" : null);
+    expect(findingsIn({ errorOf, write: "acquire" })).toEqual(["unknown: stopped-working"]);
+  });
+
+  test("a stall that began before any fault, as at a quota, is only suspicious", () => {
+    const errorOf = (request: MadeRequest) => (isWrite(request) && request.age > -2 ? "quota exceeded" : null);
+    expect(findingsIn({ errorOf, outcome: "info" })).toEqual(["unknown: stopped-working"]);
+  });
+});
+
+describe("reads", () => {
+  test("a node that serves, but answers an acknowledged key only with errors, is unavailable", () => {
+    expect(messagesOf(unreadableKey)).toEqual([
+      expect.stringMatching(
+        /^Node n1 served other requests, but no read of the written key "k1" from 2\.\d+ s on \(7\d tries in 13\.\d s without a fault; 7\d ended with "checksum mismatch"\)\./,
+      ),
+    ]);
+  });
+
+  test("reads that the client calls indeterminate count too", () => {
+    expect(findingsIn({ ...unreadableKey, outcome: "info" })).toEqual(["violation: reads"]);
+  });
+
+  test.for<[string, RecoveringRunOptions]>([
+    ["a cache that warms up", refusing((request) => !isWrite(request) && request.age < 4)],
+    ["a follower that refuses reads by design", { ...silentNode, onlyLeaderServes: true }],
+    ["a damaged node", { ...unreadableKey, exemptions: { nodes: ["n1"] } }],
+    ["a client whose reads never worked", { errorOf: (request) => (isWrite(request) ? null : "cannot parse") }],
+    ["a key without an acknowledged write", { errorOf: ({ key }) => (key === "k1" ? "not found" : null) }],
+  ])("%s is not accused", ([, options]) => {
+    expect(findingsIn(options)).toEqual([]);
+  });
+
+  test("errors that began too late to be tried for the bound are suspicious", () => {
+    const late = refusing((request) => !isWrite(request) && request.key === "k1" && request.node === "n1");
+    expect(findingsIn({ ...late, recoveryBoundMs: 20_000 })).toEqual(["unknown: stopped-working"]);
+  });
+
+  test("errors that end with a write of their key give a warning", () => {
+    let errors = 0;
+    let isLost = true;
+    const { warnings } = judgeRecoveringRun({
+      errorOf(request) {
+        if (request.age < 0 || request.key !== "k1") return null;
+        if (isWrite(request)) isLost &&= errors < 3;
+        if (isWrite(request) || request.node !== "n2" || !isLost) return null;
+        errors += 1;
+        return "checksum mismatch";
+      },
+    });
+    expect(warnings).toContainEqual(
+      expect.stringMatching(/no read of key "k1" until the load wrote .*"checksum mismatch"/),
+    );
+  });
+
+  test.for([
+    [5_000, "violation: reads"],
+    [1_000, "unknown: stopped-working"],
+  ] as const)("keys that were written once and failed for %i ms give %s", ([triedMs, finding]) => {
+    const detail = { node: "n1", keys: ["once7"], tries: 10, tried_ms: triedMs, error: "checksum mismatch" };
+    const furtherEvents = [runnerEvent(restartNs + 9.05e9, "unreadable-keys", detail)];
+    expect(findingsIn({ errorOf: () => null, furtherEvents })).toEqual([finding]);
+  });
+});
+
+describe("starts", () => {
+  test("one node of three that never gets ready is unavailable", () => {
+    expect(messagesOf(hangingNode)).toEqual([
+      'Node n1 did not come back after its restart at 3.000 s, although the first boot took 0.3 s: it ran, never got ready, and served no request (380 tries in 13.9 s without a fault; 380 ended with "timed out"). All faults were healed, and it must recover within 5 s.',
+    ]);
+  });
+
+  test.for<[string, RecoveringRunOptions, string]>([
+    ["a node that only opens its port hangs", silentNode, "violation: start"],
+    ["a follower without clients hangs", { ...hangingNode, onlyLeaderServes: true }, "violation: start"],
+    [
+      "a node hangs behind clients that avoid it",
+      { errorOf: () => null, readyAt: Infinity, clientsRoute: true },
+      "violation: start",
+    ],
+    ["the only node hangs, which is one violation", { ...hangingNode, nodes: ["n1"] }, "violation: group"],
+    [
+      "a node whose first boot was slow may only be slow",
+      { ...hangingNode, firstBootMs: 6_000 },
+      "unknown: node-not-back",
+    ],
+    [
+      "the only node, as slow as at its first boot, misses the bound without a violation",
+      { ...refusing(({ age }) => age < 7), nodes: ["n1"], firstBootMs: 6_000 },
+      "unknown: not-settled",
+    ],
+  ])("%s", ([, options, finding]) => {
+    expect(findingsIn(options)).toEqual([finding]);
+  });
+
+  test.for<[string, RecoveringRunOptions]>([
+    ["a node that replays its log slowly", { ...refusing(({ node, age }) => node === "n1" && age < 8), readyAt: 8 }],
+    ["a node that serves although its status says otherwise", { errorOf: () => null, readyAt: Infinity }],
+    ["a damaged or removed node", { ...hangingNode, exemptions: { nodes: ["n1"] } }],
+    ["a node whose client never worked", { errorOf: ({ node }) => (node === "n1" ? "wrong address" : null) }],
+  ])("%s is not accused", ([, options]) => {
+    expect(findingsIn(options)).toEqual([]);
+  });
+});
+
+describe.for([
+  ["a read-only system", readOnly, "stopped-working"],
+  ["an unreadable key", unreadableKey, "stopped-working"],
+  ["a hanging node", hangingNode, "node-not-back"],
+] as const)("%s is no violation", ([, options, cause]) => {
+  test("if the system may need an operator", () => {
+    const verdict = judgeRecoveringRun({ ...options, exemptions: { needsOperator: "it lost its majority" } });
+    expect([verdict.valid, verdict.unknown[0]?.cause]).toEqual(["unknown", "recovery-not-promised"]);
+  });
+
+  test("if another node is damaged", () => {
+    expect(findingsIn({ ...options, exemptions: { doubt: "n3 is damaged" } })).toEqual([`unknown: ${cause}`]);
+  });
+
+  test("if another node was killed from outside", () => {
+    const detail = { unknown: { cause: "killed-from-outside", why: "it got SIGKILL" } };
+    const furtherEvents = [nodeEvent("exited", "n3", restartNs + 1, { expected: false, detail })];
+    expect(findingsIn({ ...options, furtherEvents })).toEqual([`unknown: ${cause}`]);
+  });
+
+  test("if the restarted node starved", () => {
+    const furtherEvents = [1, 2, 3, 4, 5, 6].map((seconds) =>
+      runnerEvent(restartNs + seconds * 1e9, "node-starved", { node: "n1", waited_ms: 900, ran_ms: 1 }),
+    );
+    expect(findingsIn({ ...options, furtherEvents })).toEqual(["unknown: nodes-starved"]);
+  });
+});
+
+test("a full disk excuses a read-only node, but not one that hangs after its restart", () => {
+  const exemptions = { needsRestart: "the disk of n2 was full" };
+  expect(findingsIn({ ...readOnly, exemptions })).toEqual(["unknown: recovery-not-promised"]);
+  expect(findingsIn({ ...hangingNode, exemptions })).toEqual(["violation: start"]);
+});

@@ -1,0 +1,36 @@
+// Turns the stalls that are left at the end of a run (write-stalls.ts) into symptoms: at most one for each group.
+import { groupBy } from "../common/values.js";
+import { outlastsBound, type Streak } from "./streaks.js";
+import { describeGroup, describeKeys, firstFaultNs, symptomOfStreaks } from "./symptom.js";
+import type { RecoveringRun, Symptom } from "./symptom.js";
+import { WriteStalls, type Written } from "./write-stalls.js";
+
+/** Finds the groups and keys that accepted no write for the recovery bound, and never again. */
+export function findStalledWrites(run: RecoveringRun, skippedGroups: ReadonlySet<number>): readonly Symptom[] {
+  const stalls = new WriteStalls({ ...run, reads: run.setup?.declared?.reads });
+  const faultNs = firstFaultNs(run);
+  // Writes that have failed from the start point to the client or to the set-up, and the check of vacuity reports them.
+  const hasNeverWorked = ({ subject, hadWorked, beganNs }: Streak<Written>): boolean =>
+    !hadWorked && (subject.key === undefined || beganNs < faultNs);
+  const lasting = stalls
+    .suspects()
+    .filter((stall) => !skippedGroups.has(stall.subject.group) && !hasNeverWorked(stall))
+    .filter((stall) => outlastsBound(stall, run.history, run));
+
+  return [...groupBy(lasting, ({ subject }) => subject.group)].map(([group, ofGroup]) => {
+    const ofWholeGroup = ofGroup.filter(({ subject }) => subject.key === undefined);
+    const shown = ofWholeGroup.length > 0 ? ofWholeGroup : ofGroup;
+    const keys = shown.flatMap(({ subject }) => (subject.key === undefined ? [] : [subject.key]));
+
+    const ofKeys = keys.length === 0 ? "" : ` of ${describeKeys(keys)}`;
+    const symptom = symptomOfStreaks(`${describeGroup(group, run)} accepted no write${ofKeys}`, shown, run);
+    const doubt = symptom.doubt ?? whyNotProved(shown, stalls);
+    return { ...symptom, shape: keys.length === 0 ? "writes" : "key-writes", key: keys[0] ?? null, doubt };
+  });
+}
+
+function whyNotProved(shown: readonly Streak<Written>[], stalls: WriteStalls): string | null {
+  const proved = shown.filter((stall) => stalls.isProved(stall));
+  if (proved.length === 0) return "so few tries may all fail by chance";
+  return proved.some(({ hadWorked }) => hadWorked) ? null : "no such write had ever succeeded";
+}

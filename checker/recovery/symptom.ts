@@ -1,0 +1,141 @@
+// Decides what it means that a part of the system has not recovered.
+//
+// The files beside this one only find *symptoms*, such as a key whose writes keep failing. One function then gives each
+// symptom one of three meanings, so that the same exemptions hold for all of them:
+//
+//   the system has not promised to recover from these faults   ►  unknown, and the test's set-up must change
+//   something else may explain it, or it was tried too little  ►  unknown, for a reason in the system
+//   neither                                                    ►  the violation `unavailable`
+//
+// A busy machine excuses such a violation later, like every missed time bound (../downgrade.ts).
+import { plural } from "../../common/index.js";
+import { filter, some, type History, type JsonValue, type NodeEvent, type TimeNs } from "../../history/index.js";
+import { unknownReason, type Cause } from "../common/causes.js";
+import { commonestError, withCommonestError } from "../common/errors.js";
+import type { PackedRun } from "../common/packed-run.js";
+import { show } from "../common/values.js";
+import { systemViolation, type UnknownReason, type Violation } from "../common/verdict.js";
+import { seconds } from "../explain/moments.js";
+import { firstTryNs, type RecoveryWindow, type Streak } from "./streaks.js";
+
+/** A run that has reached its quiet phase, and whose system must recover. */
+export interface RecoveringRun extends PackedRun, RecoveryWindow {
+  readonly groups: NonNullable<PackedRun["groups"]>;
+  readonly groupOfKey: NonNullable<PackedRun["groupOfKey"]>;
+}
+
+export interface Symptom {
+  /** The last part of the violation's fingerprint. It names no node or key, so that all runs of one bug agree on it. */
+  readonly shape: "writes" | "key-writes" | "reads" | "start";
+  /** What was seen, as a sentence without its capital letter and its full stop. */
+  readonly seen: string;
+  readonly key: JsonValue;
+  /** The indices of the operations that failed. */
+  readonly tries: readonly number[];
+  /** When the recovery bound ran out. */
+  readonly deadlineNs: TimeNs;
+  /** Why this symptom alone is not certain enough for a violation, or null if it is. */
+  readonly doubt: string | null;
+}
+
+export const maxListedOperations = 20;
+
+export function judgeSymptom(symptom: Symptom, run: RecoveringRun): Violation | UnknownReason {
+  const { shape, seen, key, tries, deadlineNs } = symptom;
+  const { needsOperator, needsRestart, doubt: doubtOfRun } = run.exemptions ?? {};
+
+  // A node that hangs while it starts has had its restart.
+  const exemption = needsOperator ?? (shape === "start" ? undefined : needsRestart);
+  if (exemption !== undefined) return unknownReason("recovery-not-promised", `${seen}, but ${exemption}`);
+
+  const doubt = symptom.doubt ?? doubtOfRun ?? whyNodeIsMissing(run);
+  const cause: Cause = shape === "start" ? "node-not-back" : "stopped-working";
+  if (doubt !== null) return unknownReason(cause, `${seen}, which is no certain violation, because ${doubt}`);
+
+  const sentence = seen.charAt(0).toUpperCase() + seen.slice(1);
+  const message = `${sentence}. All faults were healed, and it must recover within ${run.boundMs / 1000} s.`;
+  const violation = systemViolation("unavailable", "availability", shape, deadlineNs, message);
+  return { ...violation, key, operations: tries.slice(0, maxListedOperations) };
+}
+
+/** The latest start or exit of each node that has had one. */
+export function latestStartsAndExits({ others }: History): ReadonlyMap<string, NodeEvent> {
+  const events = others.filter((event) => event.type === "node");
+  const changes = events.filter(({ what }) => what === "started" || what === "exited");
+  return new Map(changes.map((event) => [event.node, event]));
+}
+
+/** Names a node that is down at the end of the run, because it crashed or could not be started. Others may need it. */
+function whyNodeIsMissing({ history, faults }: RecoveringRun): string | null {
+  const unended = faults.filter(({ requested, confirmedOff }) => requested !== null && confirmedOff === null);
+  const isMissing = ({ node, what, expected }: NodeEvent): boolean =>
+    what === "exited" && (!expected || unended.some(({ targets }) => targets.includes(node)));
+
+  const missing = [...latestStartsAndExits(history).values()].find(isMissing);
+  return missing === undefined ? null : `${missing.node} was down`;
+}
+
+/** When the first fault that took effect was requested. Infinity if there was none. */
+export function firstFaultNs({ faults }: RecoveringRun): TimeNs {
+  const confirmed = faults.filter(({ confirmedOn }) => confirmedOn !== null);
+  return confirmed.reduce((firstNs, { requested }) => Math.min(firstNs, requested ?? Infinity), Infinity);
+}
+
+/** The parts of a symptom that follow from its streaks. `problem` says what failed, as in "the system took no write". */
+export function symptomOfStreaks(problem: string, streaks: readonly Streak<unknown>[], run: RecoveringRun) {
+  const { history, boundMs } = run;
+  const tries = [...new Set(streaks.flatMap((streak) => streak.tries))].toSorted((left, right) => left - right);
+  const beganNs = streaks.reduce((minNs, streak) => Math.min(minNs, streak.beganNs), Infinity);
+  const fromNs = streaks.reduce((minNs, streak) => Math.min(minNs, firstTryNs(streak, history)), Infinity);
+  const untilNs = streaks.reduce((maxNs, streak) => Math.max(maxNs, streak.lastNs), 0);
+
+  const effort = describeTries(tries, untilNs - fromNs, history);
+  return {
+    seen: `${problem} from ${seconds(beganNs)} on (${effort})`,
+    tries,
+    deadlineNs: Math.min(untilNs, fromNs + boundMs * 1e6),
+    doubt: whyFaultsMayBeInnocent(beganNs, tries, run),
+  };
+}
+
+/** For example: `212 tries in 5.1 s without a fault; 212 ended with "the segment is full"`. */
+export function describeTries(tries: readonly number[], forNs: number, history: History): string {
+  const count = tries.length === 1 ? "1 try" : `${tries.length} tries`;
+  return `${count} in ${(forNs / 1e9).toFixed(1)} s without a fault${withCommonestError(operationsAt(tries, history))}`;
+}
+
+const operationsAt = (indices: readonly number[], history: History) =>
+  indices.flatMap((index) => history.at(index) ?? []);
+
+/**
+ * Some refusals are a correct answer, such as that of a full quota, or of a lock that is taken. Minos cannot tell those
+ * by their text. But a refusal that the system also gives without any fault need not be a failure to recover.
+ */
+function whyFaultsMayBeInnocent(beganNs: TimeNs, tries: readonly number[], run: RecoveringRun): string | null {
+  const { history } = run;
+  const faultNs = firstFaultNs(run);
+  if (beganNs < faultNs) return "no fault came before it";
+
+  const operations = operationsAt(tries, history);
+  const functions = new Set(operations.map((operation) => operation.function));
+  const error = commonestError(operations)?.reason;
+  const earlyRefusals = filter(
+    history.where((index) => history.completedNs(index) < faultNs && history.outcome(index) === "fail"),
+    (operation) => functions.has(operation.function),
+  );
+  const isUsual = some(earlyRefusals, (operation) => operation.error === error);
+  return isUsual ? "the system also refused such requests in this way before the first fault" : null;
+}
+
+const maxNamedKeys = 3;
+
+/** For example: `key "k1"`, or `keys "k1", "k2", "k3" and 2 other keys`. */
+export function describeKeys(keys: readonly JsonValue[]): string {
+  const named = keys.slice(0, maxNamedKeys).map((key) => show(key));
+  const others = keys.length > maxNamedKeys ? ` and ${plural(keys.length - maxNamedKeys, "other key")}` : "";
+  return `${keys.length === 1 ? "key" : "keys"} ${named.join(", ")}${others}`;
+}
+
+/** What messages call a group: "group 2", or "the system" if there is only one. */
+export const describeGroup = (group: number, { groups }: { readonly groups: readonly unknown[] }): string =>
+  groups.length > 1 ? `group ${group}` : "the system";

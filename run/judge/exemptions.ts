@@ -1,0 +1,85 @@
+// Works out from the faults of a run in how far its system need not recover by itself.
+//
+// After all faults are healed, a system must serve again (checker/recovery/). But some faults leave a state behind that
+// no heal undoes. A database whose disk was full may stay read-only until it is restarted, and a cluster whose members
+// all died may wait for an operator to say which of them has the newest data. Both are correct.
+import type { FaultSpan, RecoveryExemptions } from "../../checker/index.js";
+import type { GroupLayout, System } from "../../cluster/index.js";
+import { nodeEvents, type HistoryEvent } from "../../history/index.js";
+import { damageKinds } from "../../nemesis/index.js";
+
+export interface ExemptionsInput {
+  readonly system: Pick<System, "needsSurvivor" | "documentedWeaknesses" | "services">;
+  readonly groups: readonly GroupLayout[];
+  readonly events: readonly HistoryEvent[];
+  /** The faults that took effect (see `effectiveFaults`). */
+  readonly faults: readonly FaultSpan[];
+}
+
+export function exemptionsOf(input: ExemptionsInput): RecoveryExemptions {
+  const { faults } = input;
+  const damaged = faults.filter(({ kind }) => damageKinds.has(kind)).flatMap(({ targets }) => targets);
+  // A node whose membership change was not undone may be outside of its group.
+  const removed = faults
+    .filter(({ kind, confirmedOff }) => kind.startsWith("member-") && confirmedOff === null)
+    .flatMap(({ targets }) => targets);
+  const nodes = [...new Set([...damaged, ...removed])];
+
+  return {
+    nodes,
+    needsOperator: whyMajorityNeedsOperator(input) ?? whyOutageIsDocumented(input),
+    needsRestart: whyRestartIsNeeded(input),
+    doubt: whyOthersMayBeHeldUp(nodes, faults),
+  };
+}
+
+/** With `needsSurvivor`, a majority of each group, and of each service of a compose file, must stay up. */
+function whyMajorityNeedsOperator({ system, groups, events }: ExemptionsInput): string | undefined {
+  if (system.needsSurvivor !== true) return undefined;
+
+  const { services = {} } = system;
+  const replicaSets = groups.flatMap(({ members }) =>
+    members.map((member) => members.filter((other) => services[other] === services[member])),
+  );
+  const down = new Set<string>();
+  for (const event of events) {
+    if (event.type !== "node") continue;
+    if (event.what === "started") down.delete(event.node);
+    if (event.what !== "exited") continue;
+
+    down.add(event.node);
+    const withoutMajority = replicaSets.find((set) => 2 * set.filter((node) => down.has(node)).length >= set.length);
+    if (withoutMajority !== undefined)
+      return `no majority of ${withoutMajority.join(", ")} stayed up, and the system declares that it may then need an operator`;
+  }
+  return undefined;
+}
+
+function whyOutageIsDocumented({ system, faults }: ExemptionsInput): string | undefined {
+  const weakness = system.documentedWeaknesses?.find(
+    ({ classes, afterFaults }) =>
+      classes.includes("unavailable") && faults.some(({ kind }) => afterFaults?.includes(kind) ?? true),
+  );
+  return weakness && `its documentation allows that (${weakness.source})`;
+}
+
+/** The other faults that give a node an error of its disk end with a restart, so only a full disk is looked for. */
+function whyRestartIsNeeded({ events, faults }: ExemptionsInput): string | undefined {
+  const starts = nodeEvents(events, "started");
+  for (const { targets, healRequested } of faults.filter(({ kind }) => kind === "disk-full")) {
+    const hasRestarted = (target: string): boolean =>
+      starts.some(({ node, time }) => node === target && time >= (healRequested ?? Infinity));
+    const node = targets.find((target) => !hasRestarted(target));
+    if (node !== undefined) return `the disk of ${node} was full, and a node may refuse to work until it is restarted`;
+  }
+  return undefined;
+}
+
+/** Intact nodes should serve without the exempt ones, and whatever their clocks said. But not every system says so. */
+function whyOthersMayBeHeldUp(exemptNodes: readonly string[], faults: readonly FaultSpan[]): string | undefined {
+  if (exemptNodes.length > 0) return `a fault has damaged or removed ${exemptNodes.join(", ")}`;
+  return faults.some(isBeyondClockTolerance) ? "a clock was more wrong than the system tolerates" : undefined;
+}
+
+export const isBeyondClockTolerance = ({ kind, isTolerated }: FaultSpan): boolean =>
+  kind.startsWith("clock-") && isTolerated !== true;
