@@ -36,6 +36,20 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /memory limit/],
   "killed-from-outside": [endingBy("killed-from-outside"), /n1 exited/, /who sent the signal/],
   "call-interrupted": [endingBy("call-interrupted"), /n1 exited/, /SA_RESTART/],
+  "boot-not-reset": [
+    {
+      events: [
+        ...wholeRun({ operations: 240, bug: "stale-reads" }).events,
+        noting(
+          "not-reset",
+          { node: "n1", state: "boot-id", access: "read", why: "no mount", cut_ms_ago: 1e9 },
+          2 * endNs,
+        ),
+      ],
+    },
+    /n1 read the boot id, which Minos could not reset \(no mount\)/,
+    /let Minos reset that state/,
+  ],
   "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
   "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],
   "recovery-not-promised": [

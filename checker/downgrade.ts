@@ -8,7 +8,8 @@ import { outsideCauseIn } from "./checkers/crash.js";
 import { nodesNotBack } from "./checkers/not-back.js";
 import { unknownReason, type Cause } from "./common/causes.js";
 import type { PackedRun } from "./common/packed-run.js";
-import type { CheckerResult } from "./common/verdict.js";
+import type { CheckerResult, UnknownReason, Violation } from "./common/verdict.js";
+import { oldStateBefore } from "./not-reset.js";
 import { answerForAbsentKey } from "./observation/first-reads.js";
 import { starvedBefore } from "./strength/diagnosis.js";
 import type { Measure } from "./strength/measure.js";
@@ -29,8 +30,9 @@ const hungStartFingerprint = "unavailable/availability/start";
 const wrongValueClasses: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);
 
 /** Downgrades the violations of a result if the client or the machine may have caused them. */
-export function downgradeIfExcused(result: CheckerResult, circumstances: Circumstances): CheckerResult {
+export function downgradeIfExcused(original: CheckerResult, circumstances: Circumstances): CheckerResult {
   const { run, strength, isClientBroken } = circumstances;
+  const result = downgradeAfterOldState(original, run);
   const hasWrongValue = result.violations.some((violation) => wrongValueClasses.has(violation.class));
   if (hasWrongValue && isClientBroken)
     return downgrade(result, "no-observation", "a broken client may have garbled a value");
@@ -57,6 +59,21 @@ export function downgradeIfExcused(result: CheckerResult, circumstances: Circums
 
   if (isClientBroken) return downgrade(result, "no-observation", "a broken client shows nothing of a group");
   return withNodesThatStayedDown(result, run);
+}
+
+/** Downgrades the violations that follow an incomplete reboot (not-reset.ts). Earlier violations stay. */
+function downgradeAfterOldState(result: CheckerResult, run: PackedRun): CheckerResult {
+  const violations: Violation[] = [];
+  const reasons: UnknownReason[] = [];
+  for (const violation of result.violations) {
+    const excuse = oldStateBefore(violation.timeNs, run.history.others);
+    if (excuse === null) violations.push(violation);
+    else reasons.push(unknownReason("boot-not-reset", `${excuse}: ${violation.message}`));
+  }
+
+  if (reasons.length === 0) return result;
+  const valid = violations.length > 0 ? false : "unknown";
+  return { ...result, valid, violations, unknown: [...result.unknown, ...reasons] };
 }
 
 /** Turns each violation of a result into a reason for an unknown verdict, whose message begins with `excuse`. */

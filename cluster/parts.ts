@@ -8,7 +8,7 @@ import type { DamagedFile } from "./damage.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
 import type { DirectedLink, NodeName } from "./names.js";
 import type { DiskFile } from "./system.js";
-import type { PowerCutRecord } from "../history/index.js";
+import type { NotReset, PowerCutRecord } from "../history/index.js";
 
 export interface Processes {
   start(node: NodeName): Promise<void>;
@@ -130,10 +130,12 @@ export interface Disks {
 }
 
 export interface Power {
-  /** Kills the node and drops what it has not synced to its disk. */
+  /** Kills the node and drops what it has not synced to its disk. A real node then sees a new boot of its machine. */
   cut(node: NodeName, options: PowerCut): Promise<CutResult>;
   /** What the node did with its files around each cut so far. A node has one record for each of its file systems. */
   cuts?(node: NodeName): Promise<readonly PowerCutRecord[]>;
+  /** The state that has outlasted a cut although a reboot resets it, and that a node may have read. Never rejects. */
+  notReset?(): Promise<readonly NotReset[]>;
   /**
    * What the node's disks received shortly before each of its ends, and before now. The list is empty if the kernel
    * cannot trace that. Call this only after the load.

@@ -168,8 +168,9 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     if (prepare.includes("disk-full")) {
       this.#disks = await createLimitedDisks(run, this.nodes, images);
     } else if (prepare.includes("power-cut")) {
-      const disks = await createLoopDisks(run, this.nodes, images, (event) => this.emit(event));
+      const { disks, machines } = await createLoopDisks(run, this.nodes, images, (event) => this.emit(event));
       for (const [node, disk] of disks) this.loopDisks.set(node, disk);
+      for (const [node, machine] of machines) this.machines.set(node, machine);
     }
   }
 
@@ -218,6 +219,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
             return { launch, container: containerOptions({ ...plan, launch }, reference) };
           },
           interceptor: this.interceptors.of(node),
+          machine: this.machines.get(node),
           follower,
           volume,
           filledPath: volume === "limited" ? dataDirectory : undefined,

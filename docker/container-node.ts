@@ -13,6 +13,7 @@ import {
   type Cgroups,
   type ClusterEvent,
   type LogFollower,
+  type Machine,
   type NodeInterceptor,
   type NodeName,
   type ProcessObservation,
@@ -29,6 +30,8 @@ export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container
   readonly follower: LogFollower;
   /** The program that intercepts the node's system calls, in runs with crash points or faults of clocks. */
   readonly interceptor?: NodeInterceptor | undefined;
+  /** What a power cut resets besides the disk, in runs with power cuts. */
+  readonly machine?: Machine | undefined;
   /** The folder in the container whose disk a fault may fill. */
   readonly filledPath?: string | undefined;
   readonly emit: (event: ClusterEvent) => void;
@@ -125,6 +128,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     // The previous exit must be reported first. Otherwise it could look like a crash after this start.
     if (this.#incarnation !== null) await Promise.race([this.#incarnation.reported, elapse(reportWithinMs)]);
     await this.beforeStart();
+    await this.options.machine?.booted();
     const container = this.container();
     // The follower of the log calls the time from one start to the next exit a life.
     await this.options.follower.beginLife();

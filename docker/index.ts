@@ -10,6 +10,8 @@ export { findingOf, probeDocker, probeEngine, type Finding } from "./probe.js";
 
 // What `docker/compose/` builds on.
 export { packArchive, unpackArchive } from "./archive.js";
+export { lendBootRights } from "./boot-rights.js";
+export { bootReportsInside, bootVolumes, enterBoot, joinBoot } from "./container-machines.js";
 export { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
 export { callEngine, connectEngine, inspectContainer, readEngine } from "./engine.js";
 export { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";

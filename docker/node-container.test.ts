@@ -7,6 +7,7 @@ import type Docker from "dockerode";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LogFollower, nodeName, type ClusterEvent } from "../cluster/index.js";
 import { inVirtualTime } from "../test/testing/clock.js";
+import { newIdentity } from "./labels.js";
 import { NodeContainer } from "./node-container.js";
 
 let directory = "";
@@ -79,6 +80,7 @@ async function makeNode(engine: Engine): Promise<{ node: NodeContainer; events: 
   const events: ClusterEvent[] = [];
   const node = new NodeContainer({
     docker: engine.docker,
+    identity: newIdentity("run"),
     node: nodeName("n1"),
     blueprint: async () => ({
       launch: { program: { kind: "node", directory, entry: "x.js" }, args: [], environment: {}, files: [] },

@@ -7,11 +7,13 @@ import { isDeepStrictEqual } from "node:util";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
 import type { DamagedFile, DiskFile, Launch, LoopDisk, RealNode } from "../cluster/index.js";
+import { behindBoot } from "./container-machines.js";
 import { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
 import { callEngine } from "./engine.js";
 import { behindInterceptor } from "./interceptor.js";
 import { dataDirectory } from "./host-files.js";
 import { retryIfImageGone } from "./images.js";
+import type { RunIdentity } from "./labels.js";
 import { NodeDisk } from "./node-disk.js";
 import { NamespaceTools } from "./namespace-tools.js";
 
@@ -22,6 +24,7 @@ export interface Blueprint {
 }
 
 export interface NodeContainerOptions extends ContainerNodeOptions {
+  readonly identity: RunIdentity;
   /** Called before each start. `isRetry` means that the image has disappeared, and must be built again. */
   readonly blueprint: (isRetry: boolean) => Promise<Blueprint>;
   /** The data directory: a disk that can lose power, a disk of limited size, or null for a folder of the container. */
@@ -51,7 +54,7 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
   }
 
   async #replaceContainer(): Promise<Launch> {
-    const { docker, blueprint, node, interceptor } = this.options;
+    const { docker, blueprint, node, interceptor, machine } = this.options;
     if (this.hasContainer)
       await callEngine(`remove the container of ${node}`, () => this.container().remove({ force: true, v: true }));
     this.#tools = null;
@@ -59,7 +62,10 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
     return retryIfImageGone(async (isRetry) => {
       this.#blueprint = await blueprint(isRetry);
       const { launch, container } = this.#blueprint;
-      const options = interceptor === undefined ? container : await behindInterceptor(docker, container, interceptor);
+      let options = container;
+      if (interceptor !== undefined) options = await behindInterceptor(docker, options, interceptor);
+      if (machine !== undefined) options = await behindBoot(this.options, node, options);
+
       const create = (abortSignal: AbortSignal) => docker.createContainer({ ...options, abortSignal });
       this.use(await callEngine(`create the container of ${node}`, create));
       return launch;

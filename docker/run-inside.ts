@@ -52,17 +52,24 @@ export async function startInteractive(
   return { requests, answers };
 }
 
-/**
- * Runs JavaScript with its arguments, and returns its output. Rejects if it cannot start, fails, or
- * takes over eight seconds.
- */
-export async function runInside(
+/** Runs JavaScript with its arguments, as `runCommandInside` runs a command. */
+export function runInside(
   docker: Docker,
   container: Docker.Container,
   script: readonly [program: string, ...args: string[]],
   action: string,
 ): Promise<string> {
-  const { stream, exitCode } = await startInside(container, { Cmd: ["node", "-e", ...script] }, action);
+  return runCommandInside(docker, container, ["node", "-e", ...script], action);
+}
+
+/** Runs a command, and returns its output. Rejects if it cannot start, fails, or takes over eight seconds. */
+export async function runCommandInside(
+  docker: Docker,
+  container: Docker.Container,
+  command: string[],
+  action: string,
+): Promise<string> {
+  const { stream, exitCode } = await startInside(container, { Cmd: command }, action);
 
   const output = new PassThrough();
   const errors = new PassThrough();

@@ -1,6 +1,7 @@
 // The shapes (run-time type checks; see shape.ts) of the evidence of faults, and of the details of node and runner
 // events. Such data is checked once, where it enters Minos, so that all code that reads it can trust its types.
 import {
+  bootStates,
   fileChangeKinds,
   noEffectCauses,
   processStates,
@@ -165,6 +166,14 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     never_flushed: isInteger,
     untouched: isInteger,
     flushed_by_no_node: isInteger,
+  }),
+  "not-reset": object<RunnerDetails["not-reset"]>({
+    node: isString,
+    state: oneOf(bootStates),
+    path: optional(isString),
+    access: oneOf(["read", "unobservable"]),
+    why: isString,
+    cut_ms_ago: isInteger,
   }),
   "message-counts": object<RunnerDetails["message-counts"]>({ sent: isInteger, dropped: isInteger }),
   "broken-connection": object<RunnerDetails["broken-connection"]>({

@@ -166,3 +166,20 @@ export type FlushCounts = {
   /** How many of the writes in `flushed_late` and `never_flushed` no other node has flushed in time either. */
   readonly flushed_by_no_node: number;
 };
+
+/** The state that a reboot resets, and by which a program can tell a power cut from a kill. */
+export const bootStates = ["boot-id", "boot-time", "shared-memory"] as const;
+
+/** State of a node's machine that has outlasted a power cut. Minos records none that the node has certainly not read. */
+export type NotReset = {
+  readonly node: string;
+  readonly state: (typeof bootStates)[number];
+  /** For shared memory: its file or folder, if it has one. */
+  readonly path?: string;
+  /** Whether the node has `read` the old state after the cut, or whether Minos cannot see that (`unobservable`). */
+  readonly access: "read" | "unobservable";
+  /** Why the state was not reset, in words. */
+  readonly why: string;
+  /** The age of the first such cut, counted back from the time of the event. */
+  readonly cut_ms_ago: number;
+};

@@ -1,7 +1,7 @@
 // What the runner, which is Minos itself, records about a run: its own problems, such as a dead proxy, and facts that
 // the checkers need later, such as the links that carried traffic. The field `what` decides which `detail` an event
 // has.
-import type { FlushCounts, PowerCutRecord } from "./evidence.js";
+import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 
@@ -111,6 +111,8 @@ export interface RunnerDetails {
   readonly "power-cuts": { readonly node: string; readonly cuts: readonly PowerCutRecord[] };
   /** Whether a node flushed its disks before the writes were acknowledged. Only disks that can lose power tell. */
   readonly flushes: FlushCounts;
+  /** A power cut has left a node some state that a reboot resets, such as the boot id. */
+  readonly "not-reset": NotReset;
   /** How many messages the nodes sent each other. Only a cluster that carries the messages itself can count them. */
   readonly "message-counts": { readonly sent: number; readonly dropped: number };
   readonly "broken-connection": BrokenConnection;

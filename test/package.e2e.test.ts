@@ -29,6 +29,7 @@ test("the package holds no tests, maps or pictures, and stays below 400 files an
   expect(files).toEqual(
     expect.arrayContaining([
       "action.yml",
+      "cluster/real/boot/program/boot-x64",
       "cluster/real/interceptor/program/interceptor-x64",
       "system/kafka/install.sh",
       "system/zookeeper/known-bugs.yaml",

@@ -30,3 +30,5 @@ jobs:
       - run: apt-get update && apt-get install -y gcc gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
       - run: sha256sum interceptor-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
         working-directory: cluster/real/interceptor/program
+      - run: sha256sum boot-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
+        working-directory: cluster/real/boot/program

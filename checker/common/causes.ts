@@ -63,6 +63,15 @@ export const causes = {
     advice:
       "give the node's signal handlers SA_RESTART, or test it without crash points, as `--nemesis kill,power-cut` does",
   },
+  "boot-not-reset": {
+    owner: "setup",
+    code: "infrastructure",
+    meaning:
+      "after a power cut, a node may have read a boot id, a boot time or shared memory that Minos could not reset",
+    advice:
+      "let Minos reset that state (docs/durability.md#what-the-node-sees-of-the-reboot); if the violation needs no " +
+      "power cut, `--nemesis kill` shows it too",
+  },
   "not-simulated": {
     owner: "setup",
     code: "not-applicable",

@@ -34,6 +34,7 @@ import {
 } from "../toxiproxy/index.js";
 import { planPorts, type PortPlan } from "./addresses.js";
 import { Callers, Router } from "./router.js";
+import { LocalMachine } from "./local-machine.js";
 import { NodeProcess } from "./node-process.js";
 import { PrivateDisk, whyNoPowerCuts } from "./private-disk.js";
 import { RunProcesses } from "./run-processes.js";
@@ -68,6 +69,7 @@ export const createLocalCluster = (options: LocalClusterOptions): Cluster => new
 
 class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   readonly processes = { ...this.realProcesses, isCheapToObserve: true };
+  protected override readonly machines = new Map<NodeName, LocalMachine>();
   readonly #os: OperatingSystem;
   readonly #callers: Callers;
   readonly #router = new Router({
@@ -150,6 +152,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
     const leftBehind = (await this.#registration?.end()) ?? [];
     await this.closeLoopDisks();
+    for (const machine of this.machines.values()) machine.close();
     // A process that is left behind may still use its ports, so they stay reserved in that case.
     if (leftBehind.length === 0) {
       this.#registration = null;
@@ -173,6 +176,9 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
           "run it with --on docker",
         );
 
+      const disk = await this.#diskFor(node);
+      if (disk !== null) this.machines.set(node, new LocalMachine(node, directory, disk));
+
       const member = new NodeProcess({
         node,
         os: this.#os,
@@ -184,7 +190,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         log: this.watchOf(node).log,
         registration: this.#registration,
         interceptor: this.interceptors.of(node),
-        disk: await this.#diskFor(node),
+        disk,
+        machine: this.machines.get(node),
         peers: () => [...this.realNodes.values()].filter((peer) => peer.node !== node),
         stopTimeoutMs: system.timing.stopTimeoutMs ?? defaultStopTimeoutMs,
         emit: (event) => this.emit(event),

@@ -28,6 +28,7 @@ import {
 import { confine, type Confinement } from "./confine.js";
 import { changeOwner, readFiles, wipe, writeConfiguration, writeDamage } from "./disk.js";
 import { endsWithin, classifyExit, incarnationOf, isOutlived, Incarnation } from "./incarnation.js";
+import type { LocalMachine } from "./local-machine.js";
 import { markOf } from "./marks.js";
 import { NodeProcesses, type NodeObservation } from "./node-processes.js";
 import type { PrivateDisk } from "./private-disk.js";
@@ -53,6 +54,8 @@ export interface NodeProcessOptions {
   readonly registration: RunProcesses;
   /** The node's disk in a run with power cuts, or null if its data is on the machine's disk. */
   readonly disk: PrivateDisk | null;
+  /** What a power cut resets besides the disk. Only a node with a `disk` has this. */
+  readonly machine?: LocalMachine | undefined;
   readonly interceptor?: NodeInterceptor | undefined;
   /** Returns the other nodes of the cluster, which a fault of this node's disk must not reach. */
   readonly peers: () => readonly NodeProcess[];
@@ -119,6 +122,7 @@ export class NodeProcess {
     this.#starting = true;
     try {
       await this.#waitForPreviousEnd();
+      await this.options.machine?.booted();
       await this.options.disk?.check();
       // The files of a confined node (confine.ts) may hold passwords, so only its own user may read them.
       await mkdir(this.dataDirectory, { recursive: true, mode: this.options.confined === undefined ? 0o777 : 0o700 });
@@ -321,13 +325,13 @@ export class NodeProcess {
   }
 
   #spawn(launch: Launch): Promise<ChildProcess> {
-    const { node, registration, directory, position } = this.options;
+    const { node, registration, directory, position, disk, machine } = this.options;
     return spawnNode({
       node,
       launch,
       directory,
       logPath: this.log.path,
-      enter: this.options.disk?.enter ?? [],
+      enter: [...(disk?.enter ?? []), ...(machine?.enter ?? [])],
       confinement: this.#confinement,
       interceptor: this.options.interceptor,
       mark: markOf(registration.token, position),

@@ -1,6 +1,7 @@
 // The disk of a local node in a run with power cuts: an ext4 file system on a loop device, which a "disk holder"
 // (cluster/scripts/disk-holder.pl) creates, and whose power it cuts. The disk is mounted on `<node>/disk`, in a mount
 // namespace that only the holder and the node share. During the run, `<node>/data` is a link into it.
+// The holder's namespaces also have the node's shared memory (cluster/scripts/shared-memory.pl).
 import { execFile, spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { rmdir, symlink, unlink } from "node:fs/promises";
@@ -16,6 +17,7 @@ import {
   whyNoDiskHolder,
   type CutResult,
   type LoopDiskOptions,
+  type OldMemory,
 } from "../index.js";
 
 /** The time limit for copying the node's files off the disk at the end of the run. */
@@ -34,7 +36,7 @@ export function whyNoPowerCuts(): string | null {
 export class PrivateDisk extends LoopDisk {
   /** The path by which processes outside the mount namespace reach the node's data directory. */
   readonly dataDirectory: string;
-  /** Put these arguments before a command to run it where the disk is mounted. */
+  /** Put these arguments before a command to run it with the node's disk and shared memory. */
   readonly enter: readonly string[];
   readonly #directory: string;
   readonly #reportLostFiles: (detail: string) => void;
@@ -54,12 +56,14 @@ export class PrivateDisk extends LoopDisk {
 
     const inside = `/proc/${holder.pid}/root${directory}`;
     this.dataDirectory = join(inside, "disk", "data");
-    this.enter = [findProgram("nsenter") ?? "nsenter", `--mount=/proc/${holder.pid}/ns/mnt`, `--wd=${inside}`, "--"];
+    const namespaces = [`--mount=/proc/${holder.pid}/ns/mnt`, `--ipc=/proc/${holder.pid}/ns/ipc`];
+    this.enter = [findProgram("nsenter") ?? "nsenter", ...namespaces, `--wd=${inside}`, "--"];
     this.#directory = directory;
     this.#reportLostFiles = (detail) => emit({ type: "error", detail: `files of ${node} were not kept: ${detail}` });
   }
 
   override async create(): Promise<void> {
+    await this.ask(`own-memory ${process.arch}`);
     await super.create();
     await symlink(join("disk", "data"), join(this.#directory, "data"));
     this.#isLinked = true;
@@ -69,6 +73,22 @@ export class PrivateDisk extends LoopDisk {
   override async cutPower(...args: Parameters<LoopDisk["cutPower"]>): Promise<CutResult> {
     const { marker, files } = await super.cutPower(...args);
     return { marker, files: files.map((change) => ({ ...change, file: relative("data", change.file) })) };
+  }
+
+  /** Empties the node's shared memory. The node must be dead. */
+  async resetMemory(): Promise<void> {
+    await this.ask("reset-memory");
+  }
+
+  /** Lists the files in memory that have outlasted a cut, and that the node has opened since. */
+  async oldMemory(): Promise<readonly OldMemory[]> {
+    const [answer = ""] = await this.ask("opened-memory");
+    return [...answer.matchAll(/(\d+):(\w+)/g)].map(([, cut, hexPath = ""]) => ({
+      cut: Number(cut),
+      path: Buffer.from(hexPath, "hex").toString(),
+      access: "read",
+      why: "that file belongs to the whole machine",
+    }));
   }
 
   /** Copies the node's files to `<node>/data`, where a run without power cuts has them, and removes the disk. */

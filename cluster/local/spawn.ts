@@ -1,7 +1,7 @@
 // Spawns the process of a local node, with its log as output and a minimal environment. Several wrappers run first, and
 // lead to the node's program: a shell that sets the mark by which Minos finds the node's processes (marks.ts), then as
-// needed `nsenter` for a disk that can lose power (private-disk.ts), the programs that take rights away (confine.ts),
-// and the interceptor of system calls (cluster/real/interceptor/).
+// needed `nsenter` for a disk that can lose power (private-disk.ts) and `minos-boot` (local-machine.ts), the programs
+// that take rights away (confine.ts), and the interceptor of system calls (cluster/real/interceptor/).
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
@@ -19,7 +19,7 @@ export interface SpawnOptions {
   /** The working directory. */
   readonly directory: string;
   readonly logPath: string;
-  /** Arguments to put before the command, which run it in the mount namespace of the node's disk. Empty without one. */
+  /** Arguments to put before the command, which give it the node's disk and boot. Empty without power cuts. */
   readonly enter: readonly string[];
   /** Without a confinement, the node has the rights of Minos. */
   readonly confinement?: Confinement | null;

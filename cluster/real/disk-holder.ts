@@ -31,6 +31,9 @@ export type DiskHolderRequest =
   | "clock"
   | "unread"
   | "watch-names"
+  | `own-memory ${string}`
+  | "reset-memory"
+  | "opened-memory"
   | `cut ${NonNullable<PowerCut["unsynced"]> | "flush"} ${number}`;
 
 /** The size of a disk. Its image is a sparse file, so it takes only the space that the node uses. */
@@ -48,6 +51,7 @@ export const diskHolderCommand = (folder: string, deviceName = ""): string[] => 
     scriptText("cluster/scripts/flush-trace.pl") +
     scriptText("cluster/scripts/unsynced-names.pl") +
     scriptText("cluster/scripts/failed-sync.pl") +
+    scriptText("cluster/scripts/shared-memory.pl") +
     scriptText("cluster/scripts/disk-holder.pl"),
   folder,
   deviceName,

@@ -60,7 +60,7 @@ export class LoopDisk {
   readonly #traceReadings: { readonly answers: readonly string[]; readonly clock: ClockOffset }[] = [];
 
   constructor(private readonly options: LoopDiskOptions) {
-    // A write to a disk holder that has ended fails. That error can be ignored, because `#ask` notices the missing
+    // A write to a disk holder that has ended fails. That error can be ignored, because `ask` notices the missing
     // answer.
     for (const { requests } of options.holders) requests.on("error", () => undefined);
     this.#answers = options.holders.map(({ answers }) => createInterface({ input: answers })[Symbol.asyncIterator]());
@@ -68,22 +68,22 @@ export class LoopDisk {
 
   /** Creates the disk, and mounts it. */
   async create(): Promise<void> {
-    await this.#ask("create");
+    await this.ask("create");
   }
 
   /** Rejects unless the disk is mounted. */
   async check(): Promise<void> {
-    await this.#ask("check");
+    await this.ask("check");
   }
 
   /** Makes all files durable. */
   async flush(): Promise<void> {
-    await this.#ask("flush");
+    await this.ask("flush");
   }
 
   /** Removes all files. */
   async empty(): Promise<void> {
-    await this.#ask("empty");
+    await this.ask("empty");
   }
 
   /**
@@ -100,7 +100,7 @@ export class LoopDisk {
    */
   async beforeStart(): Promise<void> {
     await this.#readTrace();
-    await this.#ask(this.#hasUnsyncedChanges ? "flush" : "check");
+    await this.ask(this.#hasUnsyncedChanges ? "flush" : "check");
     this.#hasUnsyncedChanges = false;
   }
 
@@ -113,18 +113,18 @@ export class LoopDisk {
   async cutPower(user: DiskUser, cut: PowerCut): Promise<CutResult> {
     const { hangMs, flush, unsynced = "drop", seed = 0, watchNamesMs = 0 } = cut;
     // The holder watches for files that are created or renamed, so that the cut can undo what was not synced of that.
-    if (watchNamesMs > 0 && !flush) await this.#ask("watch-names");
+    if (watchNamesMs > 0 && !flush) await this.ask("watch-names");
 
     // During a hang, the disk is frozen and the node's writes block. A control has no hang, because its flush could not
     // save the blocked writes.
-    if (hangMs > 0 && !flush) await this.#ask("hang");
+    if (hangMs > 0 && !flush) await this.ask("hang");
     await elapse(hangMs + watchNamesMs);
 
     // Send the kill while the disk is still frozen, so that no blocked write gets through. Then thaw the disk, because
     // the node cannot exit before that.
     const killed = (async () => user.end("SIGKILL"))();
     await Promise.race([killed, elapse(signalWithinMs, null, { ref: false })]).catch(() => undefined);
-    await this.#ask("thaw");
+    await this.ask("thaw");
     await killed;
 
     const giveUpMs = performance.now() + exitWithinMs;
@@ -138,7 +138,7 @@ export class LoopDisk {
 
     // The cut may rewrite files, for example to tear them, and those changes must be durable before the next start.
     this.touch();
-    const answers = await this.#ask(`cut ${flush ? "flush" : unsynced} ${seed}`);
+    const answers = await this.ask(`cut ${flush ? "flush" : unsynced} ${seed}`);
     const results = answers.map((text) => this.#parse(text, cutResultShape) as CutResult);
 
     // The marker is a file that the holder writes without a sync just before the cut. A real cut must lose it, and a
@@ -153,20 +153,20 @@ export class LoopDisk {
    * Nothing may write to the file meanwhile.
    */
   async loseUnsynced(inode: string): Promise<{ readonly offset: number; readonly bytes: number } | undefined> {
-    const [offset, bytes] = (await this.#ask(`lose ${inode}`)).join("").split(" ").map(Number);
+    const [offset, bytes] = (await this.ask(`lose ${inode}`)).join("").split(" ").map(Number);
     return offset === undefined || bytes === undefined ? undefined : { offset, bytes };
   }
 
   /** See `Power.cuts`. */
   async cuts(): Promise<readonly PowerCutRecord[]> {
-    const answers = await this.#ask("cuts");
+    const answers = await this.ask("cuts");
     return answers.flatMap((text) => this.#parse(text, powerCutsShape) as readonly PowerCutRecord[]);
   }
 
   /** See `Power.traceWrites`. */
   async traceWrites(): Promise<readonly TracedSpan[]> {
     await this.#readTrace();
-    const unreadByHolder = (await this.#ask("unread")).map(
+    const unreadByHolder = (await this.ask("unread")).map(
       (text) => new Set(this.#parse(text, listOf(isInteger)) as readonly number[]),
     );
 
@@ -186,12 +186,12 @@ export class LoopDisk {
   async #readTrace(): Promise<void> {
     // All holders of a node run on one machine, so they have the same clock.
     const clock = await measureClockOffset(async () => {
-      const times = (await this.#ask("clock")).map((text) => this.#parse(text, orNull(isNumber)) as number | null);
+      const times = (await this.ask("clock")).map((text) => this.#parse(text, orNull(isNumber)) as number | null);
       return times.includes(null) ? null : (times[0] ?? null);
     });
     if (clock === null) return;
 
-    this.#traceReadings.push({ answers: await this.#ask("trace"), clock });
+    this.#traceReadings.push({ answers: await this.ask("trace"), clock });
     if (this.#traceReadings.length > maxTraceReadings) this.#traceReadings.shift();
   }
 
@@ -203,7 +203,7 @@ export class LoopDisk {
   }
 
   /** Sends a request to all holders, and returns their results. If one fails, this ends the run and throws. */
-  async #ask(request: DiskHolderRequest): Promise<readonly string[]> {
+  protected async ask(request: DiskHolderRequest): Promise<readonly string[]> {
     const { node, holders } = this.options;
     if (this.#isClosed) throw new ClusterError(`the disk of ${node} is gone`);
 

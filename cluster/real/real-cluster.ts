@@ -15,6 +15,7 @@ import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport 
 import type { Evidence } from "../crashes.js";
 import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage.js";
 import { ExpectedExits } from "../expected-exits.js";
+import type { Machine } from "./boot/machine.js";
 import { blameInterceptor } from "./interceptor/program.js";
 import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import type { LinkProxies, Recreated, RealNode } from "./real-node.js";
@@ -55,6 +56,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly exits = new ExpectedExits();
   /** The disks that can lose power. Empty unless the run has power cuts. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
+  /** What a power cut resets besides the disks. Empty unless the run has power cuts. */
+  protected readonly machines = new Map<NodeName, Machine>();
   /** The helper processes that hold nodes at crash points and change their clocks (interceptor/contract.ts). */
   readonly interceptors = new RealInterceptors(this.exits, (event) => this.emit(event), this.loopDisks);
   /** Pauses single programs of a node that consists of several. */
@@ -283,10 +286,15 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     cut: async (node, cut) => {
       this.assertCapable("power-cut");
       const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
-      return requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
+      const result = await requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
+
+      this.machines.get(node)?.reboot();
+      this.interceptors.of(node)?.reboot();
+      return result;
     },
     cuts: async (node) => this.loopDisks.get(node)?.cuts() ?? [],
     traceWrites: async (node) => this.loopDisks.get(node)?.traceWrites() ?? [],
+    notReset: async () => (await Promise.all([...this.machines.values()].map((machine) => machine.notReset()))).flat(),
   };
 
   get clocks(): Clocks {

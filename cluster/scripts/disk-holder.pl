@@ -14,6 +14,9 @@
 #   cut FATE SEED       cuts the power. FATE says what becomes of unsynced data (unsynced-data.pl)
 #   cuts                describes the cuts so far
 #   lose DEVICE INODE   drops the unsynced data of one file (failed-sync.pl)
+#   own-memory CPU      gives a local node shared memory of its own (shared-memory.pl)
+#   reset-memory        empties that memory
+#   opened-memory       lists the files in memory that have outlasted a cut, and that the node has opened since
 #   trace, clock        reports the latest writes and syncs, or the time on their clock (flush-trace.pl)
 #   unread              lists the inodes of the files that the node has never read after a cut
 #
@@ -383,6 +386,9 @@ my %requests = (
   "watch-names" => \&watch_names,
   cut => \&cut,
   lose => sub { lose($folder, $image, @_) },
+  "own-memory" => sub { own_memory($folder, @_) },
+  "reset-memory" => \&reset_memory,
+  "opened-memory" => \&opened_memory,
 );
 
 # Reads one line, or returns nothing at the end of the input. It reads byte by byte, because Perl's buffer would hide a

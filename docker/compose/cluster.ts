@@ -16,6 +16,7 @@ import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } fro
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
 import { newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
+import { behindBoots, oldMemoryOf } from "./boots.js";
 import { startIn, argsOf } from "./client-service.js";
 import { withFilledCopies } from "./copies.js";
 import { dataMountsOf, disksOf } from "./file/data.js";
@@ -142,19 +143,23 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const hasLoopDisks = prepare.includes("power-cut");
     const emit = (event: ClusterEvent) => this.emit(event);
-    const disksOfNode = (node: NodeName) => disksOf(project, node);
-    const [image, disks] = await allOrFirstError([
+    const storage = {
+      disksOf: (node: NodeName) => disksOf(project, node),
+      oldMemoryOf: (node: NodeName) => oldMemoryOf(project.model, node),
+    };
+    const [image, powerCutParts] = await allOrFirstError([
       filterImage(images),
-      hasLoopDisks ? createLoopDisks(run, this.nodes, images, emit, disksOfNode) : Promise.resolve([]),
+      hasLoopDisks ? createLoopDisks(run, this.nodes, images, emit, storage) : Promise.resolve(null),
       project.build({ signal, onProgress }),
       this.#events.open(),
     ]);
-    for (const [node, disk] of disks) this.loopDisks.set(node, disk);
+    for (const [node, disk] of powerCutParts?.disks ?? []) this.loopDisks.set(node, disk);
+    for (const [node, machine] of powerCutParts?.machines ?? []) this.machines.set(node, machine);
 
     const clientCommand = client === undefined ? null : argsOf(client);
     // The project is completed in three steps. `unfilled` has the run's names and the filters, but its volumes for
     // private copies of the user's folders are still empty. `filled` has those copies. `derived` also has the
-    // interceptors, the programs that watch the system calls of nodes (interceptors.ts).
+    // wrappers: the programs that watch the system calls of nodes (interceptors.ts), and that boot them (boots.ts).
     const unfilled = deriveProject({
       project,
       identity,
@@ -166,16 +171,19 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       assertionsFileOf: (node) => this.watchOf(node).assertions.path,
     });
     const filled = await withFilledCopies(unfilled, project, run, { signal, onProgress });
-    const withInterceptors = (model: Model) =>
-      behindInterceptors(model, (node) => this.interceptors.of(node), { docker, project, signal, onProgress });
-    const derived = await withInterceptors(filled);
+    const withWrappers = async (model: Model) => {
+      const options = { docker, identity, project, signal, onProgress };
+      const intercepted = await behindInterceptors(model, (node) => this.interceptors.of(node), options);
+      return hasLoopDisks ? behindBoots(intercepted, options) : intercepted;
+    };
+    const derived = await withWrappers(filled);
 
     await this.versions.prepare({
       docker,
       project,
       images,
       filled,
-      withInterceptors,
+      withWrappers,
       member: (node) => this.member(node),
     });
 
@@ -252,6 +260,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       disk: this.loopDisks.get(node) ?? null,
       data: dataMountsOf(this.options.project, node),
       interceptor: this.interceptors.of(node),
+      machine: this.machines.get(node),
       follower: this.watchOf(node).log,
       emit: (event) => this.emit(event),
       // When the engine shuts down, a node may exit before any filter gets its signal. So if no filter has got one yet,

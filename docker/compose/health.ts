@@ -11,7 +11,11 @@ export const healthEveryMs = 200;
 
 /** Returns the command of the health check that the file or the image defines, or null if there is none. */
 export function healthCommandOf({ Config }: Docker.ContainerInspectInfo): string[] | null {
-  const [kind, ...args] = Config.Healthcheck?.Test ?? [];
+  return commandOfTest(Config.Healthcheck?.Test ?? []);
+}
+
+/** Returns the command for the field `test` of a health check, or null if that names none. */
+export function commandOfTest([kind, ...args]: readonly string[]): string[] | null {
   if (kind === "CMD-SHELL") return ["/bin/sh", "-c", ...args];
   return kind === "CMD" ? args : null;
 }

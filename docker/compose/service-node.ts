@@ -15,7 +15,14 @@ import {
   type LoopDisk,
   type RealNode,
 } from "../../cluster/index.js";
-import { callEngine, ContainerNode, unpackArchive, type ContainerEvent, type ContainerNodeOptions } from "../index.js";
+import {
+  bootReportsInside,
+  callEngine,
+  ContainerNode,
+  unpackArchive,
+  type ContainerEvent,
+  type ContainerNodeOptions,
+} from "../index.js";
 import type { Mount } from "./file/model.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
 import { ServiceDisks } from "./service-disks.js";
@@ -248,7 +255,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   /** Copies each writable volume into `directory`, below the path that the volume has in the container. */
   async copyVolumes(directory: string): Promise<void> {
     for (const { Destination: path } of this.inspection.Mounts.filter(({ RW }) => RW)) {
-      if (path === assertionsInside) continue;
+      if (path === assertionsInside || path === bootReportsInside) continue;
       const action = `copy ${path} of ${this.node}`;
       const archive = await callEngine(action, () => this.container().getArchive({ path }));
       await callEngine(action, () => unpackArchive(archive as Readable, join(directory, path, "..")));

@@ -36,10 +36,10 @@ const withImage = (service: Service, image: string): Service => ({
 
 interface UpgradeContext extends Pick<StartOptions, "docker" | "project"> {
   readonly images: Pick<Images, "pull">;
-  /** The project of the run, with its private copies of folders (copies.ts), but without interceptors. */
+  /** The project of the run, with its private copies of folders (copies.ts), but without wrappers. */
   readonly filled: Model;
-  /** Adds the interceptors of system calls to a project (interceptors.ts). */
-  readonly withInterceptors: (model: Model) => Promise<Model>;
+  /** Puts Minos' programs in front of the nodes' commands (interceptors.ts, boots.ts). */
+  readonly withWrappers: (model: Model) => Promise<Model>;
   readonly member: (node: NodeName) => ServiceNode;
 }
 
@@ -57,7 +57,7 @@ export class ServiceVersions extends RealVersions {
   /** Pulls the images and derives their projects, before the load begins. Rejects with ClusterError or UsageError. */
   async prepare(context: UpgradeContext): Promise<void> {
     this.#context = context;
-    const { docker, images, filled, withInterceptors } = context;
+    const { docker, images, filled, withWrappers } = context;
 
     for (const { version: image } of this.steps) {
       await images.pull(image);
@@ -70,7 +70,7 @@ export class ServiceVersions extends RealVersions {
       const services = mapValues(filled.services, (service, name) =>
         isNode(name) ? withImage(service, image) : service,
       );
-      this.#steps.set(Id, { image, model: await withInterceptors({ ...filled, services }) });
+      this.#steps.set(Id, { image, model: await withWrappers({ ...filled, services }) });
     }
   }
 

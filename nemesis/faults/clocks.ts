@@ -229,7 +229,8 @@ function checkGain(
   let first: ClockReading | undefined;
 
   return (reading) => {
-    first ??= reading;
+    // A power cut of the node makes the machine's clock begin at zero again.
+    if (first === undefined || reading.machineMs < first.machineMs) first = reading;
     const overMs = reading.machineMs - first.machineMs;
     const gainedMs = reading[clock] - first[clock];
     const wantedMs = (msPerS * overMs) / 1000;

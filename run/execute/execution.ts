@@ -238,6 +238,9 @@ export class Execution {
       messages?.loadBegins(() => driver.now());
       await this.#runtime.drive(() => this.#performPhases(recorder, driver));
       await this.cluster.readLogs?.();
+      // This evidence can excuse a violation, so a run that a violation has ended early needs it too.
+      for (const detail of (await this.cluster.power?.notReset?.()) ?? [])
+        recording.record({ type: "runner", what: "not-reset", detail });
       if (messages !== undefined)
         recording.record({ type: "runner", what: "message-counts", detail: messages.counts() });
 

@@ -24,3 +24,16 @@ test("a wrong time of day outlasts a restart, and one that was set right does no
   clock.handOver();
   expect(requests.at(-1)).toBe("set-clock 0 1000000");
 });
+
+test("after a power cut, the monotonic clock has no lead, which could put it before the new boot", async () => {
+  const requests: string[] = [];
+  const clock = new NodeClock(true, async (request) => (requests.push(request), false));
+  await clock.set({ how: "rate", rate: 0.5 });
+  vi.advanceTimersByTime(10_000);
+
+  clock.reboot();
+  vi.advanceTimersByTime(1_000);
+  clock.handOver();
+
+  expect(requests.slice(1)).toEqual(["make-clock 1 0", "set-clock 0 500000"]);
+});

@@ -71,6 +71,8 @@ export class NodeClock {
    * `atMs`, and has run at `rate` since then.
    */
   #lead = { ms: 0, atMs: 0, rate: 1 };
+  /** Whether the node has had a power cut since its last start. */
+  #hasRebooted = false;
 
   /** `hasRate` says whether faults may change the rate. The interceptor then has to follow every timed wait. */
   constructor(
@@ -83,9 +85,17 @@ export class NodeClock {
    * by which it was ahead of the machine's clock before the restart.
    */
   handOver(): void {
+    if (this.#hasRebooted) this.#lead = { ms: 0, atMs: machineNowMs(), rate: this.#rate };
+    this.#hasRebooted = false;
+
     const leadUs = Math.ceil(this.#leadAt(machineNowMs()) * 1e3);
     void this.ask(`make-clock ${Number(this.hasRate)} ${leadUs}`);
     void this.#send(this.#offsetMs);
+  }
+
+  /** Makes the next start begin without a lead, because the monotonic clock of a new boot starts at zero. */
+  reboot(): void {
+    this.#hasRebooted = true;
   }
 
   /** Starts a fault. Null ends it: the offset and the rate become normal, but the monotonic clock keeps its lead. */
@@ -126,12 +136,16 @@ export class NodeClock {
     this.#offsetMs = offsetMs;
     const offsetUs = Math.round(offsetMs * 1e3);
     const rateInMillionths = Math.round(rate * 1e6);
+    const askedAtMs = machineNowMs();
     const answer = await this.ask(`set-clock ${offsetUs} ${rateInMillionths}`);
 
     // The interceptor may apply the new rate much later than it was sent, for example if it is paused. So the lead is
     // taken from its answer, and is computed here only if there is no interceptor.
     const reading = answer === false ? undefined : parseReading(answer);
-    const machineMs = reading?.machineMs ?? machineNowMs();
+    // After a power cut, the interceptor counts from the node's boot, so the time in its answer is of no use here. Of
+    // the two ends of the request, this takes the one with which the lead can only come out too large. A restart then
+    // never sets the clock back.
+    const machineMs = reading !== undefined && rate > 1 ? askedAtMs : machineNowMs();
     this.#lead = { ms: reading?.monotonicAheadMs ?? this.#leadAt(machineMs), atMs: machineMs, rate };
     return answer;
   }

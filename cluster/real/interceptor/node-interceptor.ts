@@ -120,7 +120,7 @@ export class NodeInterceptor {
     this.folder = join(options.directory, "shared");
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
     chmodSync(this.folder, 0o755);
-    placeProgram(join(this.folder, "minos-interceptor"));
+    placeProgram(interceptorProgram(), join(this.folder, "minos-interceptor"));
     this.#folderDescriptor = openSync(this.folder, "r");
 
     const ask = async (request: string) => this.#session !== null && this.#ask(this.#session, request);
@@ -213,6 +213,11 @@ export class NodeInterceptor {
       await (session ? this.#awaitAnswer(session, answer) : answer);
     };
     return { set: (trouble: ClockTrouble | null) => awaitChange(clock.set(trouble)), observe: () => clock.observe() };
+  }
+
+  /** Call this after a power cut. */
+  reboot(): void {
+    this.#clock?.reboot();
   }
 
   /** Ends the order in force and any fault of the clock. */

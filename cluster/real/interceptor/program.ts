@@ -16,16 +16,16 @@ export const interceptorProgram = (architecture: string = process.arch): string 
   join(packageInfo().root, "cluster/real/interceptor/program", `interceptor-${architecture}`);
 
 /**
- * Copies the executable to `path`, where containers and other users can reach it. If the folder is mounted with
+ * Copies an executable to `path`, where containers and other users can reach it. If the folder is mounted with
  * noexec, the copy cannot run, and a symbolic link replaces it.
  */
-export function placeProgram(path: string): void {
-  copyFileSync(interceptorProgram(), path);
+export function placeProgram(program: string, path: string): void {
+  copyFileSync(program, path);
   chmodSync(path, 0o755);
   if (isProgram(path)) return;
 
   rmSync(path);
-  symlinkSync(interceptorProgram(), path);
+  symlinkSync(program, path);
 }
 
 /** Says why a machine cannot run interceptors, or returns null if no reason is known. */

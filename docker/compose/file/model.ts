@@ -49,6 +49,7 @@ export interface Service extends UntypedFields {
   readonly external_links?: readonly string[];
   readonly network_mode?: string;
   readonly networks?: Readonly<Record<string, (UntypedFields & { readonly aliases?: readonly string[] }) | null>>;
+  readonly post_start?: readonly UntypedFields[];
   readonly profiles?: readonly string[];
   readonly restart?: string;
   readonly stop_grace_period?: string;
