@@ -10,21 +10,24 @@ function killing(node: string): readonly string[] {
   return lenientPlan({ time_limit_ms: 4_000, faults: [kill] });
 }
 
+const pacedRestart = {
+  kind: "restart",
+  how: "kill",
+  target: { by: "name", nodes: ["n1"] },
+  at_ms: 0,
+  for_ms: 1,
+  glitch: true,
+  paced: true,
+};
+
 async function violationsOf(args: readonly string[]): Promise<readonly string[]> {
   const { violations } = await runSmallStore(args);
   return violations.map(({ fingerprint, message }) => `${fingerprint}: ${message}`);
 }
 
 test("a store that never accepts a write again is unavailable", async () => {
-  // One restart in six finds a full segment, and the store then stays stuck. All 70 miss that in three runs of a million.
-  const faults = Array.from({ length: 70 }, () => ({
-    kind: "restart",
-    how: "kill",
-    target: { by: "name", nodes: ["n1"] },
-    at_ms: 0,
-    for_ms: 1,
-    paced: true,
-  }));
+  // One restart in six finds a full segment, and the store then stays stuck. Three runs in a million miss that.
+  const faults = Array.from({ length: 70 }, () => pacedRestart);
   expect(await violationsOf([...asLocalProcess("read_only_for_good"), ...lenientPlan({ faults })])).toEqual([
     expect.stringMatching(/^unavailable\/availability\/writes: The system accepted no write .*the segment is full/),
   ]);
@@ -46,8 +49,7 @@ describeWithPowerCuts("a store that answers its lost values with errors", () => 
 });
 
 test("a store that cannot read the keys that were written only once is unavailable", async () => {
-  const restart = { kind: "restart", how: "kill", target: { by: "name", nodes: ["n1"] }, at_ms: 0, for_ms: 1 };
-  const plan = lenientPlan({ faults: [{ ...restart, paced: true }] });
+  const plan = lenientPlan({ faults: [pacedRestart] });
   expect(await violationsOf([...asLocalProcess("loses_cold_keys"), ...plan])).toEqual([
     expect.stringMatching(/^unavailable\/availability\/reads: Node n1 .*once\d.*the index has no such block/),
   ]);
