@@ -103,6 +103,15 @@ test("a restarted node that refuses as a follower is no suspect, if the run expe
   expect([ownerWith({}), ownerWith({ recoveryBoundMs: 3_000 })]).toEqual(["setup", "system"]);
 });
 
+test("a node that restarts just before the end is no suspect, unless the run has waited for it", () => {
+  const faults = [{ kind: "kill", targets: ["n1"], fromS: 10, untilS: 19.5 }];
+  const restart = nodeEvent("started", "n1", 19.5e9);
+  const fails = (call: SteadyCall): boolean => call.node === "n1" && call.atS > 10;
+  const change = { requirements: { completed_operations: 2_000 } };
+  expect(whose({ faults, fails, change, events: [restart] })).toEqual(["setup", "too-short"]);
+  expect(whose({ faults, fails, change, events: [restart, notSettled] })).toEqual(["system", "node-not-back"]);
+});
+
 test("a valid run has no owner", () => {
   expect(judge(steadyRun({ outcomeOf: () => "ok" }))).not.toHaveProperty("owner");
 });

@@ -29,7 +29,7 @@ import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
 import type { Outages } from "./outages.js";
 import { runnerLag } from "./runner-lag.js";
-import { expectsEachNodeToServe, whatStoppedWorking } from "./stopped-working.js";
+import { whatStoppedWorking } from "./stopped-working.js";
 
 /** The causes (see common/causes.ts) that may be mere symptoms: they also appear if too few operations succeed. */
 const symptoms: ReadonlySet<Cause> = new Set([
@@ -188,7 +188,7 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun, outages
   if (!isStarved && (causes.has("node-not-back") || causes.has("recovery-not-promised"))) return [];
 
   const maySuspectSystem = !isStarved && brokenClient(history) === null;
-  const notBack = maySuspectSystem && expectsEachNodeToServe(run) ? nodesNotBack(run) : null;
+  const notBack = maySuspectSystem && hasWaitedForNodes(history) ? nodesNotBack(run) : null;
   if (notBack !== null) return [unknownReason("node-not-back", notBack)];
 
   const stoppedWorking = maySuspectSystem && !hasSuspicion ? whatStoppedWorking(run) : null;
@@ -201,6 +201,15 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun, outages
     causes.has("unknown-outcomes") && !isExplained ? diagnoseIndeterminate(history) : null,
     diagnoseDroppedOperations(history, code),
   ].filter((reason) => reason !== null);
+}
+
+/**
+ * Whether the run has waited for its nodes to come back: in its final reads, or until the recovery bound had passed.
+ * A scripted run, such as a shrunk one, may end before a correct node could serve again.
+ */
+function hasWaitedForNodes(history: History): boolean {
+  const hasFinalReads = history.count((index) => history.phase(index) === "final-read") > 0;
+  return hasFinalReads || runnerEvents(history.others, "not-settled").length > 0;
 }
 
 /** Looks for nodes that starved through the whole run, or through its quiet phase. */

@@ -24,7 +24,7 @@ const minDurationWithoutWaitNs = 10e9;
  * Whether the run waits for each node to serve at its end: within the recovery bound, or in its final reads. Otherwise a
  * node may rightly refuse for good, as the followers of a simple Raft do.
  */
-export const expectsEachNodeToServe = ({ history, recoveryBoundMs }: PackedRun): boolean =>
+const expectsEachNodeToServe = ({ history, recoveryBoundMs }: PackedRun): boolean =>
   recoveryBoundMs !== undefined || history.count((index) => history.phase(index) === "final-read") > 0;
 
 /** Names the first function or node that worked in this run, and no longer did at its end. Null if there is none. */
