@@ -93,6 +93,20 @@ test("a run that was killed after it recorded a violation is a violation, and is
   expect(campaign.calls()).toEqual(["clean --keep-images", "check", "check", "run run-0003"]);
 });
 
+test("a suspect that ended after its session was killed stands, and other unknown runs are made again", async () => {
+  const campaign = campaignWith(2);
+  for (const [place, code] of ["not-settled", "interrupted"].entries()) {
+    campaign.record.started(place, gonePid);
+    campaign.leave(place, "verdict.json", JSON.stringify({ valid: "unknown", unknown: [{ code, message: "why" }] }));
+  }
+
+  expect(await campaign.perform()).toEqual([
+    "run 1 was under way: it had recorded a suspicion, which stands",
+    "run 2 was under way: it is made again",
+  ]);
+  expect(campaign.record.tally.suspects).toBe(1);
+});
+
 test("the history of a crashed run is judged before the run is repeated", async () => {
   const campaign = campaignWith(2);
   for (const place of [0, 1]) {

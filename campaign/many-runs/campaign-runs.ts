@@ -18,7 +18,7 @@ import { messageOf, UsageError } from "../../common/index.js";
 import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson, foldersIn } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { runMinosCommand } from "../batch/process.js";
-import type { RunSummary } from "../batch/run-summary.js";
+import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { failureKeyOf } from "../real-hunt/runner.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
@@ -85,11 +85,12 @@ export function runNameOf(header: Header, run: number): string {
 }
 
 /**
- * Whether a result is kept for good. A violation always is. Any other run is made again at a resume if it was
- * interrupted, had an overloaded machine, or ended with an error or a failure of the infrastructure.
+ * Whether a result is kept for good. A violation or a suspect always is, because it may never come again. Any other run
+ * is made again at a resume if it was interrupted, had an overloaded machine, or ended with an error or a failure of the
+ * infrastructure.
  */
 export function isFinal(result: RunSummary, interrupted: boolean): boolean {
-  if (result.exit_code === exitCodes.violation) return true;
+  if (result.exit_code === exitCodes.violation || suspicionOf(result) !== null) return true;
   const hasFailed = result.exit_code >= exitCodes.usage || result.error !== undefined;
   if (interrupted || isStarved(result) || hasFailed) return false;
   return !(result.unknown ?? []).some(({ code }) => code === "interrupted" || code === "infrastructure");
@@ -125,7 +126,8 @@ function isCopyable(path: string): boolean {
 
 /**
  * Prepares a resume. It ends the orphaned runs, removes their leftover nodes with `minos clean`, and adds to the record
- * the violations that are found only in the runs' folders. Throws UsageError if the earlier session is still alive.
+ * the violations and suspects that are found only in the runs' folders. Throws UsageError if the earlier session is
+ * still alive.
  */
 async function cleanUpKilledSession({ record, executable, note }: RunnerContext): Promise<void> {
   const { header, folder, tally } = record;
@@ -159,14 +161,19 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
     const fate = describeLostResult({ attempts, openPid, last });
     if (fate === null) continue;
 
-    const violated = await violationLeftIn(join(folder.directory, name), executable);
-    const consequence = violated === null ? "it is made again" : "it had recorded a violation, which stands";
-    note(`run ${run + 1} ${fate}: ${consequence}`);
-    if (violated === null) continue;
+    const failure = await failureLeftIn(join(folder.directory, name), executable);
+    if (failure === null) {
+      note(`run ${run + 1} ${fate}: it is made again`);
+      continue;
+    }
+
+    const isViolation = failure.valid === false;
+    note(`run ${run + 1} ${fate}: it had recorded ${isViolation ? "a violation" : "a suspicion"}, which stands`);
 
     // A hunt groups the runs that ended in the same failure by the key `find`.
-    const find = header.work.kind === "hunt" ? { find: failureKeyOf(violated) } : {};
-    record.ended(run, { summary: "", ...violated, ...find, exit_code: exitCodes.violation, duration_ms: 0 }, true);
+    const find = header.work.kind === "hunt" ? { find: failureKeyOf(failure) } : {};
+    const exitCode = isViolation ? exitCodes.violation : exitCodes.unknown;
+    record.ended(run, { summary: "", ...failure, ...find, exit_code: exitCode, duration_ms: 0 }, true);
   }
 }
 
@@ -181,8 +188,8 @@ function describeLostResult({ attempts, openPid, last }: Omit<RunState, "final">
   return attempts > 0 ? null : "is missing from the record";
 }
 
-/** The violation of an orphaned run, from its verdict or its history; null if there is none. */
-async function violationLeftIn(folder: string, executable: string): Promise<Partial<RunSummary> | null> {
+/** The result of an orphaned run, if its verdict is that of a suspect, or if it has a violation. Otherwise null. */
+async function failureLeftIn(folder: string, executable: string): Promise<Partial<RunSummary> | null> {
   // Each attempt of the run has a subfolder that is named by its start time.
   const stamps = foldersIn(folder).filter((name) => timeOfStamp(name) !== null);
   const latest = stamps.toSorted().at(-1);
@@ -191,7 +198,7 @@ async function violationLeftIn(folder: string, executable: string): Promise<Part
   const directory = join(folder, latest);
   const stored = orDamage(() => readStored(join(directory, "verdict.json"), runSchema({})) as Partial<RunSummary>);
   if (!(stored instanceof DamagedFile) && stored.valid !== undefined)
-    return stored.valid === false ? { ...stored, directory } : null;
+    return stored.valid === false || suspicionOf(stored) !== null ? { ...stored, directory } : null;
 
   if (!existsSync(join(directory, "history.jsonl"))) return null;
   const { document, code } = await runMinosCommand(["check", directory], { executable });

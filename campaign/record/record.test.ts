@@ -33,6 +33,10 @@ test("verdicts are final, even an interrupted run's violation; other runs are re
   expect(finals).toEqual([true, true, true, false, false, false, false, false, false]);
 });
 
+test("a suspect is final, also if its session was interrupted as it ended", () => {
+  expect(isFinal(unknownFor("not-settled"), true)).toBe(true);
+});
+
 test("a killed campaign keeps all lines except a torn one", () => {
   const store = newResultsFolder();
   const record = newRecord(store, work);

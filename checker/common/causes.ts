@@ -239,7 +239,8 @@ export const causes = {
   "fault-not-ended": {
     owner: "system",
     code: "vacuous",
-    meaning: "a fault was not seen to end; most often a node was not ready after its restart",
+    meaning:
+      "a node was not ready after a fault, or the system did not complete a change of its members or its version",
     advice:
       "minos logs shows why a node did not come back; if it only needs more time, raise `x-minos.boot_timeout` " +
       "in a compose file, or `timing.bootTimeoutMs` in a module",
@@ -253,7 +254,7 @@ export const causes = {
   "fault-unconfirmed": {
     owner: "setup",
     code: "vacuous",
-    meaning: "a fault showed no effect at its target",
+    meaning: "a fault, or the heal of a fault, showed no effect at its target",
     advice:
       "the report shows what Minos saw in place of the fault's effect; minos check-system tests which faults " +
       "work on a system; leave the others out of --nemesis",

@@ -33,6 +33,8 @@ export interface FaultSpan {
   readonly confirmedOff: TimeNs | null;
   /** Why the fault was skipped (`void`) or not seen at its target (`unconfirmed`). Null if neither happened. */
   readonly trouble: { readonly stage: "void" | "unconfirmed"; readonly why: string } | null;
+  /** When Minos gave up waiting for the system to come back from the fault. Absent if it did not (see `awaitsSystem`). */
+  readonly systemMissedAt?: TimeNs;
   /** The fault was skipped because its group had no leader. */
   readonly lackedLeader?: true;
   /**
@@ -87,6 +89,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
   const links = confirmed?.evidence.links ?? {};
   const cutLinks =
     confirmed?.kind === "partition" ? confirmed.targets.filter((link) => !unusedLinks.includes(link)) : [];
+  const missedEnd = stages.find((event) => confirmed !== undefined && event.stage === "unconfirmed");
   const firstTarget = confirmed?.evidence.nodes?.[confirmed.targets[0] ?? ""];
 
   return {
@@ -101,6 +104,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     healRequested: timeOf("heal-requested"),
     confirmedOff: timeOf("confirmed-off"),
     trouble: failed === undefined ? null : troubleOf(failed),
+    ...(missedEnd !== undefined && awaitsSystem(missedEnd) ? { systemMissedAt: missedEnd.time } : {}),
     ...(cause === "no-leader" ? { lackedLeader: true } : {}),
     ...(cause === "no-crash-point" ? { isInapplicable: true } : {}),
     ...(cause === "relay-bypassed" ? { isBypassed: true } : {}),
@@ -110,6 +114,19 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     cuts: cutLinks.map((link) => cutOf(link, links[link])),
     ...(unusedLinks.length === 0 ? {} : { unusedLinks }),
   };
+}
+
+/**
+ * Whether a fault's end was not confirmed because of the system: a node did not get ready, or the members did not
+ * complete a change. Any other end is the work of Minos alone. It is often confirmed by a measurement, such as that of
+ * a link's delay, which a busy machine can spoil. And a node stays down if the call that should start it has failed.
+ */
+function awaitsSystem({ kind, evidence }: FaultEvent): boolean {
+  if (kind.startsWith("member-") || kind === "upgrade-node") return true;
+
+  return Object.values(evidence.nodes ?? {}).some(({ state = "running", not_ready: whyNotReady }) =>
+    state === "running" ? whyNotReady !== undefined : state === "exited" && evidence.call_error === undefined,
+  );
 }
 
 function unusedLinksIn(evidence: FaultEvidence | undefined): readonly string[] {

@@ -1,5 +1,6 @@
 // Shows whose problem an unknown run is: the machine's, the set-up's or the system's.
 import { expect, test } from "vitest";
+import type { FaultEvidence, HistoryEvent } from "../../history/index.js";
 import { nodeEvent } from "../../history/testing/node-events.js";
 import { judge, type JudgeInput } from "../judge.js";
 import { runnerEvent } from "../testing/small-run.js";
@@ -90,6 +91,59 @@ test.each<[string, Case, string]>([
   ["the run is cut short", { fails: afterFault, events: [notSettled], change: { interrupted: "Ctrl-C" } }, "cut-short"],
 ])("a system that looks stuck is the machine's problem if %s", (_, run, cause) => {
   expect(whose(run)).toEqual(["machine", cause]);
+});
+
+/** A node waits for a processor for nine tenths of each of these seconds. */
+const starvingAt = (node: string, ...secondsEnding: number[]) =>
+  secondsEnding.map((atS) => runnerEvent(atS * 1e9, "node-starved", { node, waited_ms: 900, ran_ms: 1 }));
+
+test("a machine that is busy just while the run waits for the system explains that wait, but no later one", () => {
+  const events = [notSettled, ...starvingAt("n2", 7, 8, 9)];
+  const again = runnerEvent(19e9, "not-settled", { nodes: [], groups: [0], waited_ms: 3_000 });
+  const fails = ({ atS }: SteadyCall): boolean => atS > 2 && atS < 10;
+
+  expect(whose({ fails, events })).toEqual(["machine", "nodes-starved"]);
+  expect(whose({ fails, events: [...events, again] })).toEqual(["system", "not-settled"]);
+});
+
+/** The owner and the first cause of a run whose only flaw is that Minos gave up on the end of its fault, at 8 s. */
+function whoseUnendedFault(kind: string, evidence: FaultEvidence, events: SteadyRunOptions["events"] = []) {
+  const run = steadyRun({ faults: [{ kind, targets: ["n1"], fromS: 2, untilS: 4 }], events, outcomeOf: () => "ok" });
+  const withoutEnd = run.events.map((event): HistoryEvent => {
+    const isEnd = event.type === "fault" && event.stage === "confirmed-off";
+    return isEnd ? { ...event, stage: "unconfirmed", time: 8e9, evidence } : event;
+  });
+  const timeOf = (event: HistoryEvent): number => ("time" in event ? event.time : 0);
+
+  const { owner, unknown } = judge({
+    ...run,
+    events: withoutEnd.toSorted((one, other) => timeOf(one) - timeOf(other)),
+  });
+  return [owner, unknown[0]?.cause];
+}
+
+const notReady: FaultEvidence = { nodes: { n1: { state: "running", not_ready: "still loading" } } };
+
+test.each<[string, string, FaultEvidence]>([
+  ["its node did not get ready", "restart", notReady],
+  ["its node ended again", "restart", { nodes: { n1: { state: "exited" } } }],
+  ["the members did not complete a change", "member-remove", { call_error: "n1 is not listed" }],
+])("a fault without an end is the system's problem if %s", (_, kind, evidence) => {
+  expect(whoseUnendedFault(kind, evidence)).toEqual(["system", "fault-not-ended"]);
+});
+
+test.each<[string, string, FaultEvidence]>([
+  ["a link was still measured as slow", "latency", { links: { "n1>n2": {} } }],
+  ["a clock was not read in time", "clock-jump", { nodes: { n1: {} } }],
+  ["the engine did not start the node", "restart", { call_error: "timed out", nodes: { n1: { state: "exited" } } }],
+  ["the engine did not report the node", "restart", { nodes: { n1: { state: "unseen", not_ready: "no state" } } }],
+])("a fault without an end makes no suspect if %s", (_, kind, evidence) => {
+  expect(whoseUnendedFault(kind, evidence)).toEqual(["setup", "fault-unconfirmed"]);
+});
+
+test("a node that starved during its restart, and served afterwards, is the machine's problem", () => {
+  const events = [nodeEvent("started", "n1", 4.1e9), ...starvingAt("n1", 5, 6, 7, 8)];
+  expect(whoseUnendedFault("restart", notReady, events)).toEqual(["machine", "nodes-starved"]);
 });
 
 test("a restarted node that refuses as a follower is no suspect, if the run expects no answers from each node", () => {

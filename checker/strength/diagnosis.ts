@@ -212,12 +212,28 @@ function hasWaitedForNodes(history: History): boolean {
   return hasFinalReads || runnerEvents(history.others, "not-settled").length > 0;
 }
 
-/** Looks for nodes that starved through the whole run, or through its quiet phase. */
+/** Looks for nodes that starved through the whole run, through its quiet phase, or in each wait for the system. */
 function diagnoseStarvation(run: PackedRun): UnknownReason | null {
   const { others, endNs } = run.history;
   const quietSinceNs = startOfPhase(others, "quiet") ?? 0;
-  const description = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietSinceNs, endNs);
+  const description = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietSinceNs, endNs) ?? starvedInWaits(run);
   return description === null ? null : unknownReason("nodes-starved", description);
+}
+
+/**
+ * Describes the nodes that starved while the run waited in vain for the system, if some did so in each such wait. A
+ * machine may be busy for only a part of a long run, for example while the nodes of another run boot.
+ */
+function starvedInWaits(run: PackedRun): string | null {
+  const whileSettling = runnerEvents(run.history.others, "not-settled").map(({ time, detail }) =>
+    starvedNodes(run, time - detail.waited_ms * 1e6, time),
+  );
+  const afterFaults = run.faults.flatMap(({ healRequested, systemMissedAt }) =>
+    healRequested === null || systemMissedAt === undefined ? [] : [starvedNodes(run, healRequested, systemMissedAt)],
+  );
+
+  const descriptions = [...whileSettling, ...afterFaults];
+  return descriptions.includes(null) ? null : (descriptions[0] ?? null);
 }
 
 /** Says that outages took nearly the whole run, if they did. */

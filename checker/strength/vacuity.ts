@@ -67,8 +67,10 @@ function gapOfFault(span: FaultSpan): UnknownReason | null {
     return withTrouble(span.lackedLeader ? "no-leader-known" : "fault-not-begun", `${name} was skipped`, span);
   if (span.confirmedOn === null)
     return withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span);
-  if (span.confirmedOff === null) return withTrouble("fault-not-ended", `${name} was never seen to end`, span);
-  return null;
+  if (span.confirmedOff !== null) return null;
+
+  const cause = span.systemMissedAt === undefined ? "fault-unconfirmed" : "fault-not-ended";
+  return withTrouble(cause, `${name} was never seen to end`, span);
 }
 
 /** A reason whose message ends with what went wrong with the fault, if that was recorded. */

@@ -237,7 +237,8 @@ export class ProgramHost implements FaultHost {
       const { state, incarnation } = await cluster.processes.observe(node);
       const { ready } = await cluster.status(node, neverAborted);
       const confirmed = state === wanted && (ready || wanted !== "running");
-      return [node, seenAtNode(confirmed, { state, extra: { incarnation, ready } })] as const;
+      const obstacle = !confirmed && state === wanted ? { not_ready: "it has not answered its setup" } : {};
+      return [node, seenAtNode(confirmed, { state, ...obstacle, extra: { incarnation, ready } })] as const;
     };
 
     const giveUpMs = nowMs() + timeoutMs;
