@@ -28,6 +28,18 @@ const variablePatterns = [
 /** Matches any of those patterns. The capturing group makes `split` keep the matches among its pieces. */
 const variablePart = new RegExp(`(${variablePatterns.map(({ source }) => source).join("|")})`, "i");
 
+/** Splits an error into fixed text at the even indices and variable parts at the odd ones. */
+function piecesOf(reason: string): string[] {
+  const text = reason.replaceAll(/\s+/g, " ").trim();
+  const shortened = text.length > maxReasonLength ? `${text.slice(0, maxReasonLength)}…` : text;
+  return shortened.split(variablePart);
+}
+
+const fixedTextOf = (pieces: readonly string[]): string => pieces.filter((_, index) => index % 2 === 0).join("#");
+
+/** A text that is equal for all errors of one kind. */
+export const kindOfReason = (reason: string): string => fixedTextOf(piecesOf(reason));
+
 const rowOf = ({ pieces, count }: ErrorKind): CountedReason => ({ reason: pieces.join(""), count });
 const mostFrequentFirst = (left: CountedReason, right: CountedReason): number => right.count - left.count;
 
@@ -48,10 +60,8 @@ export class ReasonTally {
     }
     this.#latestReason = reason;
 
-    const text = reason.replaceAll(/\s+/g, " ").trim();
-    const shortened = text.length > maxReasonLength ? `${text.slice(0, maxReasonLength)}…` : text;
-    const pieces = shortened.split(variablePart);
-    const fixedText = pieces.filter((_, index) => index % 2 === 0).join("#");
+    const pieces = piecesOf(reason);
+    const fixedText = fixedTextOf(pieces);
 
     let kind = this.#kinds.get(fixedText) ?? null;
     if (kind !== null) {

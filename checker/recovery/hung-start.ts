@@ -13,7 +13,8 @@
 import { lackedProcess, type NodeEvent, type TimeNs } from "../../history/index.js";
 import { dueNs } from "../common/events.js";
 import { seconds } from "../explain/moments.js";
-import { describeTries, latestStartsAndExits, type RecoveringRun, type Symptom } from "./symptom.js";
+import { describeTries, latestStartsAndExits, whyRefusalsMayBeUsual } from "./symptom.js";
+import type { RecoveringRun, Symptom } from "./symptom.js";
 
 /** A restart may take this many times as long as the first boot of the whole cluster, because it has data to load. */
 export const bootsPerRestart = 3;
@@ -50,6 +51,8 @@ function symptomOfStart({ node, time: startNs }: NodeEvent, run: RecoveringRun):
   const untilNs = unreadyUntilNs ?? history.completedNs(tries.at(-1) ?? 0);
   const waitedNs = Math.max(0, untilNs - fromNs);
   const isLongEnough = waitedNs >= Math.max(boundMs, bootsPerRestart * firstBootMs) * 1e6;
+  // A leader that comes back as a follower is ready, and may rightly refuse its clients as the other followers do.
+  const doubtOfRefusals = wasNeverReady ? null : whyRefusalsMayBeUsual(tries, run);
 
   const readiness = wasNeverReady ? "never got ready" : "looked ready";
   const requests =
@@ -63,7 +66,7 @@ function symptomOfStart({ node, time: startNs }: NodeEvent, run: RecoveringRun):
     key: null,
     tries,
     deadlineNs: Math.min(history.endNs, Math.max(startNs, run.quietSinceNs) + boundMs * 1e6),
-    doubt: isLongEnough ? null : "a slow start may take longer than that",
+    doubt: isLongEnough ? doubtOfRefusals : "a slow start may take longer than that",
   };
 }
 
@@ -71,13 +74,18 @@ function symptomOfStart({ node, time: startNs }: NodeEvent, run: RecoveringRun):
  * The time of a node's last status, if the node was not seen to be ready since its start. Null if it was, or if its
  * statuses had not said so before that start either, and so mean nothing.
  */
-function neverReadyUntil(node: string, startNs: TimeNs, { statuses = [], faults }: RecoveringRun): TimeNs | null {
+function neverReadyUntil(node: string, startNs: TimeNs, run: RecoveringRun): TimeNs | null {
+  const { statuses = [], faults, quietSinceNs, boundMs } = run;
   // The nemesis asks for statuses of its own, and confirms the end of a fault only when its node is ready.
   if (faults.some(({ targets, confirmedOff }) => targets.includes(node) && (confirmedOff ?? 0) > startNs)) return null;
 
   const samples = statuses.filter((sample) => sample.node === node);
   const lastReadyNs = samples.findLast(({ isReady }) => isReady === true)?.timeNs ?? Infinity;
   const lastNs = samples.at(-1)?.timeNs ?? 0;
+
+  // A node that exits by design may have recovered, and then start once more just before the run ends.
+  const hadRecovered = lastReadyNs >= quietSinceNs;
+  if (hadRecovered && lastNs - startNs < boundMs * 1e6) return null;
   return lastReadyNs < startNs && lastNs > startNs ? lastNs : null;
 }
 

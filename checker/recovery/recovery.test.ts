@@ -102,6 +102,16 @@ describe("writes", () => {
     expect(findingsIn({ errorOf, write: "acquire" })).toEqual(["unknown: stopped-working"]);
   });
 
+  test.for<[string, (request: MadeRequest) => string]>([
+    ["names another owner each time", ({ age }) => `the lock is held by client ${Math.round(10 * age) + 100}`],
+    ["ends with a line break", () => "the lock is taken\n"],
+    ["has no text", () => ""],
+  ])("a usual refusal is no violation either if it %s", ([, textOf]) => {
+    const isTaken = ({ age }: MadeRequest): boolean => age >= 0 || age === -2.5;
+    const errorOf = (request: MadeRequest) => (isWrite(request) && isTaken(request) ? textOf(request) : null);
+    expect(findingsIn({ errorOf, write: "acquire" })).toEqual(["unknown: stopped-working"]);
+  });
+
   test("a stall that began before any fault, as at a quota, is only suspicious", () => {
     const errorOf = (request: MadeRequest) => (isWrite(request) && request.age > -2 ? "quota exceeded" : null);
     expect(findingsIn({ errorOf, outcome: "info" })).toEqual(["unknown: stopped-working"]);
@@ -191,6 +201,29 @@ describe("starts", () => {
     ],
   ])("%s", ([, options, finding]) => {
     expect(findingsIn(options)).toEqual([finding]);
+  });
+
+  test("a leader that returns as a follower, and refuses as the followers always did, is no violation", () => {
+    function errorOf({ node, age }: MadeRequest): string | null {
+      const leader = age < -1 ? "n1" : "n2";
+      return node === leader ? null : `not the leader; ask ${leader}`;
+    }
+    expect(findingsIn({ errorOf })).toEqual(["unknown: node-not-back"]);
+  });
+
+  test.for<[string, number, readonly string[]]>([
+    ["just before the end of the run is no symptom", 11, []],
+    ["and then is not ready for the whole bound hangs", 5, ["violation: start"]],
+  ])("a recovered node that starts again by design %s", ([, startS, findings]) => {
+    const furtherEvents = [
+      nodeEvent("exited", "worker", startS * 1e9 - 1, { expected: true }),
+      nodeEvent("started", "worker", startS * 1e9),
+    ];
+    const statuses = Array.from({ length: 13 }, (_, atS) => {
+      return { timeNs: atS * 1e9, node: "worker", isReady: atS < startS, groups: [] };
+    });
+    const groups = [{ group: 0, members: ["n1", "n2", "n3", "worker"] }];
+    expect(findingsIn({ errorOf: () => null, furtherEvents, statuses, groups })).toEqual(findings);
   });
 
   test.for<[string, RecoveringRunOptions]>([

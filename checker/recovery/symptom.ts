@@ -9,11 +9,19 @@
 //
 // A busy machine excuses such a violation later, like every missed time bound (../downgrade.ts).
 import { plural } from "../../common/index.js";
-import { filter, some, type History, type JsonValue, type NodeEvent, type TimeNs } from "../../history/index.js";
+import {
+  kindOfReason,
+  some,
+  type History,
+  type JsonValue,
+  type NodeEvent,
+  type Operation,
+  type TimeNs,
+} from "../../history/index.js";
 import { unknownReason, type Cause } from "../common/causes.js";
-import { commonestError, withCommonestError } from "../common/errors.js";
+import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { show } from "../common/values.js";
+import { groupBy, show } from "../common/values.js";
 import { systemViolation, type UnknownReason, type Violation } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 import { firstTryNs, type RecoveryWindow, type Streak } from "./streaks.js";
@@ -94,7 +102,7 @@ export function symptomOfStreaks(problem: string, streaks: readonly Streak<unkno
     seen: `${problem} from ${seconds(beganNs)} on (${effort})`,
     tries,
     deadlineNs: Math.min(untilNs, fromNs + boundMs * 1e6),
-    doubt: whyFaultsMayBeInnocent(beganNs, tries, run),
+    doubt: beganNs < firstFaultNs(run) ? "no fault came before it" : whyRefusalsMayBeUsual(tries, run),
   };
 }
 
@@ -108,22 +116,24 @@ const operationsAt = (indices: readonly number[], history: History) =>
   indices.flatMap((index) => history.at(index) ?? []);
 
 /**
- * Some refusals are a correct answer, such as that of a full quota, or of a lock that is taken. Minos cannot tell those
- * by their text. But a refusal that the system also gives without any fault need not be a failure to recover.
+ * Some refusals are a correct answer, such as that of a full quota, of a lock that is taken, or of a follower. Minos
+ * cannot tell those by their text. But a refusal that the system also gives without any fault need not be a failure to
+ * recover. Errors are compared by their kind, because the same refusal may name another client or leader each time.
  */
-function whyFaultsMayBeInnocent(beganNs: TimeNs, tries: readonly number[], run: RecoveringRun): string | null {
+export function whyRefusalsMayBeUsual(tries: readonly number[], run: RecoveringRun): string | null {
   const { history } = run;
-  const faultNs = firstFaultNs(run);
-  if (beganNs < faultNs) return "no fault came before it";
+  const kindOf = ({ error }: Operation): string => kindOfReason(error ?? "");
+  const byKind = [...groupBy(operationsAt(tries, history), kindOf)];
+  const [commonest] = byKind.toSorted(([, left], [, right]) => right.length - left.length);
+  if (commonest === undefined) return null;
 
-  const operations = operationsAt(tries, history);
+  const [kind, operations] = commonest;
   const functions = new Set(operations.map((operation) => operation.function));
-  const error = commonestError(operations)?.reason;
-  const earlyRefusals = filter(
-    history.where((index) => history.completedNs(index) < faultNs && history.outcome(index) === "fail"),
-    (operation) => functions.has(operation.function),
+  const faultNs = firstFaultNs(run);
+  const earlyRefusals = history.where(
+    (index) => history.completedNs(index) < faultNs && history.outcome(index) === "fail",
   );
-  const isUsual = some(earlyRefusals, (operation) => operation.error === error);
+  const isUsual = some(earlyRefusals, (refusal) => functions.has(refusal.function) && kindOf(refusal) === kind);
   return isUsual ? "the system also refused such requests in this way before the first fault" : null;
 }
 
