@@ -50,6 +50,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /n1 read the boot id, which Minos could not reset \(no mount\)/,
     /let Minos reset that state/,
   ],
+  "network-not-reset": [endingBy("network-not-reset"), /n1 exited/, /SO_REUSEADDR/],
   "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
   "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],
   "recovery-not-promised": [

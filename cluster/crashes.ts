@@ -7,6 +7,8 @@
 //    is expected, or unknown if that is only a guess.
 // 4. The interceptor caused it. That is a helper process of Minos, which holds back system calls of the node so that a
 //    fault can strike just before them (cluster/real/interceptor/). The run is unknown.
+// 5. The node has started with network state that Minos could not reset, such as an old socket at its port. The run is
+//    unknown.
 //
 // `ExpectedExits` (expected-exits.ts) gathers the evidence.
 import { constants } from "node:os";
@@ -44,6 +46,8 @@ export interface Evidence {
    * `at-exit` means that the call was the node's last one, or that the exit itself ended the call of another thread.
    */
   readonly interruptedCall?: "recently" | "at-exit" | "not-seen" | undefined;
+  /** A clause that names network state of an earlier life, which may trip the node (real/network-leftovers.ts). */
+  readonly networkLeftovers?: string | undefined;
   /** The user has declared that the node ends by design. */
   readonly mayExit?: boolean;
   /** The `restart` of the node's service in a compose file. */
@@ -96,7 +100,13 @@ const unknown = (cause: Cause, why: string) => ({ is: "unknown", unknown: { caus
 /** Judges an end that Minos did not ask for. */
 export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
   if (evidence.hasReason === true) return { is: "expected", as: "reason" };
-  return byMachine(end, evidence) ?? byDesign(end, evidence) ?? byInterceptor(end, evidence) ?? violation;
+  return (
+    byMachine(end, evidence) ??
+    byDesign(end, evidence) ??
+    byInterceptor(end, evidence) ??
+    byLeftovers(evidence) ??
+    violation
+  );
 }
 
 /**
@@ -165,6 +175,11 @@ function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
   return interruptedCall === "recently" || isLastCall || interrupted.test(lastOutputOf(end, evidence))
     ? unknown("call-interrupted", "a signal had interrupted a call of it that waited for the interceptor")
     : null;
+}
+
+/** Judges an end that may follow from network state of the node's earlier life. Returns null if there is none. */
+function byLeftovers({ networkLeftovers }: Evidence): Judgement | null {
+  return networkLeftovers === undefined ? null : unknown("network-not-reset", networkLeftovers);
 }
 
 /**

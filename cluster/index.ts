@@ -31,6 +31,7 @@ export * from "./real/log-follower.js";
 export { isReportOfDeath } from "./real/panics.js";
 export * from "./real/log-times.js";
 export * from "./real/loop-disk.js";
+export * from "./real/network-leftovers.js";
 export * from "./memory-files.js";
 export * from "./membership.js";
 export { SystemMembers, type MemberCalls } from "./clients/system-members.js";

@@ -16,3 +16,7 @@ export function scriptText(path: string): string {
   texts.set(path, text);
   return text;
 }
+
+/** Joins Perl scripts into one program. Each gets a block, which ends its package and hides its variables. */
+export const perlProgram = (...paths: readonly string[]): string =>
+  paths.map((path) => `{\n${scriptText(path)}}\n`).join("");

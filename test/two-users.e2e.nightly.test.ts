@@ -20,7 +20,7 @@ function install(folder: string): void {
   execFileSync("chmod", ["-R", "a+rX", folder]);
 }
 
-type User = Required<StartOptions>;
+type User = Required<Omit<StartOptions, "wrapper">>;
 
 function userOn(machine: string, uid: number): User {
   const cwd = join(machine, `home-${uid}`);

@@ -72,6 +72,14 @@ export const causes = {
       "let Minos reset that state (docs/durability.md#what-the-node-sees-of-the-reboot); if the violation needs no " +
       "power cut, `--nemesis kill` shows it too",
   },
+  "network-not-reset": {
+    owner: "setup",
+    code: "infrastructure",
+    meaning: "a node failed after a restart, and Minos had not been able to reset its sockets or its network settings",
+    advice:
+      "if the message names a socket, let the node set SO_REUSEADDR; docs/durability.md#what-a-restart-resets says " +
+      "what Minos needs for a reset",
+  },
   "not-simulated": {
     owner: "setup",
     code: "not-applicable",

@@ -38,6 +38,7 @@ import { LocalMachine } from "./local-machine.js";
 import { NodeProcess } from "./node-process.js";
 import { PrivateDisk, whyNoPowerCuts } from "./private-disk.js";
 import { RunProcesses } from "./run-processes.js";
+import { SocketRemover } from "./socket-remover.js";
 import type { LocalOptions } from "./backend.js";
 
 interface LocalClusterOptions extends RealClusterOptions, LocalOptions {
@@ -81,6 +82,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   /** The record of the run's processes on disk. */
   #registration: RunProcesses | null = null;
   readonly #servers: RunningProxyServer[] = [];
+  /** Null unless the run has power cuts. */
+  #socketRemover: SocketRemover | null = null;
 
   constructor(private readonly options: LocalClusterOptions) {
     super(options, unsupportedReasonsOf(options));
@@ -100,6 +103,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
 
     await this.#createNodes();
+    if (this.loopDisks.size > 0) this.#socketRemover = new SocketRemover();
     const server = await this.#startProxies();
     const { shared, routerApi } = requireBooted(this.#ports, "ports");
     // `shared` has addresses only if all nodes must dial the same address for a peer. That takes a router (router.ts).
@@ -142,7 +146,25 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     copyData: (node, directory) => cp(this.member(node).dataDirectory, directory, { recursive: true }),
   };
 
+  protected override async noteSockets(node: NodeName): Promise<void> {
+    await requireBooted(this.#socketRemover, "power cuts").note(node, await this.member(node).pids("search"));
+  }
+
+  protected override async removeSockets(node: NodeName): Promise<void> {
+    // The node may have exited before its sockets were noted, so the ports that its watch has seen are added.
+    const { ports: seenPorts, networkLeftovers } = this.watchOf(node);
+    const ports = [...this.#portsOf(node), ...seenPorts];
+    networkLeftovers.afterReset(await requireBooted(this.#socketRemover, "power cuts").destroy(node, ports));
+  }
+
+  /** The ports on which only this node listens. */
+  #portsOf(node: NodeName): readonly number[] {
+    const ports = requireBooted(this.#ports, "ports");
+    return Object.values(this.options.system.ports).map((port) => ports.listen(node, port).port);
+  }
+
   protected async remove(): Promise<readonly string[]> {
+    this.#socketRemover?.close();
     await Promise.all([...this.realNodes.values()].map((member) => member.destroy()));
     this.#router.close();
     // The nodes are gone, so the proxies can end with their server.
@@ -183,7 +205,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         node,
         os: this.#os,
         position: index + 1,
-        ports: Object.values(system.ports).map((port) => ports.listen(node, port).port),
+        ports: this.#portsOf(node),
         launch,
         confined: system.confined,
         directory,

@@ -49,6 +49,8 @@ export interface LoopDiskOptions {
 export interface DiskUser {
   end(signal: "SIGKILL"): void | Promise<void>;
   observe(): Pick<ProcessObservation, "state"> | Promise<Pick<ProcessObservation, "state">>;
+  /** Called as soon as the processes have exited, because the work on the disk that follows takes a while. */
+  afterExit?(): Promise<void>;
 }
 
 export class LoopDisk {
@@ -133,6 +135,7 @@ export class LoopDisk {
         throw new ClusterError(`${this.options.node} did not end, so its disk kept its power`);
       await elapse(exitPollMs);
     }
+    await user.afterExit?.();
 
     await this.#readTrace();
 

@@ -7,7 +7,15 @@
 // A worker may start and end between two searches. Linux adds the page faults of an ended child to a counter of its
 // parent, so a change of that counter shows such an end.
 import { steadyUnixMs } from "./log-times.js";
-import { linkOf, listeningSockets, readProcess, readText, socketInodes, statFields } from "./os/index.js";
+import {
+  linkOf,
+  listeningSockets,
+  readProcess,
+  readText,
+  socketInodes,
+  statFields,
+  type TcpSocket,
+} from "./os/index.js";
 import type { ProcessEnds } from "./panic-reader.js";
 
 /** For this long after the end of a server, a panic in the log is attributed to it. */
@@ -52,6 +60,10 @@ export class NodeProcesses implements ProcessEnds {
   #lastEndMs: number | undefined;
   /** Whether the node has listened on a port. Undefined until a search could look at the sockets of a process. */
   hasListened: boolean | undefined;
+  /** The ports on which a process of the node has been seen to listen. */
+  readonly ownPorts = new Set<number>();
+  /** If the sockets of a process cannot be read: all ports that were open in its network namespace. */
+  readonly possiblePorts = new Set<number>();
 
   constructor(private readonly listener: ProcessListener) {}
 
@@ -67,11 +79,12 @@ export class NodeProcesses implements ProcessEnds {
     if (firstPid === undefined) return;
 
     this.#lastEndMs ??= -Infinity;
-    this.#listeningInodes = listeningSockets(firstPid).map(({ inode }) => inode);
-    for (const pid of livingPids) this.#inspect(pid);
+    const listeners = listeningSockets(firstPid);
+    this.#listeningInodes = listeners.map(({ inode }) => inode);
+    for (const pid of livingPids) this.#inspect(pid, listeners);
   }
 
-  #inspect(pid: number): void {
+  #inspect(pid: number, listeners: readonly TcpSocket[]): void {
     const newProcess = { firstSeenMs: steadyUnixMs(), program: "", role: "other", childFaults: "0" } as const;
     const known: KnownProcess = this.#processes.get(pid) ?? { ...newProcess };
     this.#processes.set(pid, known);
@@ -81,11 +94,14 @@ export class NodeProcesses implements ProcessEnds {
     if (executable === "") {
       known.program = readText(`/proc/${pid}/cmdline`)?.split("\0")[0] ?? "";
       if (known.role === "other" && this.#listeningInodes.length > 0) known.role = "maybe-server";
+      for (const { localPort } of listeners) this.possiblePorts.add(localPort);
       return;
     }
 
     const openInodes = socketInodes(pid);
-    const isListening = this.#listeningInodes.some((inode) => openInodes.has(inode));
+    const ownListeners = listeners.filter(({ inode }) => openInodes.has(inode));
+    for (const { localPort } of ownListeners) this.ownPorts.add(localPort);
+    const isListening = ownListeners.length > 0;
     this.hasListened ||= isListening;
     if (!isListening) return;
 

@@ -12,6 +12,7 @@ import { assertionsFileIn, followAssertions, type AssertionFollower } from "./as
 import { lacksRoom } from "./disk-room.js";
 import { LogFollower, poll } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile, steadyUnixMs } from "./log-times.js";
+import { NetworkLeftovers } from "./network-leftovers.js";
 import { NodeProcesses } from "./node-processes.js";
 import type { RealNode } from "./real-node.js";
 
@@ -26,6 +27,8 @@ const disksEveryMs = 250;
 const firstSearchMs = 200;
 /** While no server is known, the interval does not grow beyond this. */
 const maxSearchMs = 2_000;
+/** Leftovers of the network that still count this long after a start may be what keeps the node from serving. */
+const leftoversReportedAfterMs = 1_000;
 
 export interface NodeWatchOptions {
   readonly node: NodeName;
@@ -40,6 +43,9 @@ export interface NodeWatchOptions {
 export class NodeWatch {
   readonly log: LogFollower;
   readonly assertions: AssertionFollower;
+  readonly networkLeftovers = new NetworkLeftovers();
+  /** The ports on which the node's processes have been seen to listen since its last start. */
+  readonly ports = new Set<number>();
   #processes = this.#newProcesses();
   /** Whether the node has ever listened on a port. Undefined until a search could look at its processes. */
   #hasListened: boolean | undefined;
@@ -48,6 +54,8 @@ export class NodeWatch {
   #stopPolling = (): void => undefined;
   /** The times of the next check of the disks and of the next search for servers, and the interval of searches. */
   #due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
+  /** When to report the leftovers of the network. Infinity once that is done for the present life. */
+  #reportLeftoversAtMs = Infinity;
   /** The timer of a pending restart, and the restart that is in progress. */
   #timer: NodeJS.Timeout | undefined;
   #restarting = Promise.resolve();
@@ -71,7 +79,12 @@ export class NodeWatch {
   /** What the watch knows that may explain an exit of the node now. */
   evidence(): Evidence {
     this.#checkDisks();
-    return { fullDisk: this.#fullDisk, hasListened: this.#hasListened, recentLog: this.log.recent };
+    return {
+      fullDisk: this.#fullDisk,
+      hasListened: this.#hasListened,
+      recentLog: this.log.recent,
+      networkLeftovers: this.networkLeftovers.excuse,
+    };
   }
 
   /** Call this with each event of the node, after it was judged. A start begins the polling, and an exit ends it. */
@@ -86,6 +99,8 @@ export class NodeWatch {
 
     if (event.type === "started") {
       this.#due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
+      this.ports.clear();
+      this.#reportLeftoversAtMs = steadyUnixMs() + leftoversReportedAfterMs;
       this.#stopPolling = poll(() => this.#poll());
     } else if (event.restarts === true) this.#timer = setTimeout(() => this.#restart(), restartAfterMs).unref();
   }
@@ -140,6 +155,21 @@ export class NodeWatch {
     this.#updateProcesses();
     processes.search(pids);
     if (processes.hasListened !== undefined) this.#hasListened ||= processes.hasListened;
+    if (processes !== this.#processes) return;
+
+    for (const port of processes.ownPorts) this.ports.add(port);
+    this.networkLeftovers.seeListening([...processes.ownPorts, ...processes.possiblePorts]);
+    this.#reportLeftovers();
+  }
+
+  /** A node may wait for its port instead of exiting. The notice keeps a checker from blaming it for being late. */
+  #reportLeftovers(): void {
+    if (steadyUnixMs() < this.#reportLeftoversAtMs) return;
+    this.#reportLeftoversAtMs = Infinity;
+
+    const { node, emit } = this.options;
+    const { excuse } = this.networkLeftovers;
+    if (excuse !== undefined) emit({ type: "notice", detail: `for ${node}, ${excuse}`, cause: "network-not-reset" });
   }
 
   #updateProcesses(): void {

@@ -21,7 +21,7 @@ import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import type { LinkProxies, Recreated, RealNode } from "./real-node.js";
 import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
-import type { LoopDisk } from "./loop-disk.js";
+import type { DiskUser, LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
 import { adminActionsOf, type AdminActions } from "../admin-actions.js";
 import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
@@ -115,6 +115,12 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   protected abstract launch(signal: AbortSignal): Promise<BootReport["details"]>;
   /** Removes the nodes, the proxies and all else that `launch` made. Returns what could not be removed. */
   protected abstract remove(wasRunning: boolean): Promise<readonly string[]>;
+  /**
+   * A backend whose nodes' sockets may outlive them removes those in a power cut. `noteSockets` is called just before
+   * the kill, and `removeSockets` right after the exit.
+   */
+  protected noteSockets?(node: NodeName): Promise<void>;
+  protected removeSockets?(node: NodeName): Promise<void>;
   abstract clientAddress(node: NodeName): Address;
   abstract adminAddress(node: NodeName): Address;
 
@@ -285,7 +291,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly power: Power = {
     cut: async (node, cut) => {
       this.assertCapable("power-cut");
-      const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
+      const user: DiskUser = {
+        end: async () => {
+          await this.noteSockets?.(node);
+          await this.#kill(node);
+        },
+        observe: () => this.member(node).observe(),
+        afterExit: async () => this.removeSockets?.(node),
+      };
       const result = await requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
 
       this.machines.get(node)?.reboot();

@@ -14,20 +14,21 @@ import { ClusterError, requireBooted, RealCluster } from "../../cluster/index.js
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
-import { newIdentity, readEngine, removeCluster } from "../index.js";
+import { inspectContainer, newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
 import { behindBoots, oldMemoryOf } from "./boots.js";
 import { startIn, argsOf } from "./client-service.js";
 import { withFilledCopies } from "./copies.js";
 import { dataMountsOf, disksOf } from "./file/data.js";
-import { deriveProject, servicesWithFilter } from "./file/derive.js";
+import { deriveProject, filterContainerOf, servicesWithFilter } from "./file/derive.js";
 import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import { healthCommandOf } from "./health.js";
 import { behindInterceptors } from "./interceptors.js";
-import { attachFilter, filterImage } from "./links/filter.js";
+import { attachFilter, filterImage, type Filter } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type Endpoint } from "./links/filtered-links.js";
+import { resetAfterExit, resetAfterPowerCut, type FilterOf } from "./network-reset.js";
 import { relaysTo } from "./relays.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
@@ -60,6 +61,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #hosts = new Map<string, string>();
   /** The services that have a packet filter, each with the connection to that filter. */
   readonly #endpoints: Endpoint[] = [];
+  /** The connections to filters that have been opened so far, by the names of their services. */
+  readonly #filters = new Map<string, Promise<Filter>>();
   /** The logs of the services that are not nodes. */
   readonly #serviceLogs = new Map<string, ContainerLog>();
   #docker: Docker | null = null;
@@ -194,7 +197,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.running.resolve({ docker, started });
 
     await allOrFirstError([
-      this.#connectLinks(docker, started),
+      this.#connectLinks(started),
       ...[...started.services].map(([name, inspection]) => this.#watchService(run, name, inspection)),
     ]);
 
@@ -210,11 +213,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   }
 
   /** Connects to the packet filter of each service that has one, and tells the filters each other's addresses. */
-  async #connectLinks(docker: Docker, { filters }: StartedProject): Promise<void> {
+  async #connectLinks({ filters }: StartedProject): Promise<void> {
     const { project, probes = true } = this.options;
     const ends = await allOrFirstError(
       servicesWithFilter(project).map(async (name) => {
-        const { Id, NetworkSettings } = requireBooted(filters.get(name), `a filter for ${name}`);
+        const { NetworkSettings } = requireBooted(filters.get(name), `a filter for ${name}`);
         const networks = Object.entries(NetworkSettings.Networks);
         const hasIpv6 = networks.some(([, { GlobalIPv6Address }]) => GlobalIPv6Address !== "");
         // IPv6 packets would bypass a cut. That matters only if links can be cut at all in this project.
@@ -225,13 +228,39 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
           );
 
         const addresses = new Map(networks.map(([network, { IPAddress }]) => [network, IPAddress]));
-        const endpoint = { name, addresses, filter: await attachFilter(docker, docker.getContainer(Id), name) };
+        const endpoint = { name, addresses, filter: requireBooted(await this.#filterOf(name), `a filter for ${name}`) };
         this.#endpoints.push(endpoint);
         return endpoint;
       }),
     );
 
     this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
+  }
+
+  /** Connects to a service's filter at the first call. The filter's container must run by then. */
+  readonly #filterOf: FilterOf = (service) => {
+    const name = servicesWithFilter(this.options.project).find((candidate) => candidate === service);
+    if (name === undefined) return undefined;
+
+    const docker = requireBooted(this.#docker, "an engine");
+    const container = docker.getContainer(filterContainerOf(this.#identity, name));
+    const filter = this.#filters.get(name) ?? attachFilter(docker, container, name);
+    this.#filters.set(name, filter);
+    return filter;
+  };
+
+  /** Resets the network of a node that has exited during the boot, before its restart policy starts it again. */
+  async #resetDuringBoot({ node: name, containerId }: ContainerEvent): Promise<void> {
+    const node = this.nodes.find((candidate) => candidate === name);
+    if (node === undefined) return;
+
+    const { State } = await inspectContainer(requireBooted(this.#docker, "an engine").getContainer(containerId), node);
+    if (State.Restarting) await resetAfterExit(this.options.project.model, node, this.#filterOf);
+  }
+
+  protected override async removeSockets(node: NodeName): Promise<void> {
+    const result = await resetAfterPowerCut(this.options.project.model, node, this.#filterOf);
+    if (result !== null) this.watchOf(node).networkLeftovers.afterReset(result);
   }
 
   /** Follows the log of a started service. If the service is a node, also creates its ServiceNode. */
@@ -259,6 +288,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       graceMs: graceMsOf(this.options.project.model.services[node] ?? {}),
       disk: this.loopDisks.get(node) ?? null,
       data: dataMountsOf(this.options.project, node),
+      resetNetwork: () => resetAfterExit(this.options.project.model, node, this.#filterOf),
+      networkLeftovers: this.watchOf(node).networkLeftovers,
       interceptor: this.interceptors.of(node),
       machine: this.machines.get(node),
       follower: this.watchOf(node).log,
@@ -414,7 +445,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   protected async remove(): Promise<readonly string[]> {
     for (const member of this.realNodes.values()) member.expectEnd();
     this.#events?.close();
-    for (const { filter } of this.#endpoints) filter.close();
+    // A connection that is still being opened is closed as soon as it is there.
+    for (const filter of this.#filters.values()) filter.then((opened) => opened.close()).catch(() => undefined);
 
     const leftBehind =
       this.#docker === null
@@ -430,6 +462,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const { role, node, action, exitCode } = event;
     const hasServiceFailed = action === "die" && role === "service" && exitCode !== 0;
     if (this.stage === "booting" && hasServiceFailed) this.#failBootIfStuck(node ?? "", event).catch(() => undefined);
+    // If this reset fails, the filter has ended, and the boot reports that.
+    if (this.stage === "booting" && action === "die" && role === "node")
+      this.#resetDuringBoot(event).catch(() => undefined);
     // Until all services are ready, `startProject` notices each exit itself.
     if (this.stage === "torn-down" || this.#hosts.size === 0) return;
 

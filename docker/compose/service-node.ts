@@ -11,6 +11,8 @@ import {
   assertionsInside,
   ClusterError,
   listeningSockets,
+  type NetworkLeftovers,
+  type ResetResult,
   type SystemFailed,
   type LoopDisk,
   type RealNode,
@@ -38,6 +40,9 @@ export interface ServiceNodeOptions extends ContainerNodeOptions {
   readonly disk: LoopDisk | null;
   /** The mounts with the node's data, or a sentence that says why it has none. */
   readonly data: readonly Mount[] | string;
+  /** Resets the node's network state (network-reset.ts). Resolves to null if the engine does that itself. */
+  readonly resetNetwork: () => Promise<ResetResult | null>;
+  readonly networkLeftovers: NetworkLeftovers;
 }
 
 /** The time limit of a health check that names none. This is also Docker's default. */
@@ -67,6 +72,8 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   /** The number of sockets on which the node listens when it is up. */
   #expectedPortCount = 0;
   #resolvedDisks: { readonly containerId: string; readonly disks: ServiceDisks } | null = null;
+  /** The reset of the network that has begun since the last start, if any. */
+  #networkReset: Promise<ResetResult | null> | null = null;
 
   /** Follows the container's log during the boot, while its restart policy is still in force. */
   async watch(): Promise<void> {
@@ -142,6 +149,16 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
       this.use(this.options.docker.getContainer(this.inspection.Id));
     }
     await this.options.disk?.beforeStart();
+
+    // The leftovers are recorded only now, so that they cannot excuse the exit that came before them.
+    const result = await this.#resetNetworkOnce();
+    if (result !== null) this.options.networkLeftovers.afterReset(result);
+    this.#networkReset = null;
+  }
+
+  #resetNetworkOnce(): Promise<ResetResult | null> {
+    this.#networkReset ??= this.options.resetNetwork();
+    return this.#networkReset;
   }
 
   /** Starts the node in a new container. `replace` creates that container once the old one's exit has been reported. */
@@ -209,6 +226,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     if (event.action === "die") {
       clearTimeout(this.#killTimer);
       this.#state = "stopped";
+      // A node that is down must neither send nor answer at an address that it has taken, so the reset does not wait
+      // for the next start. That start reports a failure.
+      this.#resetNetworkOnce().catch(() => undefined);
     }
     await super.handleEvent(event);
   }

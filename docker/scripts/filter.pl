@@ -5,7 +5,8 @@
 # It is written in Perl, because Node.js cannot open a netlink socket. It uses no module, so Debian's `perl-base` is
 # enough. The sources are linux/netfilter/nfnetlink_queue.h, and RFC 9293 for resets.
 #
-# The arguments are the number of the system call clock_gettime, and the port on which filters reach each other.
+# This file needs network-state.pl, and netlink.pl and tcp-sockets.pl of cluster/scripts/. The arguments are the numbers
+# of the system calls clock_gettime and getsockopt, and the port on which filters reach each other.
 # A request on stdin is a line `ID NAME FIELD...`, and its answer on stdout is a line `ID FIELD...`:
 #   peers IP,IP IP ...      numbers the peers from 0, and gives the addresses of each ("-" for the service itself)
 #   set PEER MODE ACKS DELAY_MS JITTER_MS LOSS_PERCENT
@@ -21,7 +22,13 @@
 #   redirect IP TO_IP PORT:TO_PORT ...
 #                           sends the TCP connections of this namespace to IP:PORT on to TO_IP:TO_PORT
 #   dial IP                 connects to that filter, and answers accepted, refused or silent
-my ($clock_gettime, $filter_port) = @ARGV;
+#   destroy-sockets         destroys the TCP sockets that no process holds. Answers "ok" and those that remain,
+#                           or "failed"
+#   restore-network         undoes what the service has configured, and answers what could not be undone
+my ($clock_gettime, $getsockopt, $filter_port) = @ARGV;
+
+# This comes first, because the service may start at any moment.
+NetworkState::remember($getsockopt);
 
 # The constants of Linux, which Perl knows only through modules.
 my ($AF_INET, $AF_NETLINK, $SOCK_STREAM, $SOCK_DGRAM, $SOCK_RAW) = (2, 16, 1, 2, 3);
@@ -84,19 +91,18 @@ socket(my $raw, $AF_INET, $SOCK_RAW, $IPPROTO_RAW) or die "no netfilter socket: 
 bind($queue, pack "SSLL", $AF_NETLINK, 0, 0, 0) or die "netlink: $!\n";
 setsockopt($queue, $SOL_SOCKET, $SO_RCVBUFFORCE, 16 << 20) or setsockopt($queue, $SOL_SOCKET, $SO_RCVBUF, 16 << 20);
 
-# The next two functions pack a netlink attribute, and a request for queue 0. Each takes a type and the content.
-sub attribute { pack "SSa*x![4]", 4 + length $_[1], @_ }
-sub message { pack "LSSLLx4a*", 20 + length $_[1], $_[0], 1, 0, 0, $_[1] }
+# Packs a request for queue 0. Takes its type and its attributes.
+sub message { Netlink::message($_[0], 0, pack "x4a*", $_[1]) }
 
 # Takes $NF_ACCEPT or $NF_DROP, and the id of a queued packet.
-sub verdict { send $queue, message($NFQNL_MSG_VERDICT, attribute($NFQA_VERDICT_HDR, pack "Na4", @_)), 0 }
+sub verdict { send $queue, message($NFQNL_MSG_VERDICT, Netlink::attribute($NFQA_VERDICT_HDR, pack "Na4", @_)), 0 }
 
 my $queue_settings = join "",
-  attribute(1, pack "Cxn", 1, $AF_INET),    # NFQA_CFG_CMD: bind the queue.
-  attribute(2, pack "NC", 120, 2),          # NFQA_CFG_PARAMS: copy only 120 bytes, which hold the headers.
-  attribute(3, pack "N", 65535),            # NFQA_CFG_QUEUE_MAXLEN
-  attribute(4, pack "N", 4),                # NFQA_CFG_MASK and NFQA_CFG_FLAGS: take large packets whole (GSO).
-  attribute(5, pack "N", 4);
+  Netlink::attribute(1, pack "Cxn", 1, $AF_INET),    # NFQA_CFG_CMD: bind the queue.
+  Netlink::attribute(2, pack "NC", 120, 2),          # NFQA_CFG_PARAMS: copy only 120 bytes, which hold the headers.
+  Netlink::attribute(3, pack "N", 65535),            # NFQA_CFG_QUEUE_MAXLEN
+  Netlink::attribute(4, pack "N", 4),                # NFQA_CFG_MASK and NFQA_CFG_FLAGS: take large packets whole (GSO).
+  Netlink::attribute(5, pack "N", 4);
 send $queue, message($NFQNL_MSG_CONFIG, $queue_settings), 0;
 
 # Other filters send their probes to the first socket, and dial the second.
@@ -324,7 +330,19 @@ sub redirect {
 
 sub probe { send $probes, "?", 0, socket_address(pack_ip($_), $filter_port) for @_ }
 
-my %handlers = (peers => \&set_peers, set => \&set_faults, count => \&count, redirect => \&redirect, probe => \&probe);
+# Handles the request `destroy-sockets`.
+sub destroy_sockets {
+  my @remaining = eval { TcpSockets::destroy_orphans(sub { 1 }) };
+  return "failed" if $@;
+
+  # No packet will tell of the end of a destroyed connection.
+  forget_closed();
+  return "ok", @remaining;
+}
+
+# The handlers of the requests that only change something, and of those that answer with fields.
+my %commands = (peers => \&set_peers, set => \&set_faults, redirect => \&redirect, probe => \&probe);
+my %queries = (count => \&count, "destroy-sockets" => \&destroy_sockets, "restore-network" => \&NetworkState::restore);
 
 sub handle_request {
   my ($id, $request, @args) = split " ", $_[0];
@@ -333,9 +351,11 @@ sub handle_request {
     socket my $socket, $AF_INET, $SOCK_STREAM | $NONBLOCK, 0 or die "socket: $!\n";
     connect $socket, socket_address(pack_ip($args[0]), $filter_port);
     $dials{$id} = [$socket, now() + 1];
-  } elsif ($handlers{$request}) {
-    my @answer = $handlers{$request}->(@args);
-    print join(" ", $id, $request eq "count" ? @answer : ()), "\n";
+  } elsif ($commands{$request}) {
+    $commands{$request}->(@args);
+    print "$id\n";
+  } elsif ($queries{$request}) {
+    print join(" ", $id, $queries{$request}->()), "\n";
   }
 }
 

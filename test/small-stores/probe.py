@@ -65,7 +65,11 @@ def tcp_sockets():
 def leave_time_wait():
     """The end of a connection that closes first stays in TIME_WAIT."""
     with socket.create_server(own_address()) as listener, socket.create_connection(listener.getsockname()) as caller:
-        listener.accept()[0].close()
+        # Clients that wait for the node may have dialled first.
+        peer = None
+        while peer != caller.getsockname():
+            connection, peer = listener.accept()
+            connection.close()
         caller.recv(1)
 
 
@@ -122,6 +126,8 @@ configuration("neighbour", "ip neighbour add 192.0.2.2 lladdr 2:0:0:0:0:2 dev et
 configuration("interface", "ip link add probe0 type veth peer name probe1", "ip link", "probe0")
 configuration("mtu", "ip link set eth0 mtu 1400", "ip link", "mtu 1400")
 configuration("qdisc", "tc qdisc add dev eth0 root pfifo limit 777", "tc qdisc", "limit 777")
+# iptables-legacy needs a lock file, by default in /run, which a minimal image lacks.
+os.environ["XTABLES_LOCKFILE"] = path("xtables.lock")
 for program in "iptables-nft", "iptables-legacy":
     configuration(program, f"{program} -A INPUT -s 203.0.113.1 -j DROP", f"{program} -S", "203.0.113.1")
 
@@ -173,8 +179,16 @@ for title, (get, _) in posix.items():
 # Files outside the data folder, and locks
 
 files = {f"file-in-{directory}": f"{directory}/{name}.file" for directory in ("/dev/shm", "/tmp", "/run")}
+
+
+def leave_file(file):
+    # A minimal image has no /run.
+    os.makedirs(os.path.dirname(file), exist_ok=True)
+    overwrite(file, "left")
+
+
 for title, file in files.items():
-    kind(title, lambda file=file: overwrite(file, "left"), lambda _, file=file: os.path.exists(file))
+    kind(title, lambda file=file: leave_file(file), lambda _, file=file: os.path.exists(file))
 
 
 def take_locks():

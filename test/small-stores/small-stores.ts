@@ -6,6 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
 import type { Verdict } from "../../checker/index.js";
 import { HostFiles } from "../../docker/host-files.js";
+import { connectEngine, imageLabelsOf, Images, newIdentity, packetToolFiles, readEngine } from "../../docker/index.js";
 import { documentOf, minos, temporaryFolder, type Ended } from "../testing/minos.js";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
@@ -14,7 +15,13 @@ const here = fileURLToPath(new URL(".", import.meta.url));
 export const smallStoreFile = (name: string): string => join(here, name);
 
 /** The system's own Python. A version manager's `python3` is a shell script, which starts slowly and fits in no image. */
-const python = "/usr/bin/python3";
+export const python = "/usr/bin/python3";
+
+/** The folder of Python's standard library, which an image needs beside `python`. */
+export function standardLibrary(): string {
+  const printLibrary = "import sysconfig; print(sysconfig.get_path('stdlib'))";
+  return execFileSync(python, ["-c", printLibrary], { encoding: "utf8" }).trim();
+}
 
 /** The image that compose.yml names by default. */
 export const pythonImage = "minos.local/python";
@@ -24,9 +31,7 @@ export async function buildPythonImage(): Promise<void> {
   const existingImage = execFileSync("docker", ["images", "--quiet", pythonImage], { encoding: "utf8" });
   if (existingImage !== "") return;
 
-  const printLibrary = "import sysconfig; print(sysconfig.get_path('stdlib'))";
-  const standardLibrary = execFileSync(python, ["-c", printLibrary], { encoding: "utf8" }).trim();
-  const files = await HostFiles.of([python, standardLibrary, "/bin/sh"]);
+  const files = await HostFiles.of([python, standardLibrary(), "/bin/sh"]);
 
   const importer = spawn("docker", ["import", "--change", "ENV PATH=/usr/bin:/bin", "-", pythonImage], {
     stdio: ["pipe", "ignore", "inherit"],
@@ -35,6 +40,15 @@ export async function buildPythonImage(): Promise<void> {
   await pipeline(files.archive(), importer.stdin);
   await closed;
   if (importer.exitCode !== 0) throw new Error(`docker import ended with the code ${importer.exitCode}`);
+}
+
+/** Builds an image that also has iproute2 and iptables, for programs that configure their network. Returns its name. */
+export async function networkImage(): Promise<string> {
+  const docker = connectEngine();
+  const labels = imageLabelsOf(newIdentity("tests"));
+  const images = new Images(docker, await readEngine(docker), labels, null, new AbortController().signal);
+  const networkTools = ["ip", "tc", "iptables-legacy", ...packetToolFiles()];
+  return images.withOnly("python-network", [python, standardLibrary(), "/bin/sh", ...networkTools]);
 }
 
 /** The options that start `VARIANT.py` as a local process. */

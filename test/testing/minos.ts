@@ -44,11 +44,14 @@ export interface StartOptions {
   readonly program?: string;
   /** The user and group to run as. It needs root. */
   readonly uid?: number;
+  /** A command that runs Node.js in its own place, such as `setpriv` with its options. */
+  readonly wrapper?: readonly string[];
 }
 
 export function startMinos(args: readonly string[], options: StartOptions): Started {
   const { CI: _ci, ...inherited } = process.env;
-  const child = spawn(process.execPath, [options.program ?? program, ...args], {
+  const [file, ...prefix] = [...(options.wrapper ?? []), process.execPath];
+  const child = spawn(file, [...prefix, options.program ?? program, ...args], {
     cwd: options.cwd,
     uid: options.uid,
     gid: options.uid,

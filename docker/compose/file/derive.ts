@@ -9,10 +9,19 @@
 //   derived:           db-minos-filter (networks, aliases, ports)  <--  db (network_mode: service:db-minos-filter)
 //
 // The filter keeps running when the node is killed, so the node keeps its address, its names and its links' faults.
+// The filter resets the rest of the namespace after each exit of the node (../network-reset.ts).
 import { assertionsInside, assertionsVariable, type NodeName } from "../../../cluster/index.js";
 import { engineLog, labelsOf, volumeOf, type RunIdentity } from "../../index.js";
 import { disksOf } from "./data.js";
-import { escapeDollars, mapValues, without, type Model, type Resource, type Service } from "./model.js";
+import {
+  escapeDollars,
+  mapValues,
+  namespaceOwnerOf,
+  without,
+  type Model,
+  type Resource,
+  type Service,
+} from "./model.js";
 import type { Project } from "./project.js";
 
 export interface DerivationOptions {
@@ -51,6 +60,10 @@ const filterNameOf = (name: string): string => `${name}-minos-filter`;
  * must fit into one part of a DNS name, which has at most 63 characters.
  */
 export const shortNameOf = ({ cluster }: RunIdentity, suffix: string): string => `minos-${cluster}-${suffix}`;
+
+/** Names the container of a service's filter. */
+export const filterContainerOf = (identity: RunIdentity, service: string): string =>
+  shortNameOf(identity, `filter-${service}`);
 
 /**
  * Returns the services that get a filter: the nodes and the clients' service. A service with a `network_mode` gets
@@ -168,8 +181,7 @@ function nodeFields(node: NodeName, service: Service, { assertionsFileOf }: Deri
 function deriveService(name: string, service: Service, derivation: DerivationOptions): Service {
   const { project, identity, clientCommand } = derivation;
   const node = project.roles.nodes.find((candidate) => candidate === name);
-  // The service whose network namespace this one shares, by `network_mode: service:NAME`.
-  const namespaceOwner = /^service:(.*)/.exec(service.network_mode ?? "")?.[1];
+  const namespaceOwner = namespaceOwnerOf(service);
   const isOwnerFiltered = servicesWithFilter(project).some((candidate) => candidate === namespaceOwner);
 
   return {
@@ -210,14 +222,19 @@ function filterServiceFor(name: string, service: Service, { identity, filter }: 
     image: filter.image,
     pull_policy: "never",
     entrypoint: filter.command.map(escapeDollars),
-    container_name: shortNameOf(identity, `filter-${name}`),
+    container_name: filterContainerOf(identity, name),
     labels: labelsOf(identity, "filter", name),
     logging: { ...logging, options: { ...logging.options, "max-size": "1m" } },
     stdin_open: true,
     user: "0:0",
     cap_drop: ["ALL"],
     cap_add: ["NET_ADMIN", "NET_RAW"],
-    security_opt: ["no-new-privileges"],
+    // These two settings let a service write to /proc/sys. Its filter then needs the same right, to undo such writes.
+    ...(service.privileged === true && { privileged: true }),
+    security_opt: [
+      "no-new-privileges",
+      ...(service.security_opt ?? []).filter((option) => /^systempaths\b/.test(option)),
+    ],
     // Each packet between nodes waits for a filter, so a filter gets the CPU before the nodes do.
     cpu_shares: 32 * 1024,
     sysctls: sysctlsOf(service, true),

@@ -31,6 +31,7 @@ export interface Service extends UntypedFields {
   readonly build?: Build;
   readonly entrypoint?: readonly string[] | null;
   readonly command?: readonly string[] | null;
+  readonly cap_add?: readonly string[];
   readonly container_name?: string;
   readonly depends_on?: Readonly<Record<string, UntypedFields & { readonly condition?: string }>>;
   readonly deploy?: UntypedFields & {
@@ -50,8 +51,10 @@ export interface Service extends UntypedFields {
   readonly network_mode?: string;
   readonly networks?: Readonly<Record<string, (UntypedFields & { readonly aliases?: readonly string[] }) | null>>;
   readonly post_start?: readonly UntypedFields[];
+  readonly privileged?: boolean;
   readonly profiles?: readonly string[];
   readonly restart?: string;
+  readonly security_opt?: readonly string[];
   readonly stop_grace_period?: string;
   readonly sysctls?: UntypedFields;
   readonly tmpfs?: string | readonly string[];
@@ -104,6 +107,10 @@ export function replicasOf(name: string, { deploy, scale }: Service): readonly s
   const count = deploy?.replicas ?? scale ?? 1;
   return count === 1 ? [name] : Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
 }
+
+/** Returns the service whose network namespace this one shares, by `network_mode: service:NAME`. */
+export const namespaceOwnerOf = ({ network_mode: mode = "" }: Service): string | undefined =>
+  /^service:(.*)/.exec(mode)?.[1];
 
 /** Returns the jobs: the services for whose successful end another service waits. */
 export const jobsOf = ({ services }: Model): readonly string[] =>

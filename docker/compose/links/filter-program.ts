@@ -1,22 +1,28 @@
 // The command that starts `docker/scripts/filter.pl`, the program that filters the packets on their way to a service.
-import { scriptText } from "../../../common/index.js";
+import { perlProgram } from "../../../common/index.js";
 
 /** The port on which the filters probe and dial each other. The kernel's ephemeral ports lie below it. */
 const filterPort = 65_431;
 
-/**
- * The number of the system call `clock_gettime` on each processor. Plain Perl has no other clock finer than seconds.
- */
-const clockGettime: Readonly<Record<string, number>> = { x64: 228, arm64: 113 };
+/** For each processor, the numbers of `clock_gettime` and `getsockopt`, which plain Perl can call only by number. */
+const systemCalls: Readonly<Record<string, readonly [clockGettime: number, getsockopt: number]>> = {
+  x64: [228, 55],
+  arm64: [113, 209],
+};
 
 /** Whether the filter can run on this kind of machine. */
-export const isFilterable = process.platform === "linux" && process.arch in clockGettime;
+export const isFilterable = process.platform === "linux" && process.arch in systemCalls;
 
 /** Returns the command of a filter. Its container needs the capabilities NET_ADMIN and NET_RAW. */
 export const filterCommand = (): string[] => [
   "perl",
   "-e",
-  scriptText("docker/scripts/filter.pl"),
-  String(clockGettime[process.arch]),
+  perlProgram(
+    "cluster/scripts/netlink.pl",
+    "cluster/scripts/tcp-sockets.pl",
+    "docker/scripts/network-state.pl",
+    "docker/scripts/filter.pl",
+  ),
+  ...(systemCalls[process.arch] ?? []).map(String),
   String(filterPort),
 ];

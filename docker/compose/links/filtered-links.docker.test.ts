@@ -57,7 +57,9 @@ await describeWithCompose("the links of a compose file", () => {
   beforeAll(async () => {
     bench = await BenchCluster.create(
       async (options) => {
-        const project = await readProject(await writeProject(options.directory, options.system, options.nodes));
+        // After each exit of a service that may configure its network, the filter restores all packet rules.
+        const more = { services: { [a]: { cap_add: ["NET_ADMIN"] } } };
+        const project = await readProject(await writeProject(options.directory, options.system, options.nodes, more));
         return new ComposeCluster({ ...options, project });
       },
       chatter,
