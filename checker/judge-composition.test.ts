@@ -145,7 +145,8 @@ test("a write that no final read shows is lost only if the system had settled", 
 });
 
 describe("violations", () => {
-  const nowhere = (key: string, from: number) => [get(key, 77, from)];
+  // The first read shows that 77 is not what this client answers for an absent key.
+  const nowhere = (key: string, from: number) => [get(key, null, from), get(key, 77, from + 2)];
   const failed = (key: string, from: number) => [put(key, 5, from, { outcome: "fail" }), get(key, 5, from + 2)];
   const lost = (key: string, from: number) => [
     put(key, 1, from),
