@@ -15,6 +15,7 @@ export * from "./client.js";
 export * from "./clients.js";
 export * from "./cluster.js";
 export * from "./deterministic.js";
+export * from "./real/dead-traces.js";
 export * from "./real/disk-holder.js";
 export * from "./driver.js";
 export * from "./real/interceptor/contract.js";

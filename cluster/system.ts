@@ -272,7 +272,7 @@ export interface CrashDetection {
 export interface Durability {
   /**
    * The system promises, with the chosen settings, that a power cut loses no acknowledged write. The nemesis `deep`
-   * cuts the power only if this is true, and only then does a run warn of writes without a flush.
+   * cuts the power only if this is true. If it is false, a run does not warn of writes without a flush.
    */
   readonly claimsDurability?: boolean;
   /** A node may return with an empty disk, and then catches up with its group. Default: false. */

@@ -16,4 +16,4 @@ export * from "./usage-error.js";
 export * from "./worker-file.js";
 export * from "./write-atomically.js";
 export { kindOfLine } from "./kind-of-line.js";
-export { isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "./last-words.js";
+export { isChatter, isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "./last-words.js";

@@ -12,6 +12,9 @@ const structuredMessage = /\b(?:msg|message)(?:": ?|=)"((?:[^"\\]|\\.)*)/;
  * must not match numbers, paths, quoted names or random ids, so words of only the hex digits a to f are excluded too.
  */
 const plainWord = /(?<=^|[\s[(])(?![a-f]+\b|[A-F]+\b)(?:[A-Za-z][a-z]{1,15}|[A-Z]{2,12})(?=[\]):,.;!]*(?:\s|$))/g;
+/** Matches the words of a timestamp, such as "Wed", "Dec", "PM" and "UTC", which differ from run to run. */
+export const calendarWord =
+  /^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|[AP]M|UTC|GMT|[CEMP][SD]T|[CEW]ES?T|[BIJK]ST)$/;
 
 /** The first plain words of a log line's message. An indented line continues another one, so its kind is empty. */
 export function kindOfLine(line: string): string {
@@ -19,6 +22,6 @@ export function kindOfLine(line: string): string {
 
   const start = line.slice(0, maxLineLength);
   const message = structuredMessage.exec(start)?.[1] ?? start;
-  const words = message.match(plainWord) ?? [];
+  const words = (message.match(plainWord) ?? []).filter((word) => !calendarWord.test(word));
   return words.slice(0, maxWordsInKind).join(" ");
 }

@@ -13,11 +13,16 @@
 // known to be a trailer counts as a message. A wrong guess then quotes a dull line, and never lets a known bug explain
 // a crash that it has not caused.
 import { createHash } from "node:crypto";
-import { kindOfLine } from "./kind-of-line.js";
+import { calendarWord, kindOfLine } from "./kind-of-line.js";
 
-/** A line that continues a stack trace of Java, Python, Node.js, Rust, Go or .NET, or an empty one. */
+/**
+ * A line that continues a stack trace of Java, Python, Node.js, Rust, Go or .NET, or an empty one. Some loggers indent
+ * the level of a message, so an indented "ERROR" continues nothing.
+ */
 const traceLine =
-  /^(?:$|\s|[}\]]$|Caused by: |Node\.js v|note: run with|stack backtrace:|exit status \d+$|goroutine \d+ |created by |\[signal |[\w./*()-]+\(.*\)$)/;
+  /^(?:$|\s(?!\s*(?:ERROR|FATAL|WARN)\s)|[}\]]$|Caused by: |Node\.js v|note: run with|stack backtrace:|exit status \d+$|goroutine \d+ |created by |\[signal )/;
+/** A call in a stack trace of Go, whose arguments are hexadecimal numbers: `main.(*log).append(0xc01, {0x4, 0x0})`. */
+const goCallLine = /^\S+\((?:0x[\da-f]+\??|[{}, ._])*\)$/;
 const javaCauseLine = /^Caused by: /;
 const pythonFirstLine = /^Traceback \(most recent/;
 /** The line with which Python joins the tracebacks of two exceptions, of which the first has led to the second. */
@@ -25,9 +30,13 @@ const pythonChainLine = /^(?:During handling of the above|The above exception wa
 /** A line that begins with the name of an exception's class. */
 const exceptionLine = /^[\w.$]*(?:Error|Exception)\b/;
 const errorLevel = /\b(?:error|fatal|panic|severe|crit(?:ical)?)\b/i;
-/** A line whose first level of severity is a low one, as text, logfmt or JSON. */
-const chatterLine =
-  /^(?:(?!ERROR|FATAL|WARN).){0,60}?(?:\b(?:INFO?|DEBUG|DBG|TRACE)\b|level\W{1,3}(?:info|debug|trace)\b)/;
+/** A low level of severity, in the forms of most loggers, of Elixir and spdlog, of logfmt, and of PostgreSQL. */
+const lowLevel = /\b(?:INFO?|DEBUG|DBG|TRACE)\b|(?:\[|\blevel\W{1,3})(?:info|debug|trace)\b|\bLOG: {2}/;
+/** A text has its level within this many characters. */
+const maxLevelColumn = 60;
+/** A line of JSON with a low level, which pino and Bunyan give as a number, or an informational line of glog. */
+const structuredChatterLine =
+  /^\{(?:(?!"(?:level|severity)":).)*"(?:level|severity)": ?"?(?:info|debug|trace|INFO|DEBUG|TRACE|[123]0)\b|^I\d{4} \d/;
 /** A line of Minos or of a shell about a process that has ended. */
 const obituaryLine = /^minos: |^(?:\S+: line \d+: +\d+ )?(?:Aborted|Segmentation fault|Bus error)\b/;
 
@@ -37,16 +46,37 @@ const farewellWord =
   /^(?:exit(?:ing|ed)?|shut(?:ting|down)?|stopp(?:ing|ed)|clos(?:ing|ed)|abort(?:ing|ed)|terminating|(?:good)?bye)$/;
 const fillerWord = /^(?:error|fatal|warn|warning|down|with|code|status|now|the|jvm|server|process)$/;
 
-/** Whether the line only announces the end, as in "Exiting with code 1". "Bad header, exiting" also gives a reason. */
+/** Whether the line is routine output, of the level INFO or a lower one. "fatal: bad reply to INFO" is not. */
+export function isChatter(line: string): boolean {
+  if (structuredChatterLine.test(line)) return true;
+
+  const column = line.search(lowLevel);
+  if (column === -1 || column > maxLevelColumn) return false;
+  const before = line.slice(0, column);
+  return !errorLevel.test(before) && !/WARN|Error|Exception/.test(before);
+}
+
+/**
+ * Whether the line only announces the end, as "Exiting with code 1" and "Stopping etcd" do. These lines also give a
+ * reason, and so are no farewells: "channel closed", "bad_header, exiting" and "aborting: bad_header".
+ */
 function isFarewell(line: string): boolean {
-  const words = (line.match(proseWord) ?? []).map((word) => word.toLowerCase());
-  const otherWords = words.filter((word) => !farewellWord.test(word) && !fillerWord.test(word));
-  return words.some((word) => farewellWord.test(word)) && otherWords.length <= 1 && !exceptionLine.test(line);
+  const words = (line.match(proseWord) ?? []).filter(
+    (word) => !calendarWord.test(word) && !fillerWord.test(word.toLowerCase()),
+  );
+  const [first] = words;
+  if (first === undefined || !farewellWord.test(first.toLowerCase()) || exceptionLine.test(line)) return false;
+
+  const column = line.lastIndexOf(first);
+  const hasReason = /[,;] +$/.test(line.slice(0, column)) || /: \D/.test(line.slice(column));
+  const otherWords = words.filter((word) => !farewellWord.test(word.toLowerCase()));
+  return !hasReason && otherWords.length <= 1;
 }
 
 /** Whether a line may follow a process's last words without being a message of its own. */
 export function isTrailer(line: string): boolean {
-  return traceLine.test(line) || chatterLine.test(line) || obituaryLine.test(line) || isFarewell(line);
+  const isOfTrace = traceLine.test(line) || goCallLine.test(line);
+  return isOfTrace || isChatter(line) || obituaryLine.test(line) || isFarewell(line);
 }
 
 export interface LastWords {

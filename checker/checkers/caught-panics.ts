@@ -39,8 +39,8 @@ export function warnOfCaughtPanics(history: History): readonly string[] {
 
 /** One reason for each node that stopped serving after a panic. */
 export function hangsAfterPanics(history: History): readonly UnknownReason[] {
-  const fatalPanics = caughtPanicsIn(history).filter((panic) => isFollowedBySilence(history, panic));
-  return firstOfEach(fatalPanics, ({ node }) => node).map((panic) =>
+  const panics = caughtPanicsIn(history).filter((panic) => isFollowedBySilence(history, panic));
+  return firstOfEach(panics, ({ node }) => node).map((panic) =>
     unknownReason(
       "node-not-back",
       `${panic.node} answered no client after it had logged a panic at ${seconds(panic.time)}: ${quoteOf(panic)}`,
@@ -59,12 +59,20 @@ function isFollowedBySilence(history: History, { node, time }: NodeEvent<"panic"
 
   if (hasServed(history, node, time, untilNs) || !hasServed(history, node, time - 2 * recordLagNs, time)) return false;
 
-  const callsNs = Array.from(operationsAt(history, node, time, untilNs), (index) => history.callNs(index));
+  // A leader may log an exception as it steps down. It then rightly refuses each operation, and another node serves.
+  const operations = [...operationsAt(history, node, time, untilNs)];
+  const hasRefusedAll = operations.every((index) => history.outcome(index) === "fail");
+  if (hasRefusedAll && hasServed(history, anyNode, time, untilNs)) return false;
+
+  const callsNs = operations.map((index) => history.callNs(index));
   return (callsNs.at(-1) ?? 0) - (callsNs[0] ?? 0) >= minSilenceNs;
 }
 
+const anyNode = Symbol("any node");
+type Recipient = string | typeof anyNode;
+
 /** Whether an operation that the node may have got between these times has succeeded. */
-export function hasServed(history: History, node: string, fromNs: TimeNs, untilNs: TimeNs): boolean {
+export function hasServed(history: History, node: Recipient, fromNs: TimeNs, untilNs: TimeNs): boolean {
   for (const index of operationsAt(history, node, fromNs, untilNs)) {
     if (history.outcome(index) === "ok") return true;
   }
@@ -72,9 +80,9 @@ export function hasServed(history: History, node: string, fromNs: TimeNs, untilN
 }
 
 /** The indices of the operations that were called between these times. A client that routes may have sent any to it. */
-function* operationsAt(history: History, node: string, fromNs: TimeNs, untilNs: TimeNs): Generator<number> {
+function* operationsAt(history: History, node: Recipient, fromNs: TimeNs, untilNs: TimeNs): Generator<number> {
   const end = history.calledBy(untilNs);
   for (let index = history.calledBy(fromNs); index < end; index += 1) {
-    if ((history.node(index) ?? node) === node) yield index;
+    if (node === anyNode || (history.node(index) ?? node) === node) yield index;
   }
 }

@@ -53,6 +53,21 @@ test("crashes share a fingerprint only if their lines are of one kind, and it qu
   expect(fingerprintOf("no segment 17 in /tmp/a")).not.toBe(fingerprintOf("no header 17 in /tmp/a"));
 });
 
+test.for([
+  ["dies of SIGSEGV", { code: null, signal: "SIGSEGV" }, "", 0],
+  ["dies of SIGSEGV behind a shell", { code: 139 }, "", 0],
+  ["logs only at the level INFO", { code: 1 }, "INFO ", 0],
+  ["has served since its last message", { code: 1 }, "WARN ", 900],
+] as const)("a node that %s has one fingerprint, whatever it has logged last", ([, status, level, ms_ago]) => {
+  const [first, second] = [`${level}wrote a snapshot`, `${level}lost the peer`].map((line) => {
+    const exit = exited({ ...status, last_words: { line, lines: [line], ms_ago } });
+    return check([...callsTo("n1", "ok", 0.8), exit]).violations[0];
+  });
+
+  expect(second?.fingerprint).toBe(first?.fingerprint);
+  expect(second?.logLine).toBeUndefined();
+});
+
 const caught = nodeEvent("panic", "n1", 2e9, { expected: true, detail: { line: "lock poisoned" } });
 const killed = nodeEvent("exited", "n1", 5e9, { expected: true, detail: { signal: "SIGKILL" } });
 
@@ -73,4 +88,11 @@ test("a hang after a panic makes the run unknown, although a restart has cured i
 
 test("a follower that served no client before its panic is not taken to hang", () => {
   expect(check([...callsTo("n1", "fail", 1, 1.5), caught, ...callsTo("n1", "fail", 2.5, 4)]).valid).toBe(true);
+});
+
+test("a leader that logs an exception as it steps down, and then refuses clients, is not taken to hang", () => {
+  const refuses = [...callsTo("n1", "ok", 1, 1.5), caught, ...callsTo("n1", "fail", 2.5, 4)];
+
+  expect(check([...refuses, ...callsTo("n2", "ok", 4.5)]).valid).toBe(true);
+  expect(check(refuses).valid).toBe("unknown");
 });

@@ -4,7 +4,7 @@
 // the answer. An end that something else may have caused, such as the kernel's OOM killer, has a `detail.unknown`,
 // and makes the verdict unknown. Any other is a violation of the class "crash". caught-panics.ts judges the panics that
 // ended no process.
-import { kindOfCrash, lastWordsIn } from "../../common/index.js";
+import { isChatter, kindOfCrash, lastWordsIn } from "../../common/index.js";
 import {
   runnerEvents,
   type History,
@@ -24,7 +24,7 @@ import {
   type UnknownReason,
   type Violation,
 } from "../common/verdict.js";
-import { hangsAfterPanics, warnOfCaughtPanics } from "./caught-panics.js";
+import { hangsAfterPanics, hasServed, warnOfCaughtPanics } from "./caught-panics.js";
 
 /** The two ways in which a node ends. One crash may be recorded as both. */
 type NodeEnd = NodeEvent<"exited" | "panic">;
@@ -45,7 +45,7 @@ export function checkCrashes(history: History): CheckerResult {
   for (const event of events) {
     if (event.type !== "node" || !isUnexpectedEnd(event)) continue;
     if (event.detail.unknown === undefined) {
-      violations.push(crashViolation(event));
+      violations.push(crashViolation(event, history));
       continue;
     }
 
@@ -62,7 +62,7 @@ export function checkCrashes(history: History): CheckerResult {
 /** A message that is older than this at an exit may have nothing to do with it, and the violation says so. */
 const maxFreshMs = 1_000;
 
-function crashViolation(event: NodeEnd): Violation {
+function crashViolation(event: NodeEnd, history: History): Violation {
   const { node, what, time } = event;
   const logLine = logLineOf(event);
 
@@ -77,8 +77,42 @@ function crashViolation(event: NodeEnd): Violation {
     message = `Node ${node} ${describeEnd(event)}${quote}.`;
   }
 
-  if (logLine === "") return systemViolation("crash", "crash", what, time, message);
+  if (logLine === "" || isSilentExit(event, history)) return systemViolation("crash", "crash", what, time, message);
   return { ...systemViolation("crash", "crash", `${what} ${kindOfCrash(logLine)}`, time, message), logLine };
+}
+
+/** The signals that end a program in the middle of its work, each with the code by which a shell reports it. */
+const suddenSignals: Readonly<Record<string, number>> = { SIGBUS: 135, SIGFPE: 136, SIGSEGV: 139 };
+
+/**
+ * Whether the node has exited without saying why. Its last message is then whatever it happened to log, which differs
+ * from run to run, and so must stay out of the fingerprint.
+ */
+function isSilentExit(event: NodeEnd, history: History): boolean {
+  if (event.what !== "exited") return false;
+
+  const { signal, code } = event.detail;
+  const isSudden = Object.entries(suddenSignals).some(([name, shellCode]) => signal === name || code === shellCode);
+  if (isSudden || isChatter(logLineOf(event))) return true;
+  // If the clients route, their answers may come from other nodes, and the result would depend on how fast this one ends.
+  return !doClientsRoute(history) && hasServedAfterLastWords(event, history);
+}
+
+const doClientsRoute = (history: History): boolean => history.length > 0 && history.node(0) === null;
+
+/** A node that serves an operation which was called this long after a message has survived that message. */
+const survivalNs = 0.3e9;
+/** The same if the clients route. Another node may then have served, while this one took some time to end. */
+const survivalIfRoutedNs = 1.5e9;
+/** A panic is recorded up to this long after it was logged. By then, a supervisor may have started the server again. */
+const panicLagNs = 1e9;
+
+/** Whether the node has served on after its last words, so that they cannot be the reason for its end. */
+export function hasServedAfterLastWords(end: NodeEnd, history: History): boolean {
+  const loggedNs = end.time - (lastWordsOf(end)?.ms_ago ?? 0) * 1e6;
+  const fromNs = loggedNs + (doClientsRoute(history) ? survivalIfRoutedNs : survivalNs);
+  const untilNs = end.what === "panic" ? end.time - panicLagNs : end.time;
+  return hasServed(history, end.node, fromNs, untilNs);
 }
 
 function doubtfulEndReason(event: NodeEnd, { cause, why }: KnownOutsideCause): UnknownReason {

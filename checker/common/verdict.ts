@@ -131,7 +131,7 @@ export interface Violation {
    * runs) passes in spite of the violation only if that entry is accepted (docs/campaigns.md#known-bugs).
    */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
-  /** For a crash: the line of the node's log that most likely says why. */
+  /** For a crash: the line of the node's log that most likely says why. Absent if the node gave no reason. */
   readonly logLine?: string;
   /** When the violation became certain. The report jumps to this time. */
   readonly timeNs: number | null;

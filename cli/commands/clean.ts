@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { oldRuns, removeDeadLinks, removeRun } from "../../campaign/index.js";
 import { UsageError, parseDuration } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
-import { privateFolders, type CleanReport } from "../../cluster/index.js";
+import { privateFolders, removeDeadTraces, type CleanReport } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
 import type { Session } from "../cli.js";
 import { assertResultsFolder, resultsOption } from "../options.js";
@@ -33,6 +33,8 @@ export function registerClean(command: Command, session: Session): void {
         // A draft is a file or folder that a killed process was still writing under a temporary name.
         ...[...privateFolders(), options.results].map(removeDeadDrafts),
         await cleanContainers(terminal.err, options),
+        // This comes last, because a container that holds disks leaves their traces behind when it is removed.
+        removeDeadTraces(),
       ];
       const report = {
         removed: reports.flatMap(({ removed }) => removed),

@@ -131,13 +131,13 @@ describeWithPowerCuts("a cut that undoes unsynced names", () => {
     expect((await cut(before, last, { watchNamesMs: 1 })).left).toEqual(expected);
   });
 
-  test("a file returns with its owner and mode, the evidence names it, and no trace is left", async () => {
+  test("a file returns with its owner and mode, the evidence names it, and no trace of names is left", async () => {
     const { cut, disk } = await newDisk();
     const { files } = await cut(before, `${make("t")}; mv t a`, { watchNamesMs: 1 });
     expect(files).toEqual([{ file: "a", what: "name-undone", offset: 0, bytes: 3 }]);
     expect(statSync(join(disk.dataDirectory, "a"))).toMatchObject({ uid: 7, gid: 8, mode: 0o100640 });
     expect(await disk.cuts()).toMatchObject([{ had_new_names: true }]);
     const instances = execFileSync("env", [...disk.enter, "ls", "/sys/kernel/tracing/instances"], { encoding: "utf8" });
-    expect(instances).not.toContain("minos");
+    expect(instances).not.toContain("minos-names");
   });
 });

@@ -160,3 +160,12 @@ test.for([
     expect(seen).toHaveLength(count);
   },
 );
+
+test("colours hide neither the last words nor the level of a later line", async () => {
+  const follower = new LogFollower(log, [], untroubled, untroubled);
+  appendFileSync(log, "\u001B[31mERROR\u001B[0m no segment\n\u001B[34mDEBUG\u001B[0m flushed the table\n");
+  const said: unknown[] = [];
+  await follower.endLife({ code: 1, signal: null }, (findings) => said.push(findings));
+  expect(said).toMatchObject([{ lastWords: { line: "ERROR no segment" } }]);
+  await follower.stop();
+});

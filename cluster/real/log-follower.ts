@@ -9,6 +9,7 @@ import { open, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { stripVTControlCharacters } from "node:util";
 import { kindOfCrash } from "../../common/index.js";
 import type { ClusterEvent } from "../cluster.js";
 import { logRestartsFile, steadyUnixMs, type LogTimes } from "./log-times.js";
@@ -322,7 +323,8 @@ export class LogFollower {
 
   /** Reports the line if it matches a crash pattern, and collects it in case it belongs to a panic. */
   judge(text: string): void {
-    const line = text.replace(/\r$/, "");
+    // Many loggers write their colours also into a file.
+    const line = stripVTControlCharacters(text).replace(/\r$/, "");
     if (this.notes.has(line)) return;
 
     if (this.#panics.take(line))

@@ -163,6 +163,10 @@ export class NodeProcesses implements ProcessEnds {
     return !this.haveAllEnded && this.#endedServers.some((server) => program.test(server.program));
   }
 
+  isServerMissing(program: RegExp): boolean {
+    return !this.haveAllEnded && [...this.#missing].some((missing) => program.test(missing));
+  }
+
   hasServerSince(atMs: number): boolean {
     return this.#possibleServers().some(({ firstSeenMs }) => firstSeenMs < atMs);
   }

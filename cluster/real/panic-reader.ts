@@ -13,7 +13,7 @@
 import { isTrailer, lastWordsIn, startOfMessage } from "../../common/index.js";
 import type { LastWords, Panic } from "../cluster.js";
 import { steadyUnixMs } from "./log-times.js";
-import { findPanics, suspiciousLine, type LoggedPanic } from "./panics.js";
+import { findPanics, isReportOfAbort, suspiciousLine, type LoggedPanic } from "./panics.js";
 
 /** What is known of the processes of a node. Times are those of `steadyUnixMs`. */
 export interface ProcessEnds {
@@ -21,6 +21,8 @@ export interface ProcessEnds {
   readonly haveAllEnded: boolean;
   /** Whether a server, which is a process that listens on a port, has just ended whose program matches. */
   hasServerEnded(program: RegExp): boolean;
+  /** Whether the last server of a program that matches has ended, and no replacement has been found. */
+  isServerMissing(program: RegExp): boolean;
   /** Whether a server that was seen before this time still runs. */
   hasServerSince(atMs: number): boolean;
   /** Whether any process has ended at about this time or later. Undefined if Minos cannot see the processes. */
@@ -31,6 +33,7 @@ export interface ProcessEnds {
 export const unwatchedProcesses: ProcessEnds = {
   haveAllEnded: false,
   hasServerEnded: () => false,
+  isServerMissing: () => false,
   hasServerSince: () => false,
   hasAnyEndedSince: () => undefined,
 };
@@ -85,6 +88,8 @@ export class PanicReader {
   #lineCount = 0;
   readonly #seenPanics = new Set<string>();
   #lastSurvived: ReadPanic | undefined;
+  /** Whether a server has ended with a panic in the node's current life. */
+  #hasServerCrashed = false;
 
   /** Collects a line. Returns true for the first line that may belong to a panic; call `judge` a moment after that. */
   take(text: string): boolean {
@@ -108,6 +113,7 @@ export class PanicReader {
   /** Forgets the previous life of the node. */
   beginLife(): void {
     this.#tail = [];
+    this.#hasServerCrashed = false;
     this.#lastSurvived = undefined;
   }
 
@@ -115,7 +121,8 @@ export class PanicReader {
   judge(processes: ProcessEnds): readonly JudgedPanic[] {
     const panics = this.#search();
     // One server ends with one panic, so it has survived all but the last.
-    const lastOfServer = panics.findLast(({ endOf }) => endOf !== undefined && processes.hasServerEnded(endOf));
+    const lastOfServer = panics.findLast((panic) => this.#hasServerEndedWith(panic, processes));
+    this.#hasServerCrashed ||= lastOfServer !== undefined;
 
     return panics.map((panic) => {
       const isFatal = panic === lastOfServer || isFatalWithoutServer(panic, processes);
@@ -123,6 +130,14 @@ export class PanicReader {
       else if (panic.endOf !== undefined) this.#lastSurvived = panic;
       return judged(panic, isFatal);
     });
+  }
+
+  #hasServerEndedWith({ endOf, atMs }: ReadPanic, processes: ProcessEnds): boolean {
+    if (endOf === undefined) return false;
+    if (processes.hasServerEnded(endOf)) return true;
+
+    // The replacement of a crashed server may start and crash between two searches for servers.
+    return this.#hasServerCrashed && processes.isServerMissing(endOf) && processes.hasAnyEndedSince(atMs) === true;
   }
 
   /** Call this when the last server of a program has ended. Returns the panic that it had seemed to survive, if any. */
@@ -133,6 +148,7 @@ export class PanicReader {
     // A later panic in the lines that still wait for their search is nearer to the end.
     if (this.#hasSuspect && findPanics(this.#unsearched.map(({ text }) => text)).length > 0) return undefined;
     this.#lastSurvived = undefined;
+    this.#hasServerCrashed = true;
     return judged(panic, true);
   }
 
@@ -140,28 +156,33 @@ export class PanicReader {
    * Call this when the whole node has ended by itself. Returns its last words, the `panic` if they are one, and the
    * other panics of its last moment. Of those, only one whose text shows the death of a process is fatal.
    */
-  judgeExit(status: ExitStatus): { panic?: Panic; lastWords?: LastWords; others: readonly JudgedPanic[] } {
+  judgeExit(status: ExitStatus): { panic?: Panic; lastWords: LastWords | undefined; others: readonly JudgedPanic[] } {
     const panics = this.#search();
     const last = panics.at(-1) ?? this.#lastSurvived;
     const cause = last !== undefined && this.#hasEndedWith(last, status) ? last : undefined;
     const others = panics.filter((panic) => panic !== cause).map((panic) => judged(panic, isCertain(panic)));
-    if (cause !== undefined) {
-      const { line, isException, lastWords } = judged(cause, true);
-      // The status of a Rust panic proves the cause, however long ago it was logged.
-      const ageMs = status.code === codeOfRustPanic ? 0 : lastWords.ageMs;
-      // A node that may exit by design can do so long after a panic that it has caught.
-      const isProved = panics.includes(cause) || status.code === codeOfRustPanic;
-      const panic = isProved && { panic: { line, isCertain: isCertain(cause), isException } };
-      return { ...panic, lastWords: { ...lastWords, ageMs }, others };
-    }
+    if (cause === undefined) return { lastWords: this.#lastWordsInTail(), others };
 
+    const { line, isException, lastWords } = judged(cause, true);
+    // A node that may exit by design can do so long after a panic that it has caught.
+    const isProved = panics.includes(cause) || status.code === codeOfRustPanic;
+    const panic = isProved && { panic: { line, isCertain: isCertain(cause), isException } };
+    if (isReportOfAbort(cause)) return { ...panic, lastWords: this.#lastWordsInTail(), others };
+
+    // The status of a Rust panic proves the cause, however long ago it was logged.
+    const ageMs = status.code === codeOfRustPanic ? 0 : lastWords.ageMs;
+    return { ...panic, lastWords: { ...lastWords, ageMs }, others };
+  }
+
+  /** The last message of the node's current life. Undefined if it has logged nothing. */
+  #lastWordsInTail(): LastWords | undefined {
     const tail = this.#tail.slice(-maxLinesOfLastWords);
     const texts = tail.map(({ text }) => text);
     const words = lastWordsIn(texts);
-    if (words === undefined) return { others };
+    if (words === undefined) return undefined;
 
     const ageMs = Math.round(steadyUnixMs() - (tail[words.start]?.atMs ?? 0));
-    return { lastWords: { line: words.line, lines: texts.slice(words.start), ageMs }, others };
+    return { line: words.line, lines: texts.slice(words.start), ageMs };
   }
 
   /** Call this when the node has ended while Minos stopped it. Returns the panic that its status proves, if any. */

@@ -107,6 +107,7 @@ test("a panic that is printed again counts only if a server ends again", () => {
 const allAlive: ProcessEnds = {
   haveAllEnded: false,
   hasServerEnded: () => false,
+  isServerMissing: () => false,
   hasServerSince: () => true,
   hasAnyEndedSince: () => false,
 };
@@ -179,4 +180,34 @@ test("the code 101 shows that an earlier panic of Rust has ended the node, whate
 
   expect(reader.judgeExit({ code: 101, signal: null }).panic?.line).toContain("bad index");
   expect(reader.judgeExit(codeOne).panic).toBeUndefined();
+});
+
+const erlang = "Kernel pid terminated (application_controller) (no_segment)";
+
+test.for([
+  [
+    "a shell's report of its abort",
+    "error: survived\nCheck failed: n > 0\nAborted (core dumped)",
+    "Check failed: n > 0",
+  ],
+  ["dash's report of its abort", "error: survived\nCheck failed: n > 0\nAborted", "Check failed: n > 0"],
+  ["Erlang's crash dump", `${erlang}\n\nCrash dump is being written to: erl_crash.dump...done`, erlang],
+  ["a dump of Go soon after a recovered panic", `panic: survived\nINFO served\n${go}`, "panic: bad index"],
+] as const)("the last words of a node whose log ends with %s give its own reason", ([, log, line]) => {
+  const { lastWords } = readerOf(log).judgeExit({ code: 134, signal: null });
+  expect(lastWords?.line).toBe(line);
+  expect(lastWords?.lines.join("\n")).not.toContain("survived");
+});
+
+test("the replacement of a crashed server may crash before Minos has found it", () => {
+  const unseenEnd = { ...allAlive, isServerMissing: () => true, hasAnyEndedSince: () => true };
+  const isCrash = (reader: PanicReader, processes: ProcessEnds) =>
+    readerOf(python, reader).judge(processes)[0]?.isFatal;
+  const reader = new PanicReader();
+
+  // Before any crash, the missing server may be one that a start script has used and stopped.
+  expect(isCrash(reader, unseenEnd)).toBe(false);
+  expect(isCrash(reader, { ...allAlive, hasServerEnded: () => true })).toBe(true);
+  expect(isCrash(reader, unseenEnd)).toBe(true);
+  expect(isCrash(reader, { ...unseenEnd, isServerMissing: () => false })).toBe(false);
 });

@@ -33,7 +33,7 @@ const patterns: readonly Pattern[] = [
   // A fatal panic in Go: its message, an empty line, and a stack trace. The pattern must not match the logged trace of
   // a recovered panic. Such a trace has no empty line before it, or has `debug.Stack` or the call of `panic` near its
   // top.
-  { kind: "fatal", text: /^(?<line>(?:panic|fatal error): .*)\n(?:.+\n){0,20}\n(?:goroutine \d+ .*|runtime stack):\n(?!runtime\/debug\.Stack|(?:.*\n){0,6}panic\()/m },
+  { kind: "fatal", text: /^(?<line>(?:panic|fatal error): .*)\n(?:(?!panic: |fatal error: ).+\n){0,20}\n(?:goroutine \d+ .*|runtime stack):\n(?!runtime\/debug\.Stack|(?:.*\n){0,6}panic\()/m },
   // A fatal signal in Go.
   { kind: "fatal", text: /^SIG(?:SEGV|BUS|ILL|FPE|ABRT|TRAP|SYS): .*(?=\nPC=)/m },
   // A panic of the main thread in Rust.
@@ -62,8 +62,8 @@ const patterns: readonly Pattern[] = [
   { kind: "catchable", text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
   // An uncaught exception of Node.js: the error, which may follow a line of carets, and later the version of Node.js.
   { kind: "catchable", text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
-  // The end of Erlang's virtual machine.
-  { kind: "catchable", text: /^(?:Kernel pid terminated|Crash dump is being written to).*/m, endOf: /beam/, isException: true },
+  // The end of Erlang's virtual machine: the reason, and then a line about the dump, which is the same for all reasons.
+  { kind: "catchable", text: /^(?<line>(?:Kernel pid terminated|(?:init|Runtime) terminating |Crash dump is being written to).*)(?:\n+Crash dump is being written to.*)?/m, endOf: /beam/, isException: true },
   // A failed assertion in any other form, such as that of musl or of a program's own macro.
   { kind: "catchable", text: /^.{0,120}\b[Aa]ssertion (?:failed\b|[`'"].{1,200}['"] failed\b).*/m, isException: true },
 ];
@@ -158,6 +158,10 @@ function isReportOf(previous: LoggedPanic, { kind, line }: LoggedPanic): boolean
   if (previous.kind === "fatal") return true;
   return previous.kind !== "reported" && previous.endOf === anyProgram && abortReport.test(line);
 }
+
+/** Whether the panic is only the report of an abort. A program aborts on purpose, and has usually said why just before. */
+export const isReportOfAbort = ({ kind, line }: LoggedPanic): boolean =>
+  line === "Aborted" || (kind === "reported" && abortReport.test(line) && isReportOfDeath(line));
 
 /** Whether the line only reports that a process has died, and so follows the words of that process. */
 export const isReportOfDeath = (line: string): boolean => findPanics([line])[0]?.kind === "reported";

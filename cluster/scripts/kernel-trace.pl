@@ -13,7 +13,7 @@ sub set_trace_option {
 }
 
 # Creates an instance for the disk, as { folder, device, pipe }. The instance outlives this program unless `close_trace`
-# removes it.
+# removes it. remove-dead-traces.sh finds what a killed holder has left by the name of the folder.
 sub open_trace {
   my ($purpose) = @_;
   -d "$TRACEFS/instances" or run("mount", "-n", "-t", "tracefs", "tracefs", $TRACEFS);

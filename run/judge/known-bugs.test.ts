@@ -77,6 +77,11 @@ describe("a crash", () => {
     expect(accepted({}, [crash], events)).toEqual([false]);
   });
 
+  test("is not known by a routine line that follows its last words", () => {
+    const events = [event("n1", "exited", 30, { log_tail: ["fatal: no segment", said.replace("ERROR", "INFO")] })];
+    expect(accepted({}, [crash], events)).toEqual([false]);
+  });
+
   test("is not known by a declared line that the node has survived", () => {
     const events = [event("n1", "panic", 29.9, { line: said }), exit("n1", 30, "KeyError: 'segment'")];
     expect(accepted({}, twoCrashes, events)).toEqual([true, false]);

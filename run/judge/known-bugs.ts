@@ -8,8 +8,9 @@
 //
 // A crash needs more than a line nearby, because a node may survive a known error and then die of another. So each crash
 // is matched by itself, and only against the last words of its own process (common/last-words.ts).
-import { hasServed, lastWordsOf, type Verdict, type Violation } from "../../checker/index.js";
+import { hasServedAfterLastWords, lastWordsOf, type Verdict, type Violation } from "../../checker/index.js";
 import { isReportOfDeath } from "../../cluster/index.js";
+import { isChatter } from "../../common/index.js";
 import type { History, HistoryEvent, NodeEvent } from "../../history/index.js";
 import { withKnownCause } from "./known-causes.js";
 import { linesOf } from "../stored-runs/node-logs.js";
@@ -147,21 +148,14 @@ function recordsOfCrash(end: NodeEnd, nearby: readonly NodeEnd[]): readonly Node
   return [end];
 }
 
-/** A node that serves an operation which was called this long after a message has survived that message. */
-const survivalNs = 0.3e9;
-/** The same if the clients route. Another node may then have served, while this one took some time to end. */
-const survivalIfRoutedNs = 1.5e9;
-
 /** Whether the bug's line is among the last words of a process, and the node has not served on after them. */
 function saysLineOf({ line }: KnownBug, end: NodeEnd, history: History): boolean {
   const words = lastWordsOf(end);
-  if (words === undefined || ![words.line, ...words.lines].some((text) => line?.test(text) === true)) return false;
+  if (words === undefined || line === null) return false;
 
-  // A supervisor starts the server again, so a panic is recorded when the node may already serve again.
-  const untilNs = end.what === "panic" ? end.time - readLagNs : end.time;
-  const doClientsRoute = history.length > 0 && history.node(0) === null;
-  const fromNs = end.time - words.ms_ago * 1e6 + (doClientsRoute ? survivalIfRoutedNs : survivalNs);
-  return !hasServed(history, end.node, fromNs, untilNs);
+  // Other threads, and a server that a supervisor has started again, go on logging after the last words.
+  const texts = [words.line, ...words.lines.filter((text) => !isChatter(text))];
+  return texts.some((text) => line.test(text)) && !hasServedAfterLastWords(end, history);
 }
 
 /** The known bugs that these violations, or reasons of an unknown run, are marked with, each as "title (link)". */

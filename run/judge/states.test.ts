@@ -15,7 +15,7 @@ test.each([
   ['time="2026-01-02" level=info msg="lost \\"n1\\" again" peer=n1', "lost again"],
   ["INFO Learner - Getting a diff from the leader 0x70000025d", "INFO Learner Getting diff from the leader"],
   ["[71] 2026/01/02 10:00:00.1 [WRN] RAFT [yrzKKRBu - S-R3F-abcDEFgh] Resetting state", "WRN RAFT Resetting state"],
-  ["2026-01-02 10:00:00 UTC [71] LOG:  redo starts at 0/3000028", "UTC LOG redo starts at"],
+  ["2026-01-02 10:00:00 UTC [71] LOG:  redo starts at 0/3000028", "LOG redo starts at"],
   ["[2026-01-02 10:00:00,1] INFO Created topic id qWeRtYuIoPasDfGhJkLzXc (kafka.log.Log)", "INFO Created topic id"],
   [
     "2026-01-02 10:00:00 [info] <0.71.0> queue 'jobs' in vhost '/': detected leader",

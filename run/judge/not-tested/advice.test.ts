@@ -120,11 +120,17 @@ describe("on real nodes", () => {
     expect(lines[1]).toMatch(/^recovery from disk: --nemesis kill, with `electsLeaders: false`/);
   });
 
+  test("the user of a client command is not told to set a field that only a module has", () => {
+    const limits = cluster(1, { clientCommand: "python3 client.py", electsLeaders: true }, 30_000);
+
+    expect(adviceLines(adviceOn(limits, withoutLeader))[1]).toMatch(/kill, with a `leader` in the status, or without/);
+  });
+
   test("a run that has followed the advice in vain does not get it again", () => {
     const [first] = adviceOn(cluster(1, {}, 30_000), everything, "power-cut");
     expect(first).toMatchObject({
       id: "missing-fsyncs",
-      advice: "no such fault has counted, and the report says why",
+      advice: "no fault of this run could show such a bug; the report says why",
     });
   });
 

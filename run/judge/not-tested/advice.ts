@@ -135,16 +135,20 @@ function adviceFor(facts: Facts): string | undefined {
   // The faults of such a program shrink to fit any time limit.
   const isLongEnough = isOpaque || plan.time_limit_ms >= neededMs;
   if (isLongEnough && plan.nemesis.name === remedy.nemesis) {
-    return entry.id in entriesOfFaults ? "no such fault has counted, and the report says why" : undefined;
+    return entry.id in entriesOfFaults ? "no fault of this run could show such a bug; the report says why" : undefined;
   }
 
   const timeLimit = isLongEnough ? "" : ` --time-limit ${Math.ceil(neededMs / 10_000) * 10}s`;
   const note = remedy.note === undefined ? "" : ` (${remedy.note})`;
-  const field = wouldWaitForLeader(remedy.nemesis, facts)
-    ? ", with `electsLeaders: false` or a `leader` in the status"
-    : "";
+  const field = wouldWaitForLeader(remedy.nemesis, facts) ? `, with ${remedyForNoLeader(system)}` : "";
   return `--nemesis ${remedy.nemesis}${timeLimit}${field}${note}`;
 }
+
+/** A compose file has no module in which to set `electsLeaders`. Its client's function `status` implies a leader. */
+const remedyForNoLeader = ({ clientCommand }: System): string =>
+  clientCommand === undefined
+    ? "`electsLeaders: false` or a `leader` in the status"
+    : "a `leader` in the status, or without `status` among the client's functions";
 
 /** Most faults aim at a leader or a follower, and are skipped if no status says which node that is. */
 function wouldWaitForLeader(nemesis: string, { lacksLeader, isOpaque, groups }: Facts): boolean {

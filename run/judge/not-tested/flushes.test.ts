@@ -39,7 +39,11 @@ test.each<[claim: string, flushes: Flushes, node: string]>([
   expect(warnings).toEqual([expect.stringContaining(`without a flush of their data on ${node}, so`)]);
 });
 
-test("a system that claims no durability gets no warning, and the entry still says why it is not tested", () => {
+test("a system that says nothing of its durability gets the warning too", () => {
+  expect(judgeFlushes({ n1: neverFlushes }, {}).warnings).toEqual([expect.stringContaining("without a flush")]);
+});
+
+test("a system that denies being durable gets no warning, and the entry still says why it is not tested", () => {
   const { listed, warnings } = judgeFlushes({ n1: neverFlushes }, { claimsDurability: false });
 
   expect(listed("missing-fsyncs")?.message).toContain("100 of 100 traced writes were acknowledged before n1 had");

@@ -2,8 +2,8 @@
 //
 // Minos' power cut drops the page cache, and keeps whatever has reached the disk. A program that writes with O_DIRECT
 // and never syncs therefore survives every cut, although a real disk may lose that data from its own cache. Such a run
-// is valid, because nothing was lost. But "missing-fsyncs" must stay on the list of what is not tested, and a system
-// that claims durability gets a warning.
+// is valid, because nothing was lost. But "missing-fsyncs" must stay on the list of what is not tested, and the run
+// warns, unless the system denies being durable.
 //
 // The evidence is the "flushes" event of each node (run/execute/collectors/flushes.ts). It counts the writes of the
 // whole run, so that one lucky sync before one cut makes no witness. A node fails to flush in three cases:

@@ -64,8 +64,8 @@ export function testedIn(input: ListInput): TestedLists {
   for (const [id, entry] of Object.entries(entriesWithoutFault)) notTested.push({ id, ...entry });
   notTested.push(...notTestedByStatuses(input), ...unmetAssertions(input.history.others));
 
-  // A system that promises no durability has no reason to flush.
-  const mustFlush = input.system.claimsDurability === true;
+  // Only a system that denies being durable has no reason to flush. A user who cuts the power of any other wants to know.
+  const mustFlush = input.system.claimsDurability !== false;
   const warnings = mustFlush ? warnOfMissingFlushes(facts, (node) => hasDataOnDisk(node, facts)) : [];
   return { tested, notTested, unknown: whyNothingTested(facts), warnings };
 }
