@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { describeWithPowerCuts } from "../../cluster/local/testing/require-power-cuts.js";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
+import { containerUser } from "../../docker/host-files.js";
 import { temporaryFolder } from "../testing/minos.js";
 import { asComposeService, asLocalProcess, buildPythonImage, runSmallStore, type RunResult } from "./small-stores.js";
 
@@ -89,7 +90,7 @@ assert ctypes.CDLL(None).unshare(0x10000000) == -1
 assert f"btime {json.load(open('/data/boot'))['time']}" in open("/proc/stat").read()`;
     const service = {
       // This user owns /data in the image.
-      user: "1000:1000",
+      user: `${containerUser}:${containerUser}`,
       cap_drop: ["ALL"],
       security_opt: ["no-new-privileges:true"],
       init: true,
