@@ -48,7 +48,7 @@ test.for<readonly [string, (run: Changeable) => Recorded]>([
   const events = packed(historyOf(operations(get(5, 0, 1), put(1, 2, 3), get(1, 4, 5))).events);
   const own: Checker = { name: "own", check: (run) => register.check(change(run)) };
   for (const mode of ["run", "history"] as const) {
-    const { checkers } = judge({ mode, events, checker: all(own, register), initial: null });
+    const { checkers } = judge({ mode, events, checker: all(own, register), initial: 0 });
     expect(checkers.flatMap(({ checker, valid }) => (checker === "linearizability" ? valid : []))).toEqual([
       true,
       false,
