@@ -18,6 +18,7 @@ import {
   readStoredVerdict,
   reportInputOf,
   storedNodes,
+  withholdStoredPlaces,
   type Environment,
   type Plan,
   type RunDirectory,
@@ -56,6 +57,7 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
   const plan = readStoredPlan(directory);
   // The plan keeps the arguments of its commands for a rerun, and the report must not show a key among them.
   for (const command of sourceOf(plan).commands) withholdKeysIn(command);
+  withholdStoredPlaces(directory);
   const document = readStoredHistory(directory);
   const stored = orDamage(() => readStoredVerdict(directory));
   const judgedAgain = stored instanceof DamagedFile;

@@ -11,11 +11,20 @@ import { gzipSync } from "node:zlib";
 import { archivedPlan, archiveOf, replayOf, type Archive, type StoredReport } from "../campaign/index.js";
 import { envFileLine, packageInfo, writeAtomically, UsageError } from "../common/index.js";
 import { processFolder } from "../cluster/index.js";
-import { hideInFile, privatePartsOf } from "../history/index.js";
+import { hideInFile, keepReadable, privatePartsOf } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
 import { allowingCode, checkCommand, codeOf, parseSettingPairs, sourceOf, type Asked } from "../plan/index.js";
 import { issueParagraphs, markdownList, systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
-import { logExcerpt, maskLogs, quoted, runDirectoryAt, throughNpx, type Environment, type Plan } from "../run/index.js";
+import {
+  logExcerpt,
+  maskLogs,
+  quoted,
+  runDirectoryAt,
+  storeWithheldPlaces,
+  throughNpx,
+  type Environment,
+  type Plan,
+} from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
 /** The most characters of files that the Markdown quotes. Files that do not fit are only in the archive. */
@@ -121,6 +130,8 @@ export async function writeIssue(
   const run = needsReplay && "document" in input ? input.document : null;
   const planFileOf = (plan: Plan) => (run === null ? plan : replayOf({ plan, run, verdict: input.verdict }));
   const planOrFiles = isHistory ? [subject, asked.transactionOrder ?? []].flat() : subject;
+  // The name of a node may be an argument of the client too, and the reader needs it.
+  for (const { node } of input.logs ?? []) keepReadable(node);
   const packed = await archiveOf({ subject: planOrFiles, resultFile: page, included, planFileOf });
   const { entries, folder, leftOut } = packed;
 
@@ -128,7 +139,11 @@ export async function writeIssue(
   // their issue too, and also logs. So the report is written again, and the stored logs are masked again.
   for (const log of input.logs ?? []) hideInFile(log.lines.join("\n"), true);
   writeReport(page, input);
-  if (!isHistory) maskLogs(runDirectoryAt(dirname(page)));
+  if (!isHistory) {
+    const directory = runDirectoryAt(dirname(page));
+    maskLogs(directory);
+    storeWithheldPlaces(directory);
+  }
 
   const minos = packMinos();
   const { packArchive } = await import("../docker/index.js");

@@ -81,8 +81,27 @@ function isHarmlessByName({ name, value }: Variable): boolean {
   return agrees && randomWordsIn(value).length === 0;
 }
 
-/** A URL or a list of addresses. Even a secret with this form must keep it, or the system could not parse it. */
-const address = /^[\w:+.-]+:\/\/|^(?:[\w.=@-]+:\d{2,5}(?:,|$))+$/;
+/** The ends of further names under which even a standard word or a round number is a secret. */
+const secretLastWord = /(?:^|[_.-])(?:pin|pw|otp|salt|cookie)$/i;
+
+export const isSecretVariable = ({ name, isSecret }: Variable): boolean =>
+  isSecret ?? (isSecretName(name) || secretLastWord.test(name));
+
+const url = /^[\w:+.-]+:\/\//;
+const addressList = /^(?:[\w.=@-]+:\d{2,5}(?:,|$))+$/;
+const addressName = /(?:addr|address|host|server|service|endpoint|ur[il]|peer|node|broker|listen|bind)(?:e?s)?$/i;
+const loginName = /(?:auth|login|credentials?|pass|password)$/i;
+
+/**
+ * Whether a secret is a URL or a list of addresses, and must keep that form so that the system can parse it. A login
+ * such as `admin:12345` looks like an address, so the name or a host of the project must show that the value is one.
+ */
+function isAddress({ name, value }: Variable): boolean {
+  if (url.test(value)) return true;
+  const isOfService = readableValues.has(value.split(":")[0] ?? "") && !loginName.test(name);
+  return addressList.test(value) && (isOfService || addressName.test(name));
+}
+
 /** A value with a URL or a login in it, a path, JSON, options, or pairs such as `host=db user=app`. */
 const otherStructure = /:\/\/|^\w+:\S+@|^\.{0,2}\/|^[[{]|^-|^[\w.-]+=[^=]/;
 /** Matches the parts of a value. The password of a URL is one part, whichever characters it has. */
@@ -98,17 +117,34 @@ function isSyntax({ text, index }: Part, value: string): boolean {
   return isSchemeOrKey && /^[\w.+-]+$/.test(text) && randomWordsIn(text).length === 0;
 }
 
-/** The parts of a value that must not be published. A value that is plainly harmless has none. */
-export function privatePartsOf(variable: Variable): readonly Part[] {
-  const { name, value, isSecret = isSecretName(name) } = variable;
+/** Whether a part stands where a password belongs: in the login of a URL, or behind a key such as `password=`. */
+export function isPassword({ text, index }: Part, value: string): boolean {
+  const before = value.slice(Math.max(0, index - 256), index);
+  const isInLogin = /:\/\/[^\s/:@]*:$/.test(before) && value[index + text.length] === "@";
+  return isInLogin || /(?:(?<!by)pass(?:word|wd)?|pwd)(?:=|": ?")$/i.test(before);
+}
+
+/**
+ * The parts of a value that must not be published. A value that is plainly harmless has none.
+ * `isPrivateElsewhere` names the words that are private in a URL although they look harmless.
+ */
+export function privatePartsOf(
+  variable: Variable,
+  { isPrivateElsewhere }: { readonly isPrivateElsewhere?: (text: string) => boolean } = {},
+): readonly Part[] {
+  const { value } = variable;
   const whole = [{ text: value, index: 0 }];
   if (value.trim() === "" || isHarmlessSecret(value)) return [];
-  if (isSecret && !address.test(value)) return whole;
+  if (isSecretVariable(variable) && !isAddress(variable)) return whole;
   if (isHarmlessByName(variable)) return [];
 
   const parts = [...value.matchAll(partPattern)].map(({ 0: text, index }) => ({ text, index }));
-  const privateParts = parts.filter((part) => !isHarmlessWord(part.text) && !isSyntax(part, value));
-  const hasStructure = address.test(value) || otherStructure.test(value);
+  const privateParts = parts.filter((part) => {
+    if (isPassword(part, value)) return !isHarmlessSecret(part.text);
+    if (isSyntax(part, value)) return false;
+    return !isHarmlessWord(part.text) || (url.test(value) && isPrivateElsewhere?.(part.text) === true);
+  });
+  const hasStructure = url.test(value) || addressList.test(value) || otherStructure.test(value);
   return hasStructure || privateParts.length === 0 ? privateParts : whole;
 }
 

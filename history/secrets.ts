@@ -86,8 +86,9 @@ export const commonWord =
  */
 export function patternOf(value: string): string {
   const isShortWord = /^[a-z]{1,11}$/i.test(value);
-  // A short word is not masked inside a path, an option or a longer name.
-  if (isShortWord) return String.raw`(?<![\w/.-])${value}(?![\w/-]|\.\w)`;
+  // A short word is not masked inside a path, an option or a longer name. But a password may directly follow `-p`,
+  // or the `:-` of a variable's default.
+  if (isShortWord) return String.raw`(?:(?<![\w/.-])|(?<=[\s"']-p|:-))${value}(?![\w/-]|\.\w)`;
   return value.length >= 12 ? escapeRegExp(value) : `(?<![A-Za-z0-9])${escapeRegExp(value)}(?![A-Za-z0-9])`;
 }
 

@@ -6,7 +6,7 @@
 //     RPC_SECRET=9f86d081…0f00a08                RPC_SECRET=1aaaaaaa…aaaaaaa
 //     DB=postgres://shop:k3Xq9vTw@db:5432        DB=postgres://masked2:Masked_3@db:5432
 import { orElse } from "../common/index.js";
-import { privatePartsOf, type Variable } from "./harmless-values.js";
+import { isPassword, privatePartsOf, type Variable } from "./harmless-values.js";
 import { escapeRegExp, hiddenSecrets, isSecretName, keepReadable, patternOf } from "./secrets.js";
 
 /** The variables whose values are replaced besides the secrets that `hide` knows, by their values. */
@@ -17,7 +17,16 @@ const numberedTexts: string[] = [];
 /** Registers a variable: from now on, `withStandIns` replaces its value, unless that is plainly harmless. */
 export function replaceInFiles(variable: Variable): void {
   const isNew = !replacedVariables.has(variable.value);
-  if (isNew && privatePartsOf(variable).length > 0) replacedVariables.set(variable.value, variable);
+  const parts = privatePartsOf(variable);
+  if (!isNew || parts.length === 0) return;
+  replacedVariables.set(variable.value, variable);
+
+  // A password such as `master` looks harmless by itself, and still needs the stand-in that it has in the URL.
+  for (const part of parts) {
+    const password = { name: variable.name, value: decoded(part.text) };
+    const looksHarmless = privatePartsOf({ ...password, isSecret: false }).length === 0;
+    if (looksHarmless && isPassword(part, variable.value)) replaceInFiles({ ...password, isSecret: true });
+  }
 }
 
 /** Exempts a value from stand-ins, together with its parts and the secrets in it, so that all files still agree. */
@@ -57,12 +66,20 @@ function madeUpLike(text: string): string {
 /** The password in a URL is percent-encoded, and must get the same stand-in as the password itself. */
 const decoded = (part: string): string => orElse(part, () => decodeURIComponent(part));
 
+/** Whether a text gets a stand-in as the whole value of a variable. A URL that repeats the text must agree with that. */
+function isReplaced(text: string): boolean {
+  const variable = replacedVariables.get(text);
+  return variable !== undefined && privatePartsOf(variable).length > 0;
+}
+
 /** The value of a variable with a stand-in for each private part. */
 export function standInOf(variable: Variable): string {
   const { value } = variable;
+  const parts = privatePartsOf(replacedVariables.get(value) ?? variable, { isPrivateElsewhere: isReplaced });
+
   let result = "";
   let doneUntil = 0;
-  for (const { text, index } of privatePartsOf(replacedVariables.get(value) ?? variable)) {
+  for (const { text, index } of parts) {
     result += value.slice(doneUntil, index) + madeUpLike(text === value ? text : decoded(text));
     doneUntil = index + text.length;
   }
@@ -83,7 +100,7 @@ function patternInFiles({ name, value, isSecret = isSecretName(name) }: Variable
   const isAmbiguous = value.length < 6 || /^(?:[a-z_-]{1,15}|\d+)$/i.test(value);
   if (!isAmbiguous || (isSecret && value.length >= 6)) return patternOf(value);
 
-  const asValue = String.raw`(?<=["'=]|: |:-|-[Uud] |://(?:[\w.-]*:)?|://[^\s/]+/)${escapeRegExp(value)}`;
+  const asValue = String.raw`(?<=["'=]|: |:-|-[Uud] |[\s"']-p|://(?:[\w.-]*:)?|://[^\s/]+/)${escapeRegExp(value)}`;
   const inSql = String.raw`(?<=\b(?:USER|ROLE|OWNER|DATABASE|SCHEMA|TO) )${escapeRegExp(value)}\b`;
   return String.raw`${asValue}(?=["'@?&,}\]]|:\S|\s+[-#]|[ \t\r]*$)(?!["']:)|${inSql}`;
 }

@@ -110,3 +110,74 @@ test("an ordinary word is replaced where it is a value, and not where it is a ke
 
   expect(withStandIns(code.replaceAll("%", "pickle")).text).toBe(code.replaceAll("%", standInOf(variable)));
 });
+
+test.each([
+  ["PIN=1234", ["1234"]],
+  ["PIN=4096", ["4096"]],
+  ["DB_PW=server", ["server"]],
+  ["ERLANG_COOKIE=cluster", ["cluster"]],
+  ["BASIC_AUTH=admin:12345", ["admin:12345"]],
+  ["DB=postgres://admin:master@ledger-db", ["master"]],
+  ["DB=host=ledger-db password=2500", ["2500"]],
+  ["DB_AUTH=ledger-db:12345", ["ledger-db:12345"]],
+  ["AUTH_ADDR=localhost:7001", []],
+  ["SECRET_STORE=ledger-db:7001", []],
+  ["INIT_ARGS=--auth=md5", []],
+])("a harmless word is private only in the place of a password: %s has the private parts %j", (line, parts) => {
+  expect(privatePartsOf(variableOf(line)).map(({ text }) => text)).toEqual(parts);
+});
+
+test("a password that is a switch or the name of a service garbles no log", () => {
+  withhold({ name: "DB_PASSWORD", value: "true" });
+  withhold({ name: "ROOT_PASSWORD", value: "ledger-db" });
+
+  expect(redacted("ledger-db is ready: true")).toBe("ledger-db is ready: true");
+});
+
+test("a login whose user and password are the same standard word still agrees with its URL", () => {
+  replaceInFiles({ name: "DB_PASSWORD", value: "app" });
+  const [user, password, url] = ["DB_USER=app", "DB_PASSWORD=app", "DB=db://app:app@ledger-db"].map((line) =>
+    standInOf(variableOf(line)),
+  );
+
+  expect(password).not.toBe("app");
+  expect(url).toBe(`db://${user}:${password}@ledger-db`);
+  expect(standInOf(variableOf("STATE=/app/data"))).toBe("/app/data");
+});
+
+test("a password of three characters is masked as a word, and another value of that length is not", () => {
+  withhold({ name: "DB_PASSWORD", value: "k9z" });
+  withhold({ name: "DB", value: "db://root:owl@ledger-db" });
+  withhold({ name: "TREE", value: "elm" });
+
+  expect(redacted("elm k9zz bowl owl k9z")).toBe("elm k9zz bowl *** ***");
+});
+
+test("a plain word that is glued to -p is masked in a log, and replaced in a file", () => {
+  const variable = { name: "DB_PASSWORD", value: "sunflower" };
+  withhold(variable);
+  replaceInFiles(variable);
+
+  expect(redacted("ping -psunflower")).toBe("ping -p***");
+  expect(withStandIns('["ping", "-psunflower"]').text).toBe(`["ping", "-p${standInOf(variable)}"]`);
+});
+
+test("a sentence keeps the terms of a verdict that are also arguments, and loses a secret number", () => {
+  for (const value of ["linearizable", "power-cut", "primrose"]) withhold({ name: "", value });
+  withhold({ name: "PIN", value: "4711" });
+
+  expect(redacted("not linearizable after a power-cut: primrose 4711", { isOwnSentence: true })).toBe(
+    "not linearizable after a power-cut: *** ***",
+  );
+});
+
+test("a plain word gets its stand-in as the default of a variable, and behind -p under any name", () => {
+  const password = { name: "DB_PASSWORD", value: "sunflower" };
+  const door = { name: "DOOR", value: "wren" };
+  replaceInFiles(password);
+  replaceInFiles(door);
+
+  expect(withStandIns('A:-sunflower} "ping -pwren"').text).toBe(
+    `A:-${standInOf(password)}} "ping -p${standInOf(door)}"`,
+  );
+});

@@ -5,7 +5,7 @@
 // `redacted` then masks it, also in the encodings in which programs print values. Many withheld values are ordinary
 // words, such as the name of a database. So, unlike the known secrets of secrets.ts, they are never masked in a history
 // or a plan, where a mask could change a verdict or spoil a rerun. The registry is global to the process.
-import { privatePartsOf, randomWordsIn, type Variable } from "./harmless-values.js";
+import { isPassword, isSecretVariable, privatePartsOf, randomWordsIn, type Variable } from "./harmless-values.js";
 import { hideEnvironment, masked, maskedValue, readableValues } from "./secrets.js";
 
 /** The variables that `withhold` has registered, each under its name and its value. */
@@ -31,8 +31,13 @@ export function withholdEnvironment(environment: Readonly<Record<string, string 
 
 export const withheldVariables = (): readonly Variable[] => [...withheld.values()];
 
+/** The texts that `redacted` has masked outside the log files, each with whether it is known to be a secret. */
+export const maskedTexts = new Map<string, boolean>();
+
 /** A shorter text is not masked, because it is most likely something else. */
 const minLength = 4;
+/** The same limit for a text that is known to be a secret. */
+const minSecretLength = 3;
 /** A text of this length is masked even inside a longer word. */
 const distinctiveLength = 8;
 
@@ -78,39 +83,50 @@ function spellingsOf(text: string): readonly string[] {
   ];
 }
 
+interface PrivateText {
+  readonly text: string;
+  /** Whether the text is known to be a secret, and does not merely lack a sign that it is harmless. */
+  readonly isSecret: boolean;
+}
+
 /** The texts that give a variable away: its value, its private parts, its lines and its random words. */
-function privateTextsOf(variable: Variable): readonly string[] {
-  const parts = privatePartsOf(variable).map(({ text }) => text);
-  if (parts.length === 0) return [];
+function privateTextsOf(variable: Variable): readonly PrivateText[] {
+  const privateParts = privatePartsOf(variable);
+  if (privateParts.length === 0) return [];
+  const parts = privateParts.map(({ text }) => text);
+  const passwords = privateParts.filter((part) => isPassword(part, variable.value)).map(({ text }) => text);
 
   const lines = parts.flatMap((part) => part.split(/\r?\n/).map((line) => line.trim()));
   const texts = [variable.value, ...parts, ...lines, ...parts.flatMap(randomWordsIn)];
-  return [...new Set(texts)].filter((text) => text.length >= minLength);
+  return [...new Set(texts)]
+    .map((text) => ({ text, isSecret: isSecretVariable(variable) || passwords.includes(text) }))
+    .filter(({ text, isSecret }) => text.length >= (isSecret ? minSecretLength : minLength));
 }
 
-/** A number for the first `minLength` characters at an offset. */
+/** A number for the first `minSecretLength` characters at an offset. */
 const prefixKeyAt = (text: string, offset: number): number =>
-  (text.charCodeAt(offset) << 21) ^
-  (text.charCodeAt(offset + 1) << 14) ^
-  (text.charCodeAt(offset + 2) << 7) ^
-  text.charCodeAt(offset + 3);
+  (text.charCodeAt(offset) << 14) ^ (text.charCodeAt(offset + 1) << 7) ^ text.charCodeAt(offset + 2);
 
 /**
  * The spellings of all withheld values by their prefix, so that one pass over a log finds any number of them. Null if
- * the index must be built again, because a value was added.
+ * the index must be built again, because a value was added. Each spelling comes with whether it is that of a secret.
  */
-let spellingsByPrefix: Map<number, Set<string>> | null = null;
+let spellingsByPrefix: Map<number, Map<string, boolean>> | null = null;
 /** How many values were readable when the index was built. A further one may make a withheld value harmless. */
 let readableCount = 0;
 
-function currentIndex(): ReadonlyMap<number, ReadonlySet<string>> {
+function currentIndex(): ReadonlyMap<number, ReadonlyMap<string, boolean>> {
   if (spellingsByPrefix !== null && readableCount === readableValues.size) return spellingsByPrefix;
   readableCount = readableValues.size;
 
   spellingsByPrefix = new Map();
-  for (const spelling of withheldVariables().flatMap(privateTextsOf).flatMap(spellingsOf)) {
-    const key = prefixKeyAt(spelling, 0);
-    spellingsByPrefix.set(key, (spellingsByPrefix.get(key) ?? new Set<string>()).add(spelling));
+  for (const { text, isSecret } of withheldVariables().flatMap(privateTextsOf)) {
+    for (const spelling of spellingsOf(text)) {
+      const key = prefixKeyAt(spelling, 0);
+      const spellings = spellingsByPrefix.get(key) ?? new Map<string, boolean>();
+      spellings.set(spelling, isSecret || spellings.get(spelling) === true);
+      spellingsByPrefix.set(key, spellings);
+    }
   }
   return spellingsByPrefix;
 }
@@ -118,20 +134,30 @@ function currentIndex(): ReadonlyMap<number, ReadonlySet<string>> {
 export interface RedactOptions {
   /** Each mask is as long as the text that it covers, so that offsets stay right. */
   readonly keepsLength?: boolean;
-  /** The text is a sentence of Minos. A short number in it is a count or a value of the history, and stays. */
+  /** The text is a sentence of Minos. Its terms and its short numbers stay, unless they are known to be secrets. */
   readonly isOwnSentence?: boolean;
 }
 
-/** Matches the escapes after which a word begins although a letter or a digit precedes it: `\n`, `%3D` and a colour. */
-const escapeBeforeWord = /(?:\\[nrt]|%[\dA-F]{2}|\[[\d;]*m)$/;
+/** The terms of verdicts and faults. A client or a server often has one of them among its arguments too. */
+const terms = new Set(
+  `linearizable serializable sequential causal snapshot isolation consistency committed uncommitted repeatable strict read
+  register counter queue lock list append bank transfer enqueue dequeue acquire release delete transaction history
+  operation request value process check partition kill pause crash restart power cut clock skew disk network delay
+  loss majority minority quorum member fault load start stop timeout unavailable violation`.split(/\s+/),
+);
+
+/** Whether a sentence of Minos may hold a text by itself: as a term, as a count, or as a value of the history. */
+const isOwnWord = (text: string): boolean => /^\d{1,7}$/.test(text) || text.split("-").every((word) => terms.has(word));
+
+/** Matches what a word may follow although it ends in a letter or a digit: `\n`, `%3D`, a colour and the option `-p`. */
+const escapeBeforeWord = /(?:\\[nrt]|%[\dA-F]{2}|\[[\d;]*m|[\s"']-p)$/;
 
 /** Whether the occurrence of a spelling at an offset is the withheld value, and not a piece of something else. */
-function isValueAt(text: string, offset: number, spelling: string, { isOwnSentence = false }: RedactOptions): boolean {
+function isValueAt(text: string, offset: number, spelling: string): boolean {
   if (!text.startsWith(spelling, offset)) return false;
   const isNumber = /^\d+$/.test(spelling);
   const isWord = /^[a-z]+$/.test(spelling);
   if (spelling.length >= distinctiveLength && !isNumber && !isWord) return true;
-  if (isNumber && isOwnSentence && spelling.length < distinctiveLength) return false;
 
   const before = text.slice(Math.max(0, offset - 12), offset);
   const after = text.charAt(offset + spelling.length);
@@ -147,13 +173,15 @@ function withoutWithheld(text: string, options: RedactOptions): string {
   let result = "";
   // The text before this offset is in the result already, as it was or masked.
   let doneUntil = 0;
-  for (let offset = 0; offset <= text.length - minLength; offset++) {
+  for (let offset = 0; offset <= text.length - minSecretLength; offset++) {
     const candidates = index.get(prefixKeyAt(text, offset));
     if (candidates === undefined) continue;
 
-    for (const spelling of candidates) {
+    for (const [spelling, isSecret] of candidates) {
       const end = offset + spelling.length;
-      if (end <= doneUntil || !isValueAt(text, offset, spelling, options)) continue;
+      if (end <= doneUntil || !isValueAt(text, offset, spelling)) continue;
+      if (options.isOwnSentence && !isSecret && isOwnWord(spelling)) continue;
+      if (!options.keepsLength) maskedTexts.set(spelling, isSecret);
 
       const overlapsMask = offset < doneUntil;
       if (!overlapsMask) result += text.slice(doneUntil, offset);

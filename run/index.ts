@@ -59,5 +59,6 @@ export { verdictOf } from "./judge/verdict.js";
 export { watchPrefix } from "./execute/watch-prefix.js";
 export { failure, failureOf, type Failure } from "./failure.js";
 export { logExcerpt, maskLogs } from "./stored-runs/log-excerpts.js";
+export { storeWithheldPlaces, withholdStoredPlaces } from "./stored-runs/withheld-places.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";

@@ -20,6 +20,7 @@ import { reportInputOf } from "./report-input.js";
 import { circumstancesOf, verdictOf } from "./verdict.js";
 import { DamagedFile, withStoredFile } from "../stored-runs/damage.js";
 import { hashOf, storeVerdict } from "../stored-runs/run-files.js";
+import { storeWithheldPlaces } from "../stored-runs/withheld-places.js";
 
 export interface JudgedRun {
   readonly verdict: Verdict;
@@ -118,4 +119,5 @@ function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples
   // compact form that was prepared during the load (see `RunFolder.packWhileRecording`).
   const packed = report.trace === undefined ? folder.packed : null;
   writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
+  storeWithheldPlaces(directory);
 }

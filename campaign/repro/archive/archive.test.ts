@@ -242,3 +242,11 @@ test("--include refuses a name that is neither a file nor a variable", async () 
     "--include NO_SUCH_NAME: there is no such",
   );
 });
+
+test("a password that a packed file spells out is masked in a log also if it is encoded", async () => {
+  enter({ "db.conf": "port = 1\npassword = sunflower\n" });
+
+  await archived({ client: "serve db.conf" });
+
+  expect(redacted(`login ${btoa("sunflower")} robin/sunflower`)).toBe("login *** robin/***");
+});

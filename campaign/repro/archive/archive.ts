@@ -172,6 +172,8 @@ export async function archiveOf(request: ArchiveRequest): Promise<Archive> {
   // A node may print a file that is left out.
   for (const path of leftOut.keys()) withholdKeysOfFile(path);
   if (plan !== undefined) registerOptions(plan);
+  // A node may print a recognised secret in an encoding, which only the search for withheld values finds.
+  for (const value of hiddenSecrets.keys()) withhold({ name: "", value });
   const variables = keepNamedValues(included, inputs);
 
   if (plan !== undefined) {
