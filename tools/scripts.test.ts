@@ -10,7 +10,8 @@ const scripts = files.filter((path) => path.includes("/scripts/"));
 
 test("the code loads every script, and no script that is missing", () => {
   const sources = files.filter((path) => path.endsWith(".ts"));
-  const loaded = sources.flatMap((path) => read(path).match(/(?<=scriptText\(")[^"]+/g) ?? []);
+  const calls = sources.flatMap((path) => read(path).match(/\b(?:scriptText|perlProgram)\(\s*"[^)]+/g) ?? []);
+  const loaded = calls.flatMap((call) => call.match(/[\w/.-]+(?=")/g) ?? []);
   expect(new Set(loaded)).toEqual(new Set(scripts));
 });
 
