@@ -21,15 +21,15 @@ export async function effectiveCommand(
   quote = (arg: string) => arg,
 ): Promise<readonly string[]> {
   const command = listOf(Cmd);
-  if (Entrypoint !== null) {
-    // An explicit entry point makes the engine ignore the image's command too. [] and [""] both mean no entry point.
-    const entrypoint = listOf(Entrypoint);
-    return entrypoint.join("") === "" ? command : [...entrypoint, ...command];
-  }
+  const entrypoint = listOf(Entrypoint);
+  // An explicit entry point makes the engine ignore the image's command too. [] and [""] both mean no entry point, but
+  // with [] and without a command, the engine does run the image's command.
+  const usesImage = Entrypoint === null || entrypoint.length + command.length === 0;
+  if (!usesImage) return entrypoint.join("") === "" ? command : [...entrypoint, ...command];
 
   const { Config } = await callEngine(`inspect the image ${Image}`, () => docker.getImage(Image).inspect());
   const args = command.length > 0 ? command : listOf(Config.Cmd).map(quote);
-  return [...listOf(Config.Entrypoint).map(quote), ...args];
+  return Entrypoint === null ? [...listOf(Config.Entrypoint).map(quote), ...args] : args;
 }
 
 /** Returns the options of a container in which the interceptor starts the original command. */

@@ -40,6 +40,13 @@ test.each<[string, Model]>([
   ["its own IPC namespace", modelOf({ ipc: "shareable" })],
   ["a tmpfs at /dev/shm", modelOf({ volumes: [{ type: "tmpfs", target: "/dev/shm" }] })],
   ["a tmpfs volume of its own", modelOf({ volumes: [memoryVolume] })],
+  [
+    "a tmpfs volume that only a job has prepared",
+    modelOf(
+      { volumes: [memoryVolume], depends_on: { prepare: { condition: "service_completed_successfully" } } },
+      { prepare: { volumes: [memoryVolume] } },
+    ),
+  ],
 ])("a node with %s has no old memory", (_, model) => {
   expect(oldMemoryOf(model, db)).toEqual([]);
 });
@@ -49,6 +56,11 @@ test.each<[string, Model, string | undefined]>([
   ["the IPC namespace of another service", modelOf({ ipc: "service:cache" }), undefined],
   ["a volume at /dev/shm", modelOf({ volumes: [{ type: "volume", source: "copy", target: "/dev/shm" }] }), "/dev/shm"],
   ["a shared tmpfs volume", modelOf({ volumes: [memoryVolume] }, { proxy: { volumes: [memoryVolume] } }), "/scratch"],
+  [
+    "a tmpfs volume that another service gets by `volumes_from`",
+    modelOf({ volumes: [memoryVolume] }, { proxy: { volumes_from: ["db:ro"] } }),
+    "/scratch",
+  ],
 ])("a node with %s has old memory, whose reading cannot be seen", (_, model, path) => {
   const oldMemory = oldMemoryOf(model, db).map((memory) => ({ path: memory.path, access: memory.access }));
 

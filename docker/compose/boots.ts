@@ -6,7 +6,7 @@ import type Docker from "dockerode";
 import { isWithin } from "../../common/index.js";
 import type { NodeName, OldMemory } from "../../cluster/index.js";
 import { bootVolumes, callEngine, enterBoot, joinBoot, lendBootRights, volumeOf, type RunIdentity } from "../index.js";
-import { escapeDollars, type Model, type Service } from "./file/model.js";
+import { escapeDollars, jobsOf, type Model, type Service } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import { commandOfTest } from "./health.js";
 import { commandOfService } from "./interceptors.js";
@@ -96,12 +96,18 @@ export function withBoot(
  * Returns the shared memory of a node that the engine does not renew at a start, because it is not the container's
  * own. Minos cannot see whether the node reads it.
  */
-export function oldMemoryOf({ services, volumes = {} }: Project["model"], node: NodeName): readonly OldMemory[] {
+export function oldMemoryOf(model: Project["model"], node: NodeName): readonly OldMemory[] {
+  const { services, volumes = {} } = model;
   const { ipc = "", volumes: mounts = [] } = services[node] ?? {};
   const common = { cut: 1, access: "unobservable" } as const;
+
+  // A job, such as one that prepares a volume, has ended before the first fault, and so keeps nothing mounted.
+  const jobs = jobsOf(model);
+  const others = Object.entries(services).filter(([name]) => name !== node && !jobs.includes(name));
   const isMountedByOthers = (key: string): boolean =>
-    Object.entries(services).some(
-      ([name, service]) => name !== node && service.volumes?.some(({ source }) => source === key),
+    others.some(
+      ([, { volumes: theirMounts = [], volumes_from: lenders = [] }]) =>
+        theirMounts.some(({ source }) => source === key) || lenders.some((lender) => lender.split(":")[0] === node),
     );
 
   const oldMemory: OldMemory[] = [];
