@@ -1,4 +1,5 @@
 // Finds out whether a run was cut short. Such a run can still show a violation, but it is never valid.
+import { runnerEvents } from "../history/index.js";
 import { unknownReason } from "./common/causes.js";
 import { startOfPhase } from "./common/events.js";
 import type { PackedRun } from "./common/packed-run.js";
@@ -22,8 +23,7 @@ export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
 
   for (const event of run.history.others) {
     if (event.type !== "runner") continue;
-    if (event.what === "interrupted" && interrupted === null)
-      reasons.push(reasonWithEvidence("cut-short", "the run was cut short", event.detail));
+    if (event.what === "interrupted" && interrupted === null) reasons.push(reasonOfEvent(event.detail, run));
     if (event.what === "proxy-died")
       reasons.push(reasonWithEvidence("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
@@ -32,4 +32,21 @@ export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
   if (run.mode === "run" && !reachedEnd(run) && reasons.length === 0)
     reasons.push({ code: "interrupted", message: "the history ends in mid-run" });
   return reasons;
+}
+
+/**
+ * The reason for an `interrupted` event in a run that nothing has stopped. The runner records one for each fault that
+ * may still be on after the final heal. If these are changes of members that the system did not complete, as when a
+ * node hangs while it joins, the problem is the system's and not the machine's.
+ */
+function reasonOfEvent(detail: string, { history, faults }: PackedRun): UnknownReason {
+  const openChanges = faults.filter(
+    ({ kind, requested, confirmedOff }) => kind.startsWith("member-") && requested !== null && confirmedOff === null,
+  );
+  const hasSystemMissed = openChanges.some(({ systemMissedAt }) => systemMissedAt !== undefined);
+  const explainsAllEvents = runnerEvents(history.others, "interrupted").length <= openChanges.length;
+  if (!hasSystemMissed || !explainsAllEvents) return reasonWithEvidence("cut-short", "the run was cut short", detail);
+
+  const reason = reasonWithEvidence("fault-not-ended", "the system did not complete a change of its members", detail);
+  return { ...reason, code: "interrupted" };
 }

@@ -1,8 +1,9 @@
 // Judges made histories of systems that recover only in part, and of correct systems that look alike.
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../common/index.js";
-import { noProcess } from "../../history/index.js";
+import { noProcess, type FaultEvent } from "../../history/index.js";
 import { nodeEvent } from "../../history/testing/node-events.js";
+import type { Effect } from "../common/effect.js";
 import { judgeRecoveringRun, restartNs } from "../testing/recovering-run.js";
 import type { MadeRequest, RecoveringRunOptions } from "../testing/recovering-run.js";
 import { runnerEvent } from "../testing/small-run.js";
@@ -115,6 +116,31 @@ describe("writes", () => {
   test("a stall that began before any fault, as at a quota, is only suspicious", () => {
     const errorOf = (request: MadeRequest) => (isWrite(request) && request.age > -2 ? "quota exceeded" : null);
     expect(findingsIn({ errorOf, outcome: "info" })).toEqual(["unknown: stopped-working"]);
+  });
+});
+
+describe("writes that answer without an effect", () => {
+  const effect: Effect = { did: "moved money", isIn: ({ output }) => output !== false };
+  /** After the restart, each transfer answers false if `isDeclined` says so, and otherwise gets an error. */
+  const bank = (isDeclined: (request: MadeRequest) => boolean): RecoveringRunOptions => ({
+    ...refusing((request) => isWrite(request) && !isDeclined(request), "read-only"),
+    outputOf: ({ age }) => age < 0,
+    write: "transfer",
+    signatures: { transfer: { effect } },
+  });
+  const isEverySecond = ({ age }: MadeRequest): boolean => Number.isInteger(age);
+
+  test("they do not hide a read-only store, but make it only suspicious", () => {
+    expect(findingsIn({ ...bank(isEverySecond), signatures: {} })).toEqual([]);
+    expect(findingsIn(bank(isEverySecond))).toEqual(["unknown: stopped-working"]);
+  });
+
+  test("a store that gives only errors for the whole bound after the last of them is unavailable", () => {
+    expect(findingsIn(bank(({ age }) => age === 1))).toEqual(["violation: writes"]);
+  });
+
+  test("a system that declines every write without an error is not accused", () => {
+    expect(findingsIn(bank(() => true))).toEqual([]);
   });
 });
 
@@ -268,4 +294,32 @@ test("a full disk excuses a read-only node, but not one that hangs after its res
   const exemptions = { needsRestart: "the disk of n2 was full" };
   expect(findingsIn({ ...readOnly, exemptions })).toEqual(["unknown: recovery-not-promised"]);
   expect(findingsIn({ ...hangingNode, exemptions })).toEqual(["violation: start"]);
+});
+
+describe("a fault that may still be on after the final heal", () => {
+  function ownerAfter(kind: string, more: Partial<RecoveringRunOptions> = {}) {
+    const stages = ["requested", "confirmed-on", "heal-requested", "unconfirmed"] as const;
+    const fault = stages.map((stage, step): FaultEvent => {
+      const spec = { kind, at_ms: 1_000, for_ms: 200 };
+      return { type: "fault", time: 1e9 + step * 2e8, fault: 1, stage, kind, spec, targets: ["n4"], evidence: {} };
+    });
+    const stillOn = runnerEvent(restartNs - 2, "interrupted", "fault 1 may still be on");
+    const furtherEvents = [...fault, stillOn, ...(more.furtherEvents ?? [])];
+    const { owner, unknown } = judgeRecoveringRun({ errorOf: () => null, ...more, furtherEvents });
+    return `${owner}: ${unknown[0]?.cause}`;
+  }
+
+  test("is the system's problem if a member never joined", () => {
+    expect(ownerAfter("member-replace")).toBe("system: fault-not-ended");
+  });
+
+  test("is the machine's problem if a node starved during that join", () => {
+    const furtherEvents = [runnerEvent(1.6e9, "node-starved", { node: "n2", waited_ms: 190, ran_ms: 1 })];
+    expect(ownerAfter("member-replace", { furtherEvents })).toBe("machine: nodes-starved");
+  });
+
+  test("is not the system's problem if a signal came, or if the fault is no change of members", () => {
+    expect(ownerAfter("member-replace", { interrupted: "Ctrl-C" })).toBe("machine: cut-short");
+    expect(ownerAfter("my-fault")).toBe("machine: cut-short");
+  });
 });

@@ -7,7 +7,8 @@ import { WriteStalls, type Written } from "./write-stalls.js";
 
 /** Finds the groups and keys that accepted no write for the recovery bound, and never again. */
 export function findStalledWrites(run: RecoveringRun, skippedGroups: ReadonlySet<number>): readonly Symptom[] {
-  const stalls = new WriteStalls({ ...run, reads: run.setup?.declared?.reads });
+  const effectOf = (name: string) => run.signatures?.[name]?.effect;
+  const stalls = new WriteStalls({ ...run, reads: run.setup?.declared?.reads, effectOf });
   const faultNs = firstFaultNs(run);
   // Writes that have failed from the start point to the client or to the set-up, and the check of vacuity reports them.
   const hasNeverWorked = ({ subject, hadWorked, beganNs }: Streak<Written>): boolean =>
@@ -32,5 +33,8 @@ export function findStalledWrites(run: RecoveringRun, skippedGroups: ReadonlySet
 function whyNotProved(shown: readonly Streak<Written>[], stalls: WriteStalls): string | null {
   const proved = shown.filter((stall) => stalls.isProved(stall));
   if (proved.length === 0) return "so few tries may all fail by chance";
-  return proved.some(({ hadWorked }) => hadWorked) ? null : "no such write had ever succeeded";
+
+  const unanswered = proved.filter((stall) => stalls.isProved(stalls.sinceLastAnswer(stall)));
+  if (unanswered.length === 0) return "other writes were answered meanwhile, although without an effect";
+  return unanswered.some(({ hadWorked }) => hadWorked) ? null : "no such write had ever succeeded";
 }

@@ -5,11 +5,16 @@
 // tries. Writes that fail through one node while other nodes accept them are no stall, because replicas may refuse
 // writes by design.
 //
+// A write that answers `ok` without its effect, such as a transfer that finds too little money, ends no stall, because
+// a read-only store can give that answer too. But the answer may be all that a correct system can say, as for a lock
+// that is taken. So only the tries after the last such answer can prove a stall.
+//
 // The run and its judge share this class. The run asks it whether a stall is still undecided, and then prolongs the
 // load, so that the judge finds either a successful write or enough tries for a verdict.
 import { transactionFunction, type History, type JsonValue, type TimeNs } from "../../history/index.js";
 import { isRefusedCas, keysWritten } from "../common/access.js";
 import { canonical } from "../common/values.js";
+import { anyAnswer, type Effect } from "../common/effect.js";
 import { outlastsBound, Streaks, type RecoveryWindow, type Streak } from "./streaks.js";
 
 /** Whose writes fail: those of one key, or without `key` all those of the group. */
@@ -24,6 +29,8 @@ export interface WriteStallsOptions extends RecoveryWindow {
   readonly groupOfKey: (key: JsonValue) => number;
   /** The functions that change nothing, if the workload declares them. */
   readonly reads?: readonly string[] | undefined;
+  /** What counts as an effect of a function. Default: each success does. */
+  readonly effectOf?: ((name: string) => Effect | undefined) | undefined;
   /** The position of the first event to look at. Default: 0. */
   readonly fromPosition?: number;
 }
@@ -41,11 +48,15 @@ interface WrittenKey {
   readonly ofGroup: readonly [id: string, subject: Written];
 }
 
+const idOf = ({ group, key }: Written): string => (key === undefined ? `group ${group}` : `key ${canonical(key)}`);
+
 export class WriteStalls {
   readonly #ofGroups: Streaks<Written>;
   readonly #ofKeys: Streaks<Written>;
   /** A cache by the key's number in the history, because `groupOfKey` may be slow. */
   readonly #keysByNumber: WrittenKey[] = [];
+  /** For each subject, when the latest of its writes answered `ok` without an effect. */
+  readonly #ineffectiveNs = new Map<string, TimeNs>();
   #position: number;
 
   constructor(private readonly options: WriteStallsOptions) {
@@ -73,6 +84,12 @@ export class WriteStalls {
     return stall.subject.key === undefined || this.#ofKeys.chanceOf(tries) <= certainChance;
   }
 
+  /** The stall with only those tries that failed after its subject's last write without an effect. */
+  sinceLastAnswer(stall: Streak<Written>): Streak<Written> {
+    const answeredNs = this.#ineffectiveNs.get(idOf(stall.subject)) ?? -Infinity;
+    return { ...stall, tries: stall.tries.filter((index) => this.options.history.completedNs(index) > answeredNs) };
+  }
+
   /**
    * Whether more load would decide a stall. That is not so if the workload has left the key, which is assumed once it
    * has not been tried for `patienceMs`, and for longer than the stall had lasted.
@@ -90,11 +107,29 @@ export class WriteStalls {
       if (index < 0) continue;
 
       const keys = this.#keysWrittenBy(index);
+      if (keys.length > 0 && this.#lacksEffect(index)) {
+        for (const [, subject] of keys.flatMap(({ ofKey, ofGroup }) => [ofKey, ofGroup]))
+          this.#ineffectiveNs.set(idOf(subject), history.completedNs(index));
+        continue;
+      }
+
       for (const [id, subject] of keys.map(({ ofKey }) => ofKey)) this.#ofKeys.add(id, subject, index);
       // A transaction is one try of each of its groups, however many of the group's keys it writes.
       const groups = keys.map(({ ofGroup }) => ofGroup);
       for (const [id, subject] of keys.length > 1 ? new Map(groups) : groups) this.#ofGroups.add(id, subject, index);
     }
+  }
+
+  /** Whether a write has answered `ok` without the effect that its workload declares. */
+  #lacksEffect(index: number): boolean {
+    const { history, effectOf } = this.options;
+    const name = history.function(index);
+    // `#keysWrittenBy` has already looked at what a transaction or a cas has written.
+    if (history.outcome(index) !== "ok" || name === transactionFunction || name === "cas") return false;
+
+    const effect = effectOf?.(name) ?? anyAnswer;
+    const operation = effect === anyAnswer ? undefined : history.at(index);
+    return operation !== undefined && !effect.isIn(operation, history);
   }
 
   /** The keys that an operation has written or tried to write. A cas whose comparison failed has done neither. */

@@ -3,25 +3,12 @@
 // A system whose delete always answers "not found", or whose cas always fails, may break no model, but that function
 // was not tested. A workload can say what counts as an effect of each function. By default, any success does.
 import { plural } from "../../common/index.js";
-import { some, type History, type Operation, type Sequence } from "../../history/index.js";
+import { some, type History, type Operation } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
+import { anyAnswer, type Effect } from "../common/effect.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
-
-/**
- * What shows that a function works. The callbacks get an operation, and all operations of the run in order of `index`.
- */
-export interface Effect {
-  /** The effect in the past tense, such as "deleted an entry". It completes the message "no delete-entry …". */
-  readonly did: string;
-  /** Whether this successful operation had the effect. */
-  readonly isIn: (operation: Operation, all: Sequence<Operation>) => boolean;
-  /** Whether this call was a chance: a correct system could have given it the effect. Default: each call is one. */
-  readonly wasDue?: (operation: Operation, all: Sequence<Operation>) => boolean;
-  /** A run is unknown after this many chances without the effect. Default: 20, as fewer may all fail due to faults. */
-  readonly enoughCalls?: number;
-}
 
 /** What the verdict needs of a function's *signature*, which is what a workload declares about that function. */
 export interface JudgedSignature {
@@ -32,9 +19,6 @@ export interface JudgedSignature {
 }
 
 const defaultEnoughCalls = 20;
-
-/** For a function whose `ok` says that it has done its work. */
-export const anyAnswer: Effect = { did: "succeeded", isIn: () => true };
 
 type Input = Pick<PackedRun, "history" | "setup" | "signatures">;
 

@@ -21,6 +21,8 @@ export interface MadeRequest {
 export interface RecoveringRunOptions extends Partial<Omit<JudgeInput, "events">> {
   /** The error of a request, or null if it succeeds. */
   readonly errorOf: (request: MadeRequest) => string | null;
+  /** The answer to a request that succeeds and is no transaction. Default: null. */
+  readonly outputOf?: (request: MadeRequest) => JsonValue;
   /** How the client reports an error. Default: `fail`. */
   readonly outcome?: Exclude<Outcome, "ok">;
   /** The age from which the status of n1 says that it is ready. Default: 0. */
@@ -59,7 +61,8 @@ function killOfN1(isSeenToEnd: boolean): readonly TimedEvent[] {
 
 /** Judges such a run. Its model is left out, so the verdict is only about the recovery. */
 export function judgeRecoveringRun(options: RecoveringRunOptions): Verdict {
-  const { errorOf, outcome = "fail", readyAt = 0, loadUntil = 9, write = "put", furtherEvents = [], ...rest } = options;
+  const { errorOf, outputOf, outcome = "fail", readyAt = 0, loadUntil = 9, write = "put", ...more } = options;
+  const { furtherEvents = [], ...rest } = more;
   const { nodes = ["n1", "n2", "n3"] } = rest;
   const events: TimedEvent[] = [...killOfN1(readyAt === 0), ...furtherEvents];
   const statuses: StatusSample[] = [];
@@ -68,14 +71,15 @@ export function judgeRecoveringRun(options: RecoveringRunOptions): Verdict {
 
   /** Records one operation, and returns whether it succeeded. */
   function send(tick: number, node: string, name: string, key: string, phase: "load" | "final-read"): boolean {
-    const error = isDown(node, tick) ? "connection refused" : errorOf({ node, function: name, key, age: ageAt(tick) });
+    const request = { node, function: name, key, age: ageAt(tick) };
+    const error = isDown(node, tick) ? "connection refused" : errorOf(request);
     const process = events.length;
     const input: JsonValue = name === "transaction" ? [["w", key, process]] : name === "get" ? null : process;
     const common = { process, function: name, key: name === "transaction" ? null : key };
     const time = tick * tickNs;
     events.push({ ...common, type: "invoke", time, thread: 0, node: rest.clientsRoute ? null : node, input, phase });
-    if (error === null)
-      events.push({ ...common, type: "ok", time: time + 1e6, output: name === "transaction" ? input : null });
+    const output = name === "transaction" ? input : (outputOf?.(request) ?? null);
+    if (error === null) events.push({ ...common, type: "ok", time: time + 1e6, output });
     else events.push({ ...common, type: outcome, time: time + 1e6, output: null, error });
     return error === null;
   }

@@ -27,7 +27,7 @@ import {
   type ExecutorRun,
   type HealReport,
 } from "../../nemesis/index.js";
-import type { WorkloadRun } from "../../workloads/index.js";
+import { signaturesOf, type WorkloadRun } from "../../workloads/index.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { Collectors } from "./collectors/index.js";
@@ -302,6 +302,7 @@ export class Execution {
     const waitForFirstWrite = () => untilFirstWrite(this.input, recorder, recording, runtime);
     this.#collectors.beforeLoad();
 
+    const signatures = signaturesOf(this.input.workload);
     const end = await performPhases({
       plan,
       system: { ...system, onlyLeaderServes },
@@ -312,6 +313,7 @@ export class Execution {
       recording,
       loop,
       run,
+      effectOf: (name) => signatures.get(name)?.effect,
       background: this.#readerCount > 0 ? readInBackground : undefined,
       nemesis,
       untilFaults: waitsForWrite(this.input) ? waitForFirstWrite : undefined,

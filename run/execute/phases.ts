@@ -14,7 +14,7 @@ import type { RunLoop } from "./run-loop.js";
 import { Settling } from "./settling.js";
 import { watchStalls } from "./stall-watch.js";
 import type { WrittenOnce } from "./written-once.js";
-import { endsUnsettled, growingRun, isWeaker, linearizable, resultsOf } from "../../checker/index.js";
+import { endsUnsettled, growingRun, isWeaker, linearizable, resultsOf, type Effect } from "../../checker/index.js";
 
 export interface PhasesOptions {
   readonly plan: Pick<Plan, "recovery_bound_ms" | "operation_timeout_ms" | "consistency" | "convergence">;
@@ -28,6 +28,8 @@ export interface PhasesOptions {
   readonly recording: Recording;
   readonly loop: RunLoop;
   readonly run: WorkloadRun;
+  /** What counts as an effect of a function of the workload. */
+  readonly effectOf?: (name: string) => Effect | undefined;
   /** Runs additional clients until the signal aborts. */
   readonly background?: ((signal: AbortSignal) => Promise<void>) | undefined;
   /** The keys that are written only once have final reads of their own (written-once.ts). */
@@ -196,11 +198,11 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
 
   recording.record({ type: "phase", phase: "quiet" });
   if (options.system.guaranteesRecovery !== false) {
-    const { plan, system, groups, recorder } = options;
+    const { plan, system, groups, recorder, effectOf } = options;
     const groupOfKey = (key: JsonValue): number => system.groupOfKey(key, groups());
     const { history } = recorder;
     const reconnect = options.runtime.inside === undefined ? (): void => loop.reconnect() : null;
-    isStallUndecided = watchStalls({ plan, history, groupOfKey, setup: run.setup, nowNs, reconnect });
+    isStallUndecided = watchStalls({ plan, history, groupOfKey, setup: run.setup, effectOf, nowNs, reconnect });
     await untilSettled(options, settling, quiet, () => isLoadRunning);
   }
   hasSettled = true;

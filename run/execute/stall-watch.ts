@@ -6,7 +6,7 @@
 //
 // A client may be stuck too, for example with a broken connection to one shard. So before the load ends with such a
 // stall, all clients connect anew and try again.
-import { WriteStalls, type WorkloadSetup } from "../../checker/index.js";
+import { WriteStalls, type Effect, type WorkloadSetup } from "../../checker/index.js";
 import type { Plan } from "../../cluster/index.js";
 import type { History, JsonValue } from "../../history/index.js";
 
@@ -16,6 +16,7 @@ export interface StallWatchOptions {
   readonly history: History;
   readonly groupOfKey: (key: JsonValue) => number;
   readonly setup: WorkloadSetup | undefined;
+  readonly effectOf: ((name: string) => Effect | undefined) | undefined;
   readonly nowNs: () => number;
   /** Gives the load new clients. Null in a simulation, whose clients need no such test. */
   readonly reconnect: (() => void) | null;
@@ -31,13 +32,14 @@ const nextTryWithinMs = 1_000;
 const maxBounds = 2;
 
 /** Call this when the quiet phase begins. Returns the function that tells whether the load must go on. */
-export function watchStalls({ plan, history, groupOfKey, setup, nowNs, reconnect }: StallWatchOptions): () => boolean {
+export function watchStalls(options: StallWatchOptions): () => boolean {
+  const { plan, history, groupOfKey, setup, effectOf, nowNs, reconnect } = options;
   const boundMs = plan.recovery_bound_ms;
   const patienceMs = plan.operation_timeout_ms + nextTryWithinMs;
   const quietSinceNs = nowNs();
   const fromPosition = Math.max(0, history.events.length - earlierEvents);
   const reads = setup?.declared?.reads;
-  const stalls = new WriteStalls({ history, groupOfKey, reads, quietSinceNs, boundMs, fromPosition });
+  const stalls = new WriteStalls({ history, groupOfKey, reads, effectOf, quietSinceNs, boundMs, fromPosition });
 
   let reconnectedNs: number | null = null;
   function isUndecided(timeNs: number): boolean {

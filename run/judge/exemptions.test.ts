@@ -67,3 +67,9 @@ test("a clock casts doubt only if it was more wrong than the system tolerates", 
   expect(exemptions({ faults: [faultOfN1("clock-jump")] }).doubt).toMatch(/a clock/);
   expect(exemptions({ faults: [faultOfN1("clock-jump", { isTolerated: true })] }).doubt).toBeUndefined();
 });
+
+test("the only member of a tier counts as its majority, because it may be the database", () => {
+  const system = { needsSurvivor: true, services: { n1: "db", n2: "api", n3: "api" } };
+  const events = [nodeEvent("exited", "n1", 1), nodeEvent("started", "n1", 2)];
+  expect(exemptions({ system, events }).needsOperator).toMatch(/no majority of n1 stayed up/);
+});

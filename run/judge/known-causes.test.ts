@@ -44,3 +44,23 @@ test("an entry does not explain a run in which its cause is only a further reaso
   const unknown = [unknownReason("node-not-back", "n1 did not come back"), ...stuck.unknown];
   expect(marked({}, [], { ...stuck, unknown }).unknown).toEqual(unknown);
 });
+
+const hanging = unknownReason("node-not-back", "n1 did not come back");
+const readOnly = unknownReason("stopped-working", "group 1 accepted no write");
+
+test("an entry does not hide a second suspicion that it does not name", () => {
+  const verdict = { ...stuck, unknown: [hanging, readOnly] };
+
+  const { unknown, summary } = marked({ causes: ["node-not-back"] }, [], verdict);
+  expect(unknown).toEqual(verdict.unknown);
+  expect(summary).toContain('The known bug "full" does not explain the further cause stopped-working.');
+
+  const withBoth = marked({ causes: ["node-not-back", "stopped-working"] }, [], verdict);
+  expect(withBoth.unknown[0]?.known?.isAccepted).toBe(true);
+});
+
+test("an entry also explains the waits that its symptom has made fail", () => {
+  const waits = [unknownReason("fault-not-ended", "n1 was not ready"), ...stuck.unknown];
+  const unknown = [hanging, ...waits, unknownReason("too-short", "too few operations")];
+  expect(marked({ causes: ["node-not-back"] }, [], { ...stuck, unknown }).unknown[0]?.known?.isAccepted).toBe(true);
+});
