@@ -236,3 +236,21 @@ test("a key that one node cannot read is tried for the recovery bound, unless th
   expect((await unreadable)?.[0]?.tried_ms).toBeGreaterThanOrEqual(2_000);
   expect(await world.keys?.unreadableKeys(() => new Set([nodeName("n1")]), signal)).toEqual([]);
 });
+
+test("a key that has failed since a fault is still tried, although no sweep waits for its node any more", async () => {
+  const world = begin();
+  await world.load(16);
+  world.outcomeOf = ({ function: name, node, key }) =>
+    name === "get" && node === "n1" && key === "once1" ? "fail" : "ok";
+  const sweepAfterFault = world.keys?.sweep(signal);
+  await vi.advanceTimersByTimeAsync(1_040);
+  await sweepAfterFault;
+  const finalReads = world.keys?.readFinally(signal);
+  await vi.advanceTimersByTimeAsync(20);
+  await finalReads;
+
+  const unreadable = world.keys?.unreadableKeys(() => new Set(), signal);
+  await vi.advanceTimersByTimeAsync(3_000);
+
+  expect(await unreadable).toMatchObject([{ node: "n1", keys: ["once1"] }]);
+});

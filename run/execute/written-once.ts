@@ -32,6 +32,8 @@ interface Client {
   readonly thread: number;
   /** The keys that the client has yet to read, in this order. */
   readonly unread: Set<Written>;
+  /** The unread keys whose last read has failed. */
+  readonly failed: Set<Written>;
   /** Whether the client shall write a new key next. */
   isWriteDue?: boolean;
   /**
@@ -127,7 +129,13 @@ export class WrittenOnce {
   ) {
     const nodes = servingIn(test).servers.flatMap((node) => [node, node]);
     const first = options.firstThread;
-    this.#clients = nodes.map((node, index) => ({ node, thread: first + index, unread: new Set(), isAwaited: true }));
+    this.#clients = nodes.map((node, index) => ({
+      node,
+      thread: first + index,
+      unread: new Set(),
+      failed: new Set(),
+      isAwaited: true,
+    }));
     // All clients may wait on this signal at once.
     setMaxListeners(0, this.over.signal);
     for (const client of this.#clients) void this.#runClient(client);
@@ -210,8 +218,15 @@ export class WrittenOnce {
         return [{ node, keys: [...keys], tries, tried_ms: Math.floor((untilNs - sinceNs) / 1e6), error }];
       });
 
+    // A client may not have tried a failed key since the load ended, or may just have read another key with success.
+    // Its series of failures then has yet to begin.
+    const needsMoreTries = ({ node, failed, failing }: Client): boolean => {
+      const triedNs = failing === undefined ? 0 : failing.untilNs - failing.sinceNs;
+      return failed.size > 0 && !without().has(node) && triedNs < boundMs * 1e6;
+    };
+
     const giveUpNs = driver.now() + maxBoundsOfRetries * boundMs * 1e6;
-    while (failures().some(({ tried_ms: triedMs }) => triedMs < boundMs) && driver.now() < giveUpNs && !signal.aborted)
+    while (this.#clients.some(needsMoreTries) && driver.now() < giveUpNs && !signal.aborted)
       await runtime.delay(retryMs, signal);
     return failures();
   }
@@ -270,6 +285,7 @@ export class WrittenOnce {
     if (outcome !== "ok") {
       // The key goes to the end of the queue.
       client.unread.add(written);
+      client.failed.add(written);
       if (!isDuringLoad) {
         const { keys = new Set<string>(), sinceNs = callNs, tries = 0 } = client.failing ?? {};
         client.failing = { keys: keys.add(written.key), sinceNs, untilNs: driver.now(), tries: tries + 1, error };
@@ -278,6 +294,7 @@ export class WrittenOnce {
       return false;
     }
 
+    client.failed.delete(written);
     client.failing = undefined;
     const isRight = this.checker.take({ written, reader, callNs, output });
     // A violation is reported at once only so that it can end the load. During the final reads, the load has ended.
