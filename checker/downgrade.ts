@@ -23,7 +23,7 @@ interface Circumstances {
   readonly isClientBroken: boolean;
 }
 
-/** This violation names its node already. */
+/** The violation of a node that hangs while it starts names that node, so `withNodesThatStayedDown` adds nothing. */
 const hungStartFingerprint = "unavailable/availability/start";
 
 /** The classes of violations that a client could cause by garbling a value. */

@@ -9,6 +9,7 @@ import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, type DamagedFile, type DiskFile, type Launch, type NodeName } from "../cluster/index.js";
+import { isWithin } from "../common/index.js";
 import { gather, packArchive, packRemoval, packWithLinks, readArchive, unpackArchive } from "./archive.js";
 import type { ArchiveEntry, FileEntry, OtherEntry } from "./archive.js";
 import { callEngine, EngineError } from "./engine.js";
@@ -81,7 +82,7 @@ export class NodeDisk {
   async #isObstructed(path: string): Promise<boolean> {
     const { files, others } = await this.#list();
     const obstacles = [...files, ...others.filter(({ isFolder }) => !isFolder)];
-    return obstacles.some((entry) => isAtOrBelow(path, entry.path));
+    return obstacles.some((entry) => isWithin(path, entry.path));
   }
 
   /** Reads the entries of the directory, without what is mounted inside it. Paths are relative to the directory. */
@@ -89,7 +90,7 @@ export class NodeDisk {
     // Each path in the archive begins with the directory's name.
     const inside = (path: string): string => path.split("/").slice(1).join("/");
     const isOwn = ({ path }: { readonly path: string }): boolean =>
-      !this.nestedMounts.some((mount) => isAtOrBelow(path, mount));
+      !this.nestedMounts.some((mount) => isWithin(path, mount));
 
     const others: OtherEntry[] = [];
     const files = await readArchive(Readable.from([await this.pack()]), ({ path, isFolder, linkedTo }) => {
@@ -119,8 +120,6 @@ export class NodeDisk {
     await callEngine(action, (abortSignal) => this.container.putArchive(archive, { path, abortSignal }));
   }
 }
-
-const isAtOrBelow = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
 /** Returns the archive entries of the configuration files, and of all directories above them. */
 function dataEntries(files: Launch["files"], isWorldWritable: boolean): readonly ArchiveEntry[] {

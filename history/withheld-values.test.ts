@@ -136,9 +136,10 @@ test("a password that is a switch or the name of a service garbles no log", () =
 
 test("a login whose user and password are the same standard word still agrees with its URL", () => {
   replaceInFiles({ name: "DB_PASSWORD", value: "app" });
-  const [user, password, url] = ["DB_USER=app", "DB_PASSWORD=app", "DB=db://app:app@ledger-db"].map((line) =>
-    standInOf(variableOf(line)),
-  );
+
+  const user = standInOf(variableOf("DB_USER=app"));
+  const password = standInOf(variableOf("DB_PASSWORD=app"));
+  const url = standInOf(variableOf("DB=db://app:app@ledger-db"));
 
   expect(password).not.toBe("app");
   expect(url).toBe(`db://${user}:${password}@ledger-db`);

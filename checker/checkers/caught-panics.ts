@@ -16,7 +16,7 @@ import type { UnknownReason } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 
 /** A panic is recorded up to this long after the node has logged it, because Minos first waits for the node to end. */
-const recordLagNs = 1e9;
+export const panicLagNs = 1e9;
 /** A node counts as silent only if it got operations for this long. */
 const minSilenceNs = 1e9;
 /** The most kinds of panics that get a warning. */
@@ -51,13 +51,13 @@ export function hangsAfterPanics(history: History): readonly UnknownReason[] {
 function isFollowedBySilence(history: History, { node, time }: NodeEvent<"panic">): boolean {
   // A fault may keep a correct node from serving, so only the time until the next one counts.
   const laterFaults = faultSpans(history.others).filter(
-    ({ requested, confirmedOff }) => requested !== null && (confirmedOff ?? Infinity) > time - recordLagNs,
+    ({ requested, confirmedOff }) => requested !== null && (confirmedOff ?? Infinity) > time - panicLagNs,
   );
   const nextFaultNs = Math.min(...laterFaults.map(({ requested }) => requested ?? Infinity));
   const exit = nodeEvents(history.others, "exited").find((event) => event.node === node && event.time >= time);
   const untilNs = Math.min(nextFaultNs, exit?.time ?? Infinity);
 
-  if (hasServed(history, node, time, untilNs) || !hasServed(history, node, time - 2 * recordLagNs, time)) return false;
+  if (hasServed(history, node, time, untilNs) || !hasServed(history, node, time - 2 * panicLagNs, time)) return false;
 
   // A leader may log an exception as it steps down. It then rightly refuses each operation, and another node serves.
   const operations = [...operationsAt(history, node, time, untilNs)];

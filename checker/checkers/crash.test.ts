@@ -59,10 +59,14 @@ test.for([
   ["logs only at the level INFO", { code: 1 }, "INFO ", 0],
   ["has served since its last message", { code: 1 }, "WARN ", 900],
 ] as const)("a node that %s has one fingerprint, whatever it has logged last", ([, status, level, ms_ago]) => {
-  const [first, second] = [`${level}wrote a snapshot`, `${level}lost the peer`].map((line) => {
+  const violationAfter = (message: string) => {
+    const line = level + message;
     const exit = exited({ ...status, last_words: { line, lines: [line], ms_ago } });
     return check([...callsTo("n1", "ok", 0.8), exit]).violations[0];
-  });
+  };
+
+  const first = violationAfter("wrote a snapshot");
+  const second = violationAfter("lost the peer");
 
   expect(second?.fingerprint).toBe(first?.fingerprint);
   expect(second?.logLine).toBeUndefined();

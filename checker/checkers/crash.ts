@@ -24,7 +24,7 @@ import {
   type UnknownReason,
   type Violation,
 } from "../common/verdict.js";
-import { hangsAfterPanics, hasServed, warnOfCaughtPanics } from "./caught-panics.js";
+import { hangsAfterPanics, hasServed, panicLagNs, warnOfCaughtPanics } from "./caught-panics.js";
 
 /** The two ways in which a node ends. One crash may be recorded as both. */
 type NodeEnd = NodeEvent<"exited" | "panic">;
@@ -104,13 +104,12 @@ const doClientsRoute = (history: History): boolean => history.length > 0 && hist
 const survivalNs = 0.3e9;
 /** The same if the clients route. Another node may then have served, while this one took some time to end. */
 const survivalIfRoutedNs = 1.5e9;
-/** A panic is recorded up to this long after it was logged. By then, a supervisor may have started the server again. */
-const panicLagNs = 1e9;
 
 /** Whether the node has served on after its last words, so that they cannot be the reason for its end. */
 export function hasServedAfterLastWords(end: NodeEnd, history: History): boolean {
   const loggedNs = end.time - (lastWordsOf(end)?.ms_ago ?? 0) * 1e6;
   const fromNs = loggedNs + (doClientsRoute(history) ? survivalIfRoutedNs : survivalNs);
+  // By the time a panic is recorded, a supervisor may have started the server again.
   const untilNs = end.what === "panic" ? end.time - panicLagNs : end.time;
   return hasServed(history, end.node, fromNs, untilNs);
 }

@@ -176,11 +176,11 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
   // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
   const planOfRun = (run: number) => hunt.planOf(work.first_seed + run - 1);
   const keepFirstFailures = async ({ results, suspects }: Summary): Promise<object> => {
-    for (const {
-      cause,
-      runs: [first = 1],
-    } of suspects.groups)
-      await keepSuspect({ cause, plan: planOfRun(first), system: hunt.system, resultsFolder: flags.results }, terminal);
+    for (const { cause, runs } of suspects.groups) {
+      const [firstRun = 1] = runs;
+      const plan = planOfRun(firstRun);
+      await keepSuspect({ cause, plan, system: hunt.system, resultsFolder: flags.results }, terminal);
+    }
 
     const found = results.find((row) => labelOf(row) === "violation");
     if (found === undefined) return { replay: null };

@@ -14,6 +14,7 @@
 // the page cache, a power cut loses it. A group commit flushes each of its writes, because its one sync falls into the
 // time of them all.
 import type { DiskWrite, TracedSpan } from "../../../cluster/index.js";
+import { countWhile } from "../../../common/index.js";
 import type { FlushCounts, History, TimeNs } from "../../../history/index.js";
 import { keysChanged, type Functions } from "../../../workloads/index.js";
 import type { Collector, CollectorContext } from "./collector.js";
@@ -106,12 +107,5 @@ function fateOf({ calledMs, acknowledgedMs }: AcknowledgedWrite, { writes, error
 
 /** How many of the writes, which are sorted by time, came before this time. */
 function countBefore(writes: readonly DiskWrite[], timeMs: number): number {
-  let low = 0;
-  let high = writes.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((writes[middle]?.atMs ?? Infinity) < timeMs) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countWhile(writes.length, (index) => (writes[index]?.atMs ?? Infinity) < timeMs);
 }
