@@ -47,3 +47,22 @@ test("a leader that stays does not confirm a transfer from a follower", async ()
 test("a single node is offered no transfer", () => {
   expect(offering(transfer, undefined, 1).offered).toEqual([]);
 });
+
+test("the leader of another group on the same nodes does not confirm a transfer", async () => {
+  const address = () => ({ host: "127.0.0.1", port: 1 });
+  const n3 = nodeName("n3");
+  const status = async (node: NodeName) => ({
+    node,
+    ready: true,
+    groups: [
+      { group: 1, members: nodes, leader: n2 },
+      { group: 0, members: nodes, leader: node === n1 ? n1 : n3 },
+    ],
+  });
+  const system = { name: "tiny", timing: { electionTimeoutMs: 1 }, adminActions: { transfer } } as unknown as System;
+  const cluster = { nodes, clientAddress: address, adminAddress: address, status };
+
+  const evidence = await adminActionsOf(cluster, { system, replication: 3 }).perform("transfer", n1, never);
+
+  expect(evidence).toEqual({ leader: "n3" });
+});

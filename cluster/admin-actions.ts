@@ -49,7 +49,8 @@ export interface AdminActionSite {
   readonly signal: AbortSignal;
   /**
    * Waits until one of the candidates names itself as the leader of the group of `node`. Use this to confirm a
-   * transfer of leadership, because the old leader may report success as soon as it is deposed.
+   * transfer of leadership, because the old leader may report success as soon as it is deposed. If several groups
+   * share the node, this means the first of them, at whose leader faults aim.
    */
   readonly untilLeads: (candidates: readonly NodeName[]) => Promise<{ readonly leader: NodeName }>;
 }
@@ -125,7 +126,10 @@ function siteOf(cluster: ReachableCluster, node: NodeName, signal: AbortSignal):
   };
 }
 
-/** Whether `candidate` names itself as the leader of the group of `member`. False if it does not answer. */
+/**
+ * Whether `candidate` names itself as the leader of the group of `member`. False if it does not answer. If `member` is
+ * in several groups, only the first one counts, because other nodes lead the others even before a transfer.
+ */
 const leadsGroupOf = (
   cluster: ReachableCluster,
   candidate: NodeName,
@@ -133,6 +137,10 @@ const leadsGroupOf = (
   signal: AbortSignal,
 ): Promise<boolean> =>
   withLimit(signal, statusLimitMs, (limited) => cluster.status(candidate, limited)).then(
-    ({ groups }) => groups.some(({ leader, members }) => leader === candidate && members.includes(member)),
+    ({ groups }) => {
+      const groupsOfMember = groups.filter(({ members }) => members.includes(member));
+      const [first] = groupsOfMember.toSorted((one, other) => one.group - other.group);
+      return first?.leader === candidate;
+    },
     () => false,
   );

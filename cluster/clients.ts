@@ -97,7 +97,7 @@ export interface Clients {
 
 /** Creates a client for a node: through the cluster's `Clients` if it has them, and otherwise through the system. */
 export function connectTo(
-  cluster: Pick<Cluster, "clients" | "clientAddress" | "nodes">,
+  cluster: Pick<Cluster, "clients" | "clientAddress" | "nodes" | "thresholds">,
   system: Pick<System, "connect" | "clientsRoute" | "servers">,
   node: NodeName,
   signal: AbortSignal = new AbortController().signal,
@@ -107,7 +107,7 @@ export function connectTo(
 
 /** Creates a client as `connectTo` does, whose connections to all nodes pass a relay of its own. */
 export function connectRelayed(
-  cluster: Pick<Cluster, "clients" | "clientAddress" | "nodes">,
+  cluster: Pick<Cluster, "clients" | "clientAddress" | "nodes" | "thresholds">,
   system: Pick<System, "connect" | "clientsRoute" | "servers">,
   node: NodeName,
   signal: AbortSignal,
@@ -121,15 +121,16 @@ export function connectRelayed(
 /** Calls `System.connect`. `toDialled` turns the address of a node into the address that the client must dial. */
 async function connectThrough(
   toDialled: (address: Address) => Promise<Address>,
-  cluster: Pick<Cluster, "clientAddress" | "nodes">,
+  cluster: Pick<Cluster, "clientAddress" | "nodes" | "thresholds">,
   system: Pick<System, "connect" | "clientsRoute" | "servers">,
   node: NodeName,
   signal: AbortSignal,
 ): Promise<Client> {
   const addressOf = (name: NodeName) => toDialled(cluster.clientAddress(name));
-  if (system.clientsRoute !== true) return system.connect(await addressOf(node), signal);
+  const { thresholds } = cluster;
+  if (system.clientsRoute !== true) return system.connect(await addressOf(node), signal, undefined, thresholds);
 
   const addresses = new Map<NodeName, Address>();
   for (const name of system.servers ?? cluster.nodes) addresses.set(name, await addressOf(name));
-  return system.connect(addresses.get(node) ?? (await addressOf(node)), signal, addresses);
+  return system.connect(addresses.get(node) ?? (await addressOf(node)), signal, addresses, thresholds);
 }

@@ -14,6 +14,7 @@ import type { Plan } from "./plan.js";
 import type { Runtime } from "./runtime.js";
 import type { NodeStatus } from "./status.js";
 import type { System } from "./system.js";
+import type { Thresholds } from "./thresholds.js";
 import type { Versions } from "./upgrades/contract.js";
 import type { Signatures } from "./clients/signature.js";
 
@@ -25,6 +26,8 @@ import type { Signatures } from "./clients/signature.js";
 export interface Cluster extends Partial<Parts> {
   readonly nodes: readonly NodeName[];
   readonly processes: parts.Processes;
+  /** The thresholds with which the nodes were launched. Default: none. */
+  readonly thresholds?: Thresholds | undefined;
   /** Judges what only this cluster can see, such as the messages between nodes. */
   readonly checker?: Checker | undefined;
   /**

@@ -3,6 +3,7 @@
 // The same answer serves for a process on this machine and for a container.
 import type { Joined } from "./membership.js";
 import type { Address, NodeName } from "./names.js";
+import type { Thresholds } from "./thresholds.js";
 
 /**
  * How nodes address their peers. Minos can cut single links in both cases.
@@ -51,7 +52,7 @@ export interface NodeContext {
    * The values that this run has drawn for the settings in `System.thresholds`, such as `{ snapshotEvery: 20 }`. If a
    * setting is missing here, leave it at the system's own default.
    */
-  readonly thresholds: Readonly<Record<string, number>>;
+  readonly thresholds: Thresholds;
   /** How this node has joined its group. Present only in a run whose faults add and remove members. */
   readonly joined?: Joined | undefined;
 }

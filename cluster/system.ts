@@ -20,6 +20,7 @@ import type { Membership } from "./membership.js";
 import type { Address, NodeName } from "./names.js";
 import type { ClockTolerance } from "./parts.js";
 import type { Decision, GroupLayout, NodeStatus, ShortStatus } from "./status.js";
+import type { Thresholds } from "./thresholds.js";
 import type { Upgradable } from "./upgrades/contract.js";
 
 /** A file of a node's data directory. */
@@ -118,6 +119,9 @@ export interface LibraryFlaw {
   readonly advice: string;
 }
 
+/** The node whose status is wanted. A cluster also passes the `thresholds` of its run. */
+export type StatusSite = Pick<NodeContext, "node" | "nodes"> & Partial<Pick<NodeContext, "thresholds">>;
+
 /** The six fields that every description needs, because no default could stand in for them. */
 export interface RequiredFields {
   /** Names the system in plans and reports. For a module that `--system` loads, Minos uses the module's path. */
@@ -132,17 +136,19 @@ export interface RequiredFields {
    * A cluster passes the same array object as `asked.nodes` in every call. To keep state for each cluster, use that
    * array as the key of a WeakMap.
    */
-  status(
-    admin: Address,
-    signal: AbortSignal,
-    asked: Pick<NodeContext, "node" | "nodes">,
-  ): Promise<NodeStatus | ShortStatus>;
+  status(admin: Address, signal: AbortSignal, asked: StatusSite): Promise<NodeStatus | ShortStatus>;
   /**
    * Creates a client for one node. The client must connect lazily, so that this succeeds while the node is down.
    * With `clientsRoute`, a run also passes `servers`: the addresses of all servers, in their order. Dial these in
-   * place of those that the system advertises, so that the faults of connections reach the client.
+   * place of those that the system advertises, so that the faults of connections reach the client. `thresholds` are
+   * those of the run, as `launch` gets them.
    */
-  connect(address: Address, signal: AbortSignal, servers?: ReadonlyMap<NodeName, Address>): Promise<Client>;
+  connect(
+    address: Address,
+    signal: AbortSignal,
+    servers?: ReadonlyMap<NodeName, Address>,
+    thresholds?: Thresholds,
+  ): Promise<Client>;
 }
 
 /** Lets a stored run say exactly what it has tested. */
@@ -330,6 +336,9 @@ export interface RareCode {
    * Settings that make rare events frequent, each with the values from which a seed draws one, such as
    * `{ snapshotEvery: [20, 200] }`. `launch` finds the drawn values in `context.thresholds`. No value may weaken what
    * the system promises.
+   *
+   * The name `groups` is reserved for the number of replication groups that share the same nodes, such as
+   * `{ groups: [8] }`. Only a hunt draws it. Such a system needs `groupOfKey`, and its statuses must report each group.
    */
   readonly thresholds?: ThresholdChoices;
   /** Replaces the choices for some `thresholds` if the workload has clients that watch keys for changes. */
@@ -395,5 +404,5 @@ export interface System extends SystemDescription {
   readonly wipedNodeMayRejoin: boolean;
   groupOfKey(key: JsonValue, groups: readonly GroupLayout[]): number;
   refuses(nodes: number, replication: number, settings?: string): string | null;
-  status(admin: Address, signal: AbortSignal, asked: Pick<NodeContext, "node" | "nodes">): Promise<NodeStatus>;
+  status(admin: Address, signal: AbortSignal, asked: StatusSite): Promise<NodeStatus>;
 }

@@ -7,6 +7,7 @@ import { unlessAborted } from "../../common/index.js";
 import type { Address, NodeName } from "../names.js";
 import type { NodeStatus } from "../status.js";
 import type { System } from "../system.js";
+import type { Thresholds } from "../thresholds.js";
 
 export interface StatusQuestion {
   readonly system: Pick<System, "status">;
@@ -14,6 +15,7 @@ export interface StatusQuestion {
   readonly node: NodeName;
   /** All nodes of the cluster. */
   readonly nodes: readonly NodeName[];
+  readonly thresholds?: Thresholds;
   /** The address of the node's port for status requests. */
   readonly admin: Address;
   /** Ends the wait, even if `System.status` ignores the signal. */
@@ -34,10 +36,11 @@ export class StatusError extends Error {
 }
 
 /** Calls `status()`. Rejects with a StatusError if it throws, answers wrongly or times out. */
-export async function askStatus({ system, node, nodes, admin, signal }: StatusQuestion): Promise<NodeStatus> {
+export async function askStatus({ system, admin, signal, ...asked }: StatusQuestion): Promise<NodeStatus> {
+  const { node, nodes } = asked;
   let answer: NodeStatus;
   try {
-    answer = await unlessAborted(signal, system.status(admin, signal, { node, nodes }));
+    answer = await unlessAborted(signal, system.status(admin, signal, asked));
   } catch (error) {
     if (signal.aborted) throw new StatusError(`status() gave no answer: ${errorText(signal.reason)}`, false);
     throw new StatusError(`status() threw \`${errorText(error)}\``, !isNetworkError(error), { cause: error });

@@ -7,6 +7,7 @@
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
+import { thresholdsIn, type Thresholds } from "../thresholds.js";
 import { askStatus, Readiness } from "../clients/ask-status.js";
 import { assertCapable, neededForShape, type CapabilityName, type UnsupportedReasons } from "../capabilities.js";
 import type { Clients, ClientSite } from "../clients.js";
@@ -48,6 +49,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly clients: Clients | undefined;
   /** The system's own administrative commands, such as a transfer of leadership. */
   readonly adminActions: AdminActions;
+  readonly thresholds: Thresholds;
   /** Adds nodes to the system's membership, and removes them. */
   readonly members: SystemMembers;
   /** Carries out rolling upgrades. */
@@ -90,6 +92,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const emit = (event: ClusterEvent): void => this.emit(event);
 
     this.nodes = nodes;
+    this.thresholds = thresholdsIn(clusterOptions.plan?.thresholds);
 
     // To judge an exit, `exits` needs two kinds of evidence: what was seen of the node while it ran, and whether the
     // node may exit by design. The second is left out for a node with a damaged disk, to which the rule of
@@ -201,7 +204,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const { system, nodes } = this.clusterOptions;
     const admin = this.adminAddress(node);
     const status = await withLimit(signal, statusLimitMs, (limited) =>
-      askStatus({ system, node, nodes, admin, signal: limited }),
+      askStatus({ system, node, nodes, thresholds: this.thresholds, admin, signal: limited }),
     );
     if (status.ready) this.watchOf(node).noteReady();
     return this.withoutUntrustedLog(status);

@@ -260,10 +260,13 @@ export class NodeControl {
   async waitForLeaderAmong(nodes: readonly NodeName[]): Promise<void> {
     const { nowMs, bootMs, resolveMs } = this.options;
     // A system without leaders leaves `leader` undefined in its status, and that counts as having found one.
-    const followsOneOfThem = ({ groups }: NodeStatus): boolean =>
-      groups.some(({ members, leader }) =>
-        nodes.some((node) => members.includes(node) && (leader === undefined || leader === node)),
+    const followsOneOfThem = ({ groups }: NodeStatus): boolean => {
+      const groupsOfNodes = groups.filter(({ members }) => nodes.some((node) => members.includes(node)));
+      const leaders = groupsOfNodes.map(({ leader }) => leader);
+      return (
+        leaders.length > 0 && leaders.every((leader) => leader === undefined || nodes.some((node) => node === leader))
       );
+    };
 
     let giveUpMs = nowMs() + bootMs + resolveMs;
     while (nowMs() < giveUpMs) {

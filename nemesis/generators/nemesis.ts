@@ -34,6 +34,11 @@ export interface Nemesis<Limits = ScheduleLimits> {
   /** Whether the seed also draws the system's `thresholds`, such as how often it takes a snapshot. Default: false. */
   readonly drawsThresholds?: boolean;
   /**
+   * Whether the seed draws the threshold `groups`, and so puts several replication groups on the same nodes. Default:
+   * false. Nearly each fault then causes an election in some group, which pays only where elections are made cheap.
+   */
+  readonly drawsGroups?: boolean;
+  /**
    * Whether the faults' times count from the start of the load. By default, on real nodes, they count from the first
    * acknowledged write.
    */

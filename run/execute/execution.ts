@@ -46,7 +46,7 @@ import { Recording } from "./recording.js";
 import { RunLoop } from "./run-loop.js";
 import type { RunFolder } from "../run-folder.js";
 import type { RunRecord } from "../run-record.js";
-import { StatusWatch } from "./status-watch.js";
+import { StatusWatch, targetedGroups } from "./status-watch.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { watchPrefix } from "./watch-prefix.js";
 import type { WrittenOnce } from "./written-once.js";
@@ -455,7 +455,7 @@ export class Execution {
         recoveryMs: plan.recovery_bound_ms,
         slowRestartMs: bootsPerRestart * this.#bootMs,
       },
-      groups: this.#watch.groups,
+      groups: () => targetedGroups(this.#watch.groups(), { plan, system }),
       services: system.services,
       leaderOf: this.#watch.leaderOf,
       record: (event) => this.#recording.record(event),

@@ -5,7 +5,9 @@ import {
   BootInterrupted,
   SystemFailed,
   LeaderWatch,
-  sparesOf,
+  groupsPerNodeSet,
+  nodeSetCountOf,
+  thresholdsIn,
   type GroupLayout,
   type GroupStatus,
   type NodeName,
@@ -25,6 +27,19 @@ export interface StatusWatchOptions {
   readonly onSample: (sample: StatusSample) => void;
   /** Called once, as soon as the samples show that replicas have diverged. */
   readonly onDivergence: () => void;
+}
+
+/**
+ * The groups at which faults aim: the first one of each set of nodes (cluster/thresholds.ts). A fault hits nodes, and so
+ * it disturbs the other groups of these nodes too. If faults were planned for each of those groups, two faults could
+ * each take a different minority, and together the majority of all of them.
+ */
+export function targetedGroups(
+  groups: readonly GroupLayout[],
+  { plan, system }: Pick<PreparedTest, "plan" | "system">,
+): readonly GroupLayout[] {
+  if (groupsPerNodeSet(thresholdsIn(plan.thresholds)) === 1) return groups;
+  return groups.slice(0, nodeSetCountOf(plan, system));
 }
 
 export class StatusWatch {
@@ -73,7 +88,7 @@ export class StatusWatch {
       () => this.#isElecting(),
     );
 
-    const expectedGroups = Math.max(1, Math.floor((plan.nodes - sparesOf(system)) / plan.replication));
+    const expectedGroups = nodeSetCountOf(plan, system) * groupsPerNodeSet(thresholdsIn(plan.thresholds));
     const limitMs = system.timing.bootTimeoutMs;
     const deadlineMs = runtime.nowMs() + limitMs;
     // A real system whose statuses name no leaders may have none, so the run does not wait for one.

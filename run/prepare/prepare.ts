@@ -7,10 +7,13 @@ import { assertChecker } from "../../checker/index.js";
 import {
   capabilitiesOf,
   completeSystem,
+  groupsPerNodeSet,
   nodeNames,
+  nodeSetCountOf,
   nodesOn,
   servingOf,
   sparesOf,
+  thresholdsIn,
   upgradeStepsOf,
   type GroupLayout,
   type Plan,
@@ -358,15 +361,21 @@ function numbersOf(test: CompleteTest): PlanNumbers {
   const nodes = nodeCountOf(test);
   // If a system has `defaults` without a replication, all its nodes form one group.
   const replication = defaults === undefined ? defaultOf("replication") : (defaults.replication ?? nodes);
+  const size = { nodes, replication: test.replication ?? (nodes === 1 ? 1 : replication) };
+  const seed = test.seed ?? randomInt(optionTable.seed.type.max);
+
+  // If several groups share their nodes, each of them gets a key, even under a workload that prefers fewer keys.
+  const sharingGroups = groupsPerNodeSet(thresholdsIn(thresholdsOf(test, seed).thresholds));
+  const minKeys = sharingGroups === 1 ? 1 : sharingGroups * nodeSetCountOf(size, test.system);
+  const preferredKeys = prefers?.keys ?? Math.min(defaultOf("keys"), test.nemesis?.maxKeys ?? Infinity);
 
   return {
-    nodes,
-    replication: test.replication ?? (nodes === 1 ? 1 : replication),
-    seed: test.seed ?? randomInt(optionTable.seed.type.max),
+    ...size,
+    seed,
     time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? defaultOf("time_limit_ms"),
     rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? optionTable.rate_per_s.default,
     concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * serverCountOf(test),
-    keys: load.keys ?? prefers?.keys ?? Math.min(defaultOf("keys"), test.nemesis?.maxKeys ?? Infinity),
+    keys: load.keys ?? Math.max(preferredKeys, minKeys),
     operation_timeout_ms: load.operationTimeoutMs ?? defaultOf("operation_timeout_ms"),
     recovery_bound_ms: load.recoveryBoundMs ?? defaultOf("recovery_bound_ms"),
   };
@@ -402,7 +411,10 @@ export async function scheduleLimits({ system, on, workload, plan }: TestToSched
   };
 }
 
-/** Predicts the groups, to draw a schedule before boot. Only their number and size matter. */
+/**
+ * Predicts the groups at which faults aim, to draw a schedule before boot. Only their number and size matter. Further
+ * groups that share the same nodes are left out, because a fault that hits one of them hits them all.
+ */
 export function expectedGroups(nodes: GroupLayout["members"], size: number, spareCount = 0): readonly GroupLayout[] {
   // The last nodes are spares, which may join a group later. They are dealt out to the groups in rotation.
   const count = Math.floor((nodes.length - spareCount) / size);

@@ -30,3 +30,22 @@ test("a threshold that no node would get is refused", () => {
   expect(() => thresholdsOf({ ...baseTest, thresholds: "snapshots=3" }, 1)).toThrow("threshold of store");
   expect(() => thresholdsOf({ ...baseTest, on: simulation(), thresholds: "piece-entries=3" }, 1)).toThrow("has none");
 });
+
+const withGroups: CompleteTest = { ...baseTest, system: { ...baseTest.system, thresholds: { groups: [8] } } };
+const hunted: CompleteTest = { ...withGroups, nemesis: faults("explore") };
+
+test("only a hunt draws several groups for the same nodes", () => {
+  expect(thresholdsOf(hunted, 1)).toEqual({ thresholds: "groups=8" });
+  expect(thresholdsOf({ ...withGroups, nemesis: faults("deep") }, 1)).toEqual({});
+});
+
+test("each group gets a key, even under a workload that prefers one key", async () => {
+  const workload = { ...workloads.register, prefers: { keys: 1 } };
+  const { plan } = await prepare({ ...withGroups, workload, nodes: 6, replication: 3, thresholds: "groups=4" });
+  expect(plan.keys).toBe(8);
+});
+
+test("a run has no more groups than the user has allowed keys", () => {
+  expect(thresholdsOf({ ...hunted, load: { keys: 3 } }, 1)).toEqual({ thresholds: "groups=3" });
+  expect(() => thresholdsOf({ ...hunted, load: { keys: 3 }, thresholds: "groups=4" }, 1)).toThrow("groups=4");
+});

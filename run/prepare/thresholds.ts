@@ -3,7 +3,7 @@
 // `System.thresholds` lists small values for it, and some presets of faults draw one of them from the seed
 // (docs/deep.md#small-thresholds).
 import { unknownName, UsageError, createRandom } from "../../common/index.js";
-import { thresholdsIn, type Plan } from "../../cluster/index.js";
+import { groupsThreshold, thresholdsIn, type Plan } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import type { CompleteTest } from "./test.js";
 
@@ -12,7 +12,8 @@ import type { CompleteTest } from "./test.js";
  * them. Throws UsageError for a stated one that no node would get.
  */
 export function thresholdsOf(
-  test: Pick<CompleteTest, "system" | "on" | "nemesis" | "thresholds"> & Partial<Pick<CompleteTest, "workload">>,
+  test: Pick<CompleteTest, "system" | "on" | "nemesis" | "thresholds"> &
+    Partial<Pick<CompleteTest, "workload" | "load">>,
   seed: number,
 ): Pick<Plan, "thresholds"> {
   const { system, on, nemesis, workload } = test;
@@ -28,11 +29,26 @@ export function thresholdsOf(
       ? new UsageError(`--thresholds: ${system.name} has none on ${on.name}`, "see docs/deep.md#small-thresholds")
       : unknownName(`threshold of ${system.name}`, unknown, names, "--thresholds: ");
 
+  // A group without a key would get no request, so the run could not tell whether it has recovered.
+  const maxGroups = test.load?.keys ?? Infinity;
+  const statedGroups = stated[groupsThreshold] ?? 1;
+  if (statedGroups < 1 || statedGroups > maxGroups) {
+    throw new UsageError(
+      `--thresholds: ${groupsThreshold}=${statedGroups} does not fit`,
+      "a run needs at least one group, and at least as many --keys as groups",
+    );
+  }
+
+  const draw = (name: string, values: readonly number[]): number | null => {
+    // Each name has its own random stream, so two versions of a system agree on the thresholds that they share.
+    const pick = (): number => createRandom(seed, `threshold ${name}`).pick(values);
+    if (name === groupsThreshold) return nemesis?.drawsGroups === true ? Math.min(pick(), maxGroups) : null;
+    return nemesis?.drawsThresholds === true ? pick() : null;
+  };
+
   const pairs: string[] = [];
   for (const [name, values] of Object.entries(declared)) {
-    // Each name has its own random stream, so two versions of a system agree on the thresholds that they share.
-    const drawn = nemesis?.drawsThresholds === true ? createRandom(seed, `threshold ${name}`).pick(values) : null;
-    const value = stated[name] ?? drawn;
+    const value = stated[name] ?? draw(name, values);
     if (value !== null) pairs.push(`${name}=${value}`);
   }
   return pairs.length === 0 ? {} : { thresholds: pairs.join(",") };

@@ -5,10 +5,13 @@ import { createInbox, type NatsConnection } from "@nats-io/transport-node";
 import { unlessAborted } from "../../common/index.js";
 import { type NodeName, type AdminActionSite, type System } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
-import { dial, hangUp, operator, streamName, user } from "./client.js";
+import { dial, hangUp, operator, user } from "./client.js";
+import { streamNameOf } from "./groups.js";
 import { jetStreamAt, nodeOfServer } from "./monitoring.js";
 
 const answerWithinMs = 5_000;
+/** The stream of the first group, at whose leader faults aim. */
+const firstStream = streamNameOf(0);
 
 /** Connects to the node as this user, runs `work`, and closes the connection. */
 export async function withConnection<T>(
@@ -56,7 +59,16 @@ export const adminActions = {
     on: "leader",
     needsPeers: true,
     async perform(site) {
-      await withConnection(site, user, (connection) => request(connection, `STREAM.LEADER.STEPDOWN.${streamName}`));
+      const { streams } = await jetStreamAt(site.admin, site.signal);
+      const ledStreams = streams.filter(({ cluster }) => nodeOfServer(cluster?.leader, [site.node]) !== null);
+      const otherStreams = ledStreams.map(({ name }) => name).filter((name) => name !== firstStream);
+
+      // The server gives up all streams that it leads, as before its maintenance. The first one confirms the action.
+      await withConnection(site, user, async (connection) => {
+        const stepDown = (stream: string) => request(connection, `STREAM.LEADER.STEPDOWN.${stream}`);
+        for (const stream of otherStreams) stepDown(stream).catch(() => undefined);
+        await stepDown(firstStream);
+      });
       return site.untilLeads(site.others);
     },
   },
@@ -78,7 +90,7 @@ export const adminActions = {
         // The backup leaves out the stream's consumers. Each watcher of the workload is a short-lived consumer, and a
         // backup would fail if one of them did not answer.
         const body = JSON.stringify({ deliver_subject: inbox, no_consumers: true });
-        await request(connection, `STREAM.SNAPSHOT.${streamName}`, body);
+        await request(connection, `STREAM.SNAPSHOT.${firstStream}`, body);
 
         let bytes = 0;
         for await (const piece of pieces) {

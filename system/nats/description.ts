@@ -1,4 +1,4 @@
-// How Minos starts NATS, and what it may expect of it. All servers of the cluster hold a replica of one stream.
+// How Minos starts NATS, and what it may expect of it. All servers of the cluster hold a replica of each stream.
 import { withLimit } from "../../common/index.js";
 import {
   isOlder,
@@ -11,10 +11,12 @@ import {
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
-import { natsClient, operator, setUp, user } from "./client.js";
+import { natsClient, operator, user } from "./client.js";
+import { groupOfKey, groupsOf, streamNameOf } from "./groups.js";
 import { membership } from "./membership.js";
 import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf } from "./monitoring.js";
 import { adminActions } from "./admin-actions.js";
+import { setUp } from "./set-up.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
 
 const bootTimeoutMs = 45_000;
@@ -33,6 +35,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     // Each follower waits 4 to 9 s for its leader, and no option changes that.
     timing: { electionTimeoutMs: 5_000, bootTimeoutMs, statusEveryMs: 400 },
     defaults: {
+      nodes: 3,
       time_limit_ms: 50_000,
       rate_per_s: 300,
       // By default, each read confirms its value by writing it back (register.ts). Reads of one key therefore compete
@@ -62,6 +65,8 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     electsLeaders: true,
     claimsDurability: settings.sync_interval === "always",
     adminActions,
+    thresholds: { groups: [8] },
+    groupOfKey,
     membership,
     refuses(nodes, replication) {
       if (settings.sync_interval === "always" && isBefore("2.10"))
@@ -73,18 +78,25 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
       args: ["--config", `${context.dataDirectory}/${configurationFile}`],
       files: [{ path: configurationFile, content: configuration(context, settings) }],
     }),
-    setUp: (clients, signal, _, functions) =>
-      withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], limited, functions)),
+    setUp: (clients, signal, { thresholds }, functions) =>
+      withLimit(signal, bootTimeoutMs, (limited) =>
+        setUp([...clients.values()], groupsOf(thresholds), limited, functions),
+      ),
     status: statusWith(settings),
     // The digest is what Minos compares between the replicas. Here it holds only counts from the monitoring page. The
     // messages themselves cannot be read from one chosen server, because a direct get goes to a random replica.
-    async digest({ admin, signal }) {
-      const [stream] = (await jetStreamAt(admin, signal)).streams;
+    async digest({ group, admin, signal }) {
+      const stream = (await jetStreamAt(admin, signal)).streams.find(({ name }) => name === streamNameOf(group));
       if (stream === undefined) throw new Error("the server has no stream");
       const { last_seq: position, first_seq, messages, bytes, num_subjects } = stream.state;
       return { position, data: { first_seq, messages, bytes, num_subjects } };
     },
-    connect: (address) => Promise.resolve(natsClient(address, settings.reads, Number(settings.padding))),
+    connect: async (address, _signal, _servers, thresholds) =>
+      natsClient(address, {
+        reads: settings.reads,
+        paddedBytes: Number(settings.padding),
+        groups: groupsOf(thresholds),
+      }),
   };
 }
 
@@ -119,19 +131,24 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
   return JSON.stringify(options, null, 2);
 }
 
+/** One request tells the status of all groups. */
 const statusWith =
   ({ catch_up }: NatsSettings): System["status"] =>
-  async (admin, signal, { node, nodes }) => {
+  async (admin, signal, { node, nodes, thresholds }) => {
     const { meta, streams } = await jetStreamAt(admin, signal);
-    const [stream] = streams;
-    // A restarted server wrongly names itself as the leader until it has joined the stream's Raft group. Until then it
-    // also lists no replicas. So the leader that a server names is ignored while it lists none.
-    const namedLeader = stream?.cluster?.replicas === undefined ? undefined : stream.cluster.leader;
     const isAlone = nodes.length === 1;
-    const leader = isAlone ? node : nodeOfServer(namedLeader, nodes);
-    const decidedIndex = catch_up === "checked" ? (stream?.state.last_seq ?? 0) : undefined;
-    const group = { group: 0, members: nodes, leader, decidedIndex };
+
+    const groups = groupsOf(thresholds).map((group) => {
+      const stream = streams.find(({ name }) => name === streamNameOf(group));
+      // A restarted server wrongly names itself as the leader until it has joined the stream's Raft group. Until then
+      // it also lists no replicas. So the leader that a server names is ignored while it lists none.
+      const namedLeader = stream?.cluster?.replicas === undefined ? undefined : stream.cluster.leader;
+      const leader = isAlone ? node : nodeOfServer(namedLeader, nodes);
+      const decidedIndex = catch_up === "checked" ? (stream?.state.last_seq ?? 0) : undefined;
+      return { group, members: nodes, leader, decidedIndex };
+    });
+
     // The meta group is JetStream's Raft group of all servers. A single server has none, so its health check decides.
     const ready = isAlone ? await isHealthy(admin, signal) : meta !== undefined;
-    return { node, ready, groups: [group] };
+    return { node, ready, groups };
   };

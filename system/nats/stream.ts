@@ -1,9 +1,14 @@
-// The workload `log` on a stream. Each log is a subject, and an offset is a sequence number of the stream. A poll uses
-// direct gets, which read messages by sequence number without a consumer.
+// The workload `log` on a stream. Each log is a prefix of subjects, and an offset is a sequence number of the stream. A
+// poll uses direct gets, which read messages by sequence number without a consumer.
+//
+// Each message has a subject of its own. So a log can share its stream with a bucket, which keeps only the newest
+// messages of each subject.
 // Source of the direct gets: https://github.com/nats-io/nats-architecture-and-design/blob/main/adr/ADR-31.md
+import { createHash } from "node:crypto";
 import type { JetStreamClient } from "@nats-io/jetstream";
 import type { Msg, NatsConnection } from "@nats-io/transport-node";
 import { isOlder, storedValue, type ClientRequest, type JsonValue } from "../../cluster/index.js";
+import { bucketNameOf, streamNameOf } from "./groups.js";
 
 export const logFunctions: readonly string[] = ["send", "poll"];
 
@@ -18,7 +23,7 @@ const notFound = 404;
 const endOfBatch = 204;
 
 export interface Stream {
-  readonly name: string;
+  readonly group: number;
   readonly connection: NatsConnection;
   readonly client: JetStreamClient;
   readonly timeoutMs: number;
@@ -31,27 +36,26 @@ type Pair = readonly [sequence: number, value: JsonValue];
 /** Encodes a value as base64url, because NATS allows only some characters in a subject, a key or a header. */
 export const tokenOf = (value: JsonValue): string => Buffer.from(JSON.stringify(value)).toString("base64url");
 
-/** Creates the stream unless it exists, and writes to it. */
-export async function createStream(client: JetStreamClient, name: string, replicas: number): Promise<void> {
-  const { streams } = await client.jetstreamManager(false);
-  await streams.add({ name, subjects: ["log.*"], num_replicas: replicas, allow_direct: true });
-  await client.publish("log.set-up");
-}
+/** A short id of a message. The messages of a log have different values, and so different ids. */
+const idOf = (key: JsonValue, value: JsonValue): string =>
+  createHash("shake128", { outputLength: 12 })
+    .update(JSON.stringify([key, value]))
+    .digest("base64url");
 
 export async function performOnLog(stream: Stream, { function: name, key, input }: ClientRequest): Promise<JsonValue> {
-  const subject = `log.${tokenOf(key)}`;
-  if (name === "poll") return poll(stream, subject, Number(input));
+  const prefix = `$KV.${bucketNameOf(stream.group)}.log.${tokenOf(key)}`;
+  if (name === "poll") return poll(stream, `${prefix}.*`, Number(input));
 
   // While two servers both believe that they lead, each gets a copy of the message. NATS promises to store a message
   // only once if it has an id, so every message gets an id.
-  const { seq, duplicate } = await stream.client.publish(subject, JSON.stringify(input).padEnd(stream.paddedBytes), {
-    msgID: tokenOf([key, input]),
-  });
+  const id = idOf(key, input);
+  const body = JSON.stringify(input).padEnd(stream.paddedBytes);
+  const { seq, duplicate } = await stream.client.publish(`${prefix}.${id}`, body, { msgID: id });
   if (duplicate) throw new Error("the server has taken the message for a duplicate");
   return seq;
 }
 
-async function poll({ name, connection, timeoutMs }: Stream, subject: string, from: number): Promise<readonly Pair[]> {
+async function poll({ group, connection, timeoutMs }: Stream, subject: string, from: number): Promise<readonly Pair[]> {
   const lacksBatches = isOlder(connection.info?.version ?? "", batchesSince);
   const messages: Pair[] = [];
   for (let requests = 0; requests < maxRequests; requests++) {
@@ -63,7 +67,7 @@ async function poll({ name, connection, timeoutMs }: Stream, subject: string, fr
     };
     const options = { strategy: "timer", maxWait: timeoutMs } as const;
     const { pairs, mayGoOn } = await pairsIn(
-      await connection.requestMany(`$JS.API.DIRECT.GET.${name}`, JSON.stringify(query), options),
+      await connection.requestMany(`$JS.API.DIRECT.GET.${streamNameOf(group)}`, JSON.stringify(query), options),
     );
     messages.push(...pairs);
     if (!mayGoOn) break;

@@ -136,6 +136,7 @@ export const explore = (...names: readonly string[]): Nemesis => ({
   description: `The faults of one run of a [hunt](hunt.md). The seed draws some of the families ${familyListInMarkdown}; \`explore,churn\` names them.`,
   timeLimitMs: 60_000,
   drawsThresholds: true,
+  drawsGroups: true,
   requirementsBeyond: waivedForPacedFaults,
   draw(seed, limits) {
     const random = createRandom(seed, "nemesis");

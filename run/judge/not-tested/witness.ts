@@ -64,9 +64,10 @@ function findLoss(candidate: Candidate, loss: LossRule): Proof | Rejection {
     loss.ignoresKeysKeptElsewhere === true
       ? facts.operations.keysThatNeedDownNodes(fault.confirmedOn ?? hitNs, healNs)
       : () => true;
-  const groupOfNode = groups.find(({ members }) => members.some((member) => member === node))?.group;
+  const groupsOfNode = groups.filter(({ members }) => members.some((member) => member === node));
+  const holdsAllKeys = groupsOfNode.length === 0 || groupsOfNode.length === groups.length;
   const isInGroupOfNode = (key: JsonValue): boolean =>
-    groupOfNode === undefined || groups.length === 1 || system.groupOfKey(key, groups) === groupOfNode;
+    holdsAllKeys || groupsOfNode.some(({ group }) => group === system.groupOfKey(key, groups));
 
   const proof = facts.operations.findReadThatShowsLoss({
     writtenSinceNs: loss.sinceNs?.(candidate) ?? 0,
