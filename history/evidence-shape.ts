@@ -14,7 +14,7 @@ import {
   type PowerCutRecord,
 } from "./evidence.js";
 import { assertionStates, type NodeDetails, type OutsideCause, type LastWords } from "./node-event.js";
-import { breakages, type RunnerDetails } from "./runner-event.js";
+import { breakages, transitionKinds, transitionSigns, type RunnerDetails } from "./runner-event.js";
 import {
   isBoolean,
   isInteger,
@@ -156,6 +156,16 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   "replicas-compared": object<RunnerDetails["replicas-compared"]>({
     nodes: listOf(isString),
     incomplete: optional(isString),
+  }),
+  transition: object<RunnerDetails["transition"]>({
+    kind: oneOf(transitionKinds),
+    node: isString,
+    peers: listOf(isString),
+    group: optional(isInteger),
+    began_ns: isInteger,
+    ended_ns: isInteger,
+    completed: isBoolean,
+    seen_by: oneOf(transitionSigns),
   }),
   "used-links": object<RunnerDetails["used-links"]>({ links: listOf(isString) }),
   "power-cuts": object<RunnerDetails["power-cuts"]>({ node: isString, cuts: powerCutsShape }),

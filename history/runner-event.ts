@@ -50,6 +50,41 @@ export type ResumedSession = {
   readonly moved_from?: string;
 };
 
+/**
+ * The *transitions* of a system: the short periods in which a node or a group changes its state, and runs code that
+ * normal service never runs. nemesis/transitions/ recognises them. They are unrelated to the phases of a run.
+ * - `election`: a group gets a new leader.
+ * - `catch-up`: a node gets the writes that it has missed.
+ * - `snapshot-transfer`: a node gets a snapshot from another one. That is usually a part of a catch-up.
+ * - `start`: a new process of a node runs, and is not ready yet.
+ * - `shutdown`: a node has got the system's stop signal, and has not exited yet.
+ */
+export const transitionKinds = ["election", "catch-up", "snapshot-transfer", "start", "shutdown"] as const;
+export type TransitionKind = (typeof transitionKinds)[number];
+
+/** What can show a transition: the nodes' statuses, their logs, the bytes on their links, or their processes. */
+export const transitionSigns = ["status", "log", "traffic", "process"] as const;
+
+/** One transition that Minos has seen. It is recorded once, when it is over. */
+export type Transition = {
+  readonly kind: TransitionKind;
+  /** The node that was elected, that caught up, that got the snapshot, that started or that shut down. */
+  readonly node: string;
+  /** The other nodes that took part: the voters of an election, or the source of a catch-up, if that is known. */
+  readonly peers: readonly string[];
+  /** Absent if the transition concerns the whole node, or if its sign does not tell the group. */
+  readonly group?: number | undefined;
+  /**
+   * The first and the last time at which the transition is known to have been under way. It may have lasted longer.
+   * The two are equal if it was over before Minos saw it.
+   */
+  readonly began_ns: TimeNs;
+  readonly ended_ns: TimeNs;
+  /** False if the transition was broken off, or if its end was not seen. */
+  readonly completed: boolean;
+  readonly seen_by: (typeof transitionSigns)[number];
+};
+
 /** The detail of each kind of runner event. */
 export interface RunnerDetails {
   /** A message for people. No code reads it. */
@@ -115,6 +150,8 @@ export interface RunnerDetails {
     readonly incomplete?: string | undefined;
   };
 
+  /** An election, a catch-up, a transfer of a snapshot, a start or a shutdown is over. */
+  readonly transition: Transition;
   /** The directions of links, such as "n1>n2", that carried bytes during the load. */
   readonly "used-links": { readonly links: readonly string[] };
   /** What a node did with its disks around each power cut. The ages count back from the time of this event. */

@@ -37,6 +37,16 @@ const runnerDetails: RunnerDetails = {
   "unreadable-keys": { node: "n2", keys: ["once7"], tries: 50, tried_ms: 5_000, error: "checksum mismatch" },
   convergence: { outcome: "missed" },
   "replicas-compared": { nodes: ["n1", "n2"], incomplete: "n3 gave no digest" },
+  transition: {
+    kind: "catch-up",
+    node: "n2",
+    peers: ["n1"],
+    group: 0,
+    began_ns: 0,
+    ended_ns: 1,
+    completed: true,
+    seen_by: "traffic",
+  },
   "used-links": { links: ["n1>n2"] },
   "power-cuts": { node: "n1", cuts: [powerCut] },
   flushes: {

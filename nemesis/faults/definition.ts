@@ -117,6 +117,11 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    */
   countsAs?(fault: F): readonly string[];
   readonly layer: Layer;
+  /**
+   * The fault only makes its targets slow. It therefore stretches an election or a catch-up, and never counts as having
+   * interrupted one (`../transitions/counts.ts`).
+   */
+  readonly onlySlows?: true;
 
   /** All capabilities that a fault of this kind may need. */
   readonly needs: readonly CapabilityName[];

@@ -36,6 +36,7 @@ export const diskLimitFaults = [
       "a test write in the node's container takes at least half as long as the rate implies, and took less before",
     confirmedOff: "the same write takes less than that",
     needs: ["disk-slow"],
+    onlySlows: true,
     plan: planOnNodes((nodes, { rate_kb_per_s }) => slowDisk(nodes, rate_kb_per_s * 1_000)),
     draw: ({ target, between }) => ({ target: target(singleNodeRoles), rate_kb_per_s: between(200, 30) }),
   }),

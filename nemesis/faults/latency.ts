@@ -46,6 +46,7 @@ export const latency = defineKind("latency", {
     "on each link, byte counts at two moments prove that some bytes needed at least half of the shortest delay; with `sent_limit_bytes` also as for `limit-data`",
   confirmedOff: "within the time of the delay, bytes entered and left each link, and none proved to be late",
   layer: "links",
+  onlySlows: true,
   needs: ["shape-latency"],
   needsOf: ({ sent_limit_bytes }) =>
     sent_limit_bytes === undefined ? ["shape-latency"] : ["shape-latency", "shape-limit-data", "count-lost-bytes"],
@@ -82,6 +83,7 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof linkLatenc
   confirmedOn: "as `latency`",
   confirmedOff: "each link delivers bytes again",
   layer: "links",
+  onlySlows: true,
   needs: ["shape-latency"],
   title: ({ latency_ms }) => `latency ${latency_ms} ms`,
   plan(fault, view) {

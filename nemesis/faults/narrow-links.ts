@@ -36,6 +36,7 @@ export const narrowLinkFaults = [
       "on at least one link bytes waited all the time while no more came out than the rate allows, and no link delivered more",
     needs: ["shape-bandwidth"],
     title: ({ rate_kb_per_s }) => `at most ${rate_kb_per_s} kB/s`,
+    onlySlows: true,
     plan: planOnLinks(linksAround, (links, { rate_kb_per_s: rate }) =>
       throttle(links, { bandwidthKbPerS: rate }, rate),
     ),
@@ -51,6 +52,7 @@ export const narrowLinkFaults = [
       "on at least one link bytes waited all the time while no more came out than such pieces can carry, and no link delivered more",
     needs: ["shape-slicing"],
     title: ({ piece_bytes }) => `pieces of ${piece_bytes} B`,
+    onlySlows: true,
     plan: planOnLinks(linksAround, (links, { piece_bytes: pieceBytes, pause_ms: pauseMs }) =>
       throttle(links, { slicing: { pieceBytes, pauseMs } }, pieceBytes / pauseMs),
     ),

@@ -48,6 +48,7 @@ export const partialPauseFaults = [
     title: (spec) => `slow-call: ${spec.point ?? "sync *"}`,
     needs: ["crash-points"],
     onlyByName: true,
+    onlySlows: true,
     plan: planOnNodes((nodes, spec) => holdCalls(nodes, spec.point ?? "sync *")),
     draw: ({ target, members }) => ({ target: target(singleNodeRoles.slice(0, members.length)) }),
   }),

@@ -51,6 +51,7 @@ export const resourceFaults = [
     confirmedOff:
       "the same process used CPU time for a while and was not held back, and the node reports that it is ready",
     needs: ["cpu-quota"],
+    onlySlows: true,
     plan: planOnNodes((nodes, { cores }) => ({
       begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, cores))),
       end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, null))),
