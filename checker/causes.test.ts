@@ -12,6 +12,7 @@ import {
   run,
   saying,
   servingNothing,
+  speeding,
   starving,
   waitedOut,
   withEvent,
@@ -31,6 +32,11 @@ const pausedNearlyAlways = steadyRun({
 });
 
 const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp]> = {
+  "needs-normal-speed": [
+    speeding(waitedOut(servingNothing)),
+    /at speed 4, this need not be the system's fault/,
+    /--speed 1/,
+  ],
   "test-failed": [withEvent(noting("proxy-died", "exit 137")), /proxy died/, /doctor shows which part of the test/],
   "disk-full": [endingBy("disk-full"), /n1 exited .* because of this/, /df -i/],
   "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /memory limit/],

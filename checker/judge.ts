@@ -8,7 +8,7 @@
 // 2. It asks whether the run could have shown a bug at all. The check of *test strength* compares measures, such as the
 //    number of completed operations, with the plan's requirements. The check of *vacuity* finds what the run skipped
 //    altogether, such as a fault that never began. Both live in strength/, and can only make a verdict unknown.
-// 3. It downgrades the violations that need not be the system's fault to unknown (downgrade.ts).
+// 3. It downgrades the violations that need not be the system's fault to unknown (downgrade.ts, speed.ts).
 // 4. It combines the results. A violation outranks unknown, and unknown outranks valid. The worst violation, or the
 //    deepest cause of an unknown verdict, becomes the summary (verdict-text.ts).
 import { messageOf } from "../common/index.js";
@@ -47,6 +47,7 @@ import { withRecorded } from "./findings.js";
 import { interruptionsOf } from "./interruptions.js";
 import { nothingAnswered } from "./observation/observation.js";
 import { decidedLogsOf, replicaCheckers } from "./replica-checkers.js";
+import { downgradeAtSpeed, judgedSpeed, withoutSuspicionAtSpeed } from "./speed.js";
 import { brokenClient, diagnose, hasAnswer } from "./strength/diagnosis.js";
 import { answersOfDownNodes } from "./strength/down-nodes.js";
 import { functionsWithoutEffect } from "./strength/effects.js";
@@ -122,10 +123,11 @@ export function judge(input: JudgeInput): Verdict {
     check: () => checkVacuity(run, clientProblem, requiresEffects),
   });
 
-  // Step 3: do not accuse the system of what the machine or the client has caused.
+  // Step 3: do not accuse the system of what the machine, the client or the speed has caused.
   const freshResults = [...safetyResults.map(withoutMeasures), ...strengthResults, ...vacuityResults]
     .map((result) => downgradeIfExcused(result, { run, strength, isClientBroken: clientProblem !== null }))
-    .map((result) => byClock(result, history, run.clock));
+    .map((result) => byClock(result, history, run.clock))
+    .map((result) => downgradeAtSpeed(result, history.others));
 
   // Step 4: combine the results.
   const results = withRecorded(freshResults, recorded);
@@ -134,13 +136,17 @@ export function judge(input: JudgeInput): Verdict {
     rank < maxViolationsWithCircumstances ? withCircumstances(violation, history) : violation,
   );
   const reasons = withoutDuplicates(results.flatMap((result) => result.unknown));
-  const unknown = isRun ? diagnose(reasons, run, outages) : causesFirst(reasons);
+  const unknown = isRun
+    ? withoutSuspicionAtSpeed(diagnose(reasons, run, outages), history.others)
+    : causesFirst(reasons);
   const decisiveReason = isRun && valid === "unknown" ? unknown[0] : undefined;
+  const speed = judgedSpeed(run, unknown);
 
   return {
     version: verdictVersion,
     valid,
     consistency: judgedConsistency(safetyResults, consistency) ?? checker.model ?? checker.name,
+    ...(speed && { speed }),
     summary: summarise(run, valid, violations, unknown, results),
     violations,
     unknown,

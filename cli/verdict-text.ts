@@ -129,6 +129,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     errors: verdict.errors ?? [],
     violations: verdict.violations,
     unknown: verdict.unknown,
+    ...(verdict.speed && { speed: verdict.speed }),
     owner: verdict.owner,
     warnings: verdict.warnings,
     strength: verdict.strength,

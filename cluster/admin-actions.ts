@@ -6,6 +6,7 @@ import type { JsonValue } from "../history/index.js";
 import type { Cluster, ClusterOptions } from "./cluster.js";
 import { unlessAborted, withLimit } from "../common/index.js";
 import type { Address, NodeName } from "./names.js";
+import { normalTimingOf } from "./speed.js";
 import type { System } from "./system.js";
 
 /** The part of a cluster that carries out the admin actions of its system. */
@@ -76,7 +77,7 @@ const offeredBy = ({ adminActions = {}, electsLeaders }: System, replication: nu
     .filter(([, { nodes }]) => nodes?.some((node) => allNodes.includes(node)) ?? true);
 
 /** How long Minos waits for one admin action. A transfer of leadership may need several elections. */
-export const adminActionLimitMs = ({ timing }: System): number => 10_000 + 4 * timing.electionTimeoutMs;
+export const adminActionLimitMs = ({ timing }: System): number => 10_000 + 4 * normalTimingOf(timing).electionTimeoutMs;
 
 /** Creates `Cluster.adminActions` for a cluster whose nodes have real addresses. */
 export function adminActionsOf(

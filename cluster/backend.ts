@@ -11,6 +11,8 @@ export interface Backend {
   readonly isVirtual?: boolean;
   /** Lines that a run prints when it begins, such as the roles of a compose file's services. */
   readonly notes?: readonly string[];
+  /** The services that run beside the nodes for the whole run, such as those that a compose file leaves alone. */
+  readonly otherServices?: readonly string[];
   /** The names of this many nodes. Default: `n1`, `n2`, … */
   nodeNames?(count: number): readonly NodeName[];
   /** Creates a cluster without starting anything, so a caller may create one just to ask what faults it supports. */

@@ -59,6 +59,7 @@ export * from "./runtime.js";
 export * from "./real/status-sampler.js";
 export * from "./secret-options.js";
 export * from "./system.js";
+export * from "./speed.js";
 export * from "./thresholds.js";
 export * from "./real/topology.js";
 export * from "./trace.js";

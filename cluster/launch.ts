@@ -53,6 +53,8 @@ export interface NodeContext {
    * setting is missing here, leave it at the system's own default.
    */
   readonly thresholds: Thresholds;
+  /** A system with `shortensTimeouts` divides its time-outs by this number. For any other system, it is 1. */
+  readonly speed: number;
   /** How this node has joined its group. Present only in a run whose faults add and remove members. */
   readonly joined?: Joined | undefined;
 }

@@ -70,6 +70,8 @@ export interface TimingDescription {
 
 export interface SystemTiming extends TimingDescription {
   readonly bootTimeoutMs: number;
+  /** The times that the system has stated. Present only if the other fields are those of a higher speed (speed.ts). */
+  readonly atNormalSpeed?: SystemTiming;
 }
 
 /** Fields of a plan (docs/plans.md) that suit a system. Flags and plan files override them. */
@@ -347,6 +349,21 @@ export interface RareCode {
   readonly snapshotLines?: { readonly taken: RegExp; readonly received?: RegExp };
 }
 
+/** Says how a run may let the system live faster, so that it has more elections in the same time (docs/speed.md). */
+export interface Speed {
+  /**
+   * The highest speed of a run. A number above 1 is a promise: the system is safe however slow its machine is, and
+   * trusts no clock outside its nodes. With 1, no run is faster than normal. Default: 4, or 1 if the description shows
+   * that the system relies on time. Without the promise, a violation counts only when it shows at speed 1.
+   */
+  readonly maxSpeed?: number | undefined;
+  /**
+   * `launch` divides the system's own time-outs by `context.speed`, and leaves the times that clients pass as they are.
+   * Default: false, so all nodes get one faster clock instead.
+   */
+  readonly shortensTimeouts?: boolean | undefined;
+}
+
 /** Adds checks to the workload's own, or says which promises the system does not make. */
 export interface Guarantees {
   /** After the faults, all replicas serve and catch up within the plan's recovery bound. Default: true. */
@@ -386,6 +403,7 @@ export interface SystemDescription
     Durability,
     FurtherFaults,
     RareCode,
+    Speed,
     Guarantees,
     Upgradable,
     Simulatable {}

@@ -32,11 +32,13 @@ import {
   satisfying,
   type Shape,
 } from "./shape.js";
+import type { RunSpeed } from "./speed.js";
 
 /** Every event but the header, which has no time. */
 export type Timed = Exclude<HistoryEvent, HeaderEvent>;
 
 const isTime = satisfying("an integer of nanoseconds", Number.isSafeInteger);
+const isSpeed = satisfying("a number of at least 1", (value) => typeof value === "number" && value >= 1);
 const phases = ["load", "heal", "quiet", "final-read"] as const;
 
 const completionShape = object<Omit<CompleteEvent, "type">>({
@@ -105,6 +107,7 @@ const headerShape = object<Omit<HeaderEvent, "type" | "format" | "version" | "cl
   model: isString,
   consistency: optional(isString),
   systemChecker: optional(isString),
+  speed: optional(object<RunSpeed>({ factor: isSpeed, by: oneOf(["settings", "clock"]), isPromised: isBoolean })),
   initial: isPresent,
   keyed: isBoolean,
   plan: isString,

@@ -8,6 +8,7 @@ import type { NodeDetails, NodeEvent } from "./node-event.js";
 import type { JsonValue, Outcome, TimeNs } from "./operation.js";
 import type { RunnerDetails, RunnerEvent } from "./runner-event.js";
 import type { InSession } from "./session.js";
+import type { RunSpeed } from "./speed.js";
 
 /** The version of the format that Minos writes. */
 export const historyVersion = 2;
@@ -27,6 +28,8 @@ export interface HeaderEvent {
    * result, the history cannot be called valid.
    */
   readonly systemChecker?: string;
+  /** Absent at normal speed. */
+  readonly speed?: RunSpeed;
   /** Initial value of every key. */
   readonly initial: JsonValue;
   /** Whether operations carry keys that are judged independently. */

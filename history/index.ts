@@ -61,3 +61,4 @@ export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, no
 export { digestOf } from "./digest.js";
 export { isLogPairs, logTransaction, type LogAnswer, type LogBatch, type LogStep } from "./jepsen/log.js";
 export * from "./transact.js";
+export * from "./speed.js";

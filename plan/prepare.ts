@@ -94,6 +94,7 @@ export async function testOf(
     nodes,
     replication: options.replication,
     thresholds: options.thresholds,
+    speed: options.speed,
     load: {
       timeLimitMs: options.time_limit_ms,
       ratePerS: options.rate_per_s,

@@ -22,6 +22,7 @@ export { optionGroups, optionTable } from "./prepare/options/table.js";
 export type { Requirements } from "../checker/index.js";
 export type { Plan } from "../cluster/index.js";
 export { consistencyOf } from "./prepare/consistency.js";
+export { highestSpeed } from "./prepare/speed.js";
 export { noRequirements } from "./prepare/requirements.js";
 export {
   assertFunctionsSupported,

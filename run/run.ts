@@ -4,8 +4,9 @@
 //
 // The plan and the history go to the run's folder while it runs, so the run can be judged even if this process dies.
 import { reachedAssertions, type Verdict } from "../checker/index.js";
-import { capabilitiesOf, nodesOn, type Cluster, type Plan } from "../cluster/index.js";
+import { atSpeed, capabilitiesOf, nodesOn, speedOf, type Cluster, type Plan } from "../cluster/index.js";
 import { messageOf, unknownName } from "../common/index.js";
+import { speedText } from "../history/index.js";
 import { kindsWith, needsOf, PointMemory } from "../nemesis/index.js";
 import type { MachineLoad } from "../reports/index.js";
 import { signaturesOf } from "../workloads/index.js";
@@ -100,7 +101,7 @@ export async function runWith(
   if (unknown !== undefined) throw unknownName("option of a run", unknown, Object.keys(completeOptions));
 
   const prepared = isPrepared(test) ? withKindsLoaded(test) : await prepare(test);
-  const input: RunInput = { ...prepared, ...completeOptions };
+  const input: RunInput = { ...prepared, system: atSpeed(prepared.system, prepared.plan), ...completeOptions };
   const restoreInlining = input.on.isVirtual === true ? null : limitInlining(input.plan);
   return executeAndJudge(input, aroundJudging).finally(restoreInlining);
 }
@@ -112,6 +113,8 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   for (const note of on.notes ?? []) observer.note(note);
   observer.note(`run ${folder.id} in ${directory.path}`);
   if (plan.thresholds !== undefined) observer.note(`thresholds: ${plan.thresholds.replaceAll(",", ", ")}`);
+  const speed = speedOf(system, plan);
+  if (speed !== undefined) observer.note(`speed: ${speedText(speed)}`);
 
   const machineLoadSoFar = measureMachineLoad();
   observer.progress(noProgress(plan, "boot"));

@@ -1,6 +1,13 @@
 // The summary of one run that has ended. A run in a process and a run in a thread give the same kind of summary, so
 // callers need not know which it was. The keys are those of `minos run --json`, and a campaign stores them as they are.
-import { ownerOf, type NotTested, type UnknownReason, type Validity, type Violation } from "../../checker/index.js";
+import {
+  ownerOf,
+  type JudgedSpeed,
+  type NotTested,
+  type UnknownReason,
+  type Validity,
+  type Violation,
+} from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { exitCodes, failureOf, moduleErrorOf, type Coverage, type ExitCode, type Sizes } from "../../run/index.js";
 import type { MachineLoad } from "../../reports/index.js";
@@ -27,6 +34,8 @@ export interface RunSummary {
   readonly violations?: readonly SeenViolation[];
   /** The reasons why the verdict is unknown. The first one decides whose problem that is. */
   readonly unknown?: readonly UnknownReason[];
+  /** The speed of the run, and whether the machine has kept up with it. Absent at normal speed, and without a verdict. */
+  readonly speed?: JudgedSpeed | undefined;
   /** What a valid verdict of this run does not cover, such as a kind of fault that never came. */
   readonly not_tested?: readonly Untested[];
   /** The path of the report. Only a run in a process has `report`, `coverage` and `machine`. */

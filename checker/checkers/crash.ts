@@ -3,10 +3,11 @@
 // Whether such an end is the node's own doing was decided during the run, by cluster/crashes.ts, and the event holds
 // the answer. An end that something else may have caused, such as the kernel's OOM killer, has a `detail.unknown`,
 // and makes the verdict unknown. Any other is a violation of the class "crash". caught-panics.ts judges the panics that
-// ended no process.
+// ended no process. In a run that is faster than normal, an end that a delay may explain is unknown too (../speed.ts).
 import { isChatter, kindOfCrash, lastWordsIn } from "../../common/index.js";
 import {
   runnerEvents,
+  speedIn,
   type History,
   type HistoryEvent,
   type NodeDetails,
@@ -24,6 +25,7 @@ import {
   type UnknownReason,
   type Violation,
 } from "../common/verdict.js";
+import { needsNormalSpeed } from "../speed.js";
 import { hangsAfterPanics, hasServed, panicLagNs, warnOfCaughtPanics } from "./caught-panics.js";
 
 /** The two ways in which a node ends. One crash may be recorded as both. */
@@ -38,6 +40,7 @@ export const isCrash = (event: NodeEvent): boolean => isUnexpectedEnd(event) && 
 
 export function checkCrashes(history: History): CheckerResult {
   const events = history.others;
+  const speed = speedIn(events);
   const violations: Violation[] = [];
   // One reason for each node and cause is enough.
   const reasons = new Map<string, UnknownReason>();
@@ -45,7 +48,9 @@ export function checkCrashes(history: History): CheckerResult {
   for (const event of events) {
     if (event.type !== "node" || !isUnexpectedEnd(event)) continue;
     if (event.detail.unknown === undefined) {
-      violations.push(crashViolation(event, history));
+      const violation = crashViolation(event, history);
+      if (speed === undefined || !mayHaveTimedOut(event, history)) violations.push(violation);
+      else if (!reasons.has(event.node)) reasons.set(event.node, needsNormalSpeed(speed, violation));
       continue;
     }
 
@@ -98,6 +103,27 @@ function isSilentExit(event: NodeEnd, history: History): boolean {
   if (isSudden(event) || isChatter(logLineOf(event))) return true;
   // If the clients route, their answers may come from other nodes, and the result would depend on how fast this one ends.
   return !doClientsRoute(history) && hasServedAfterLastWords(event, history);
+}
+
+/** The ways in which the last words of a program tell that something took too long. Programs word that freely. */
+const signsOfDelay: readonly RegExp[] = [
+  /time[ds]?[ _-]?out|deadline|watchdog|expir|heartbeat|keep-?alive|\blease|\bclock|\bskew/i,
+  /\b(?:stall|stuck|hung\b|hang|slow|too long|too late|in time\b|unresponsive|not respond)/i,
+  /\bno (?:answer|response|progress|leader|quorum)|\blost (?:the |its )?(?:leader|quorum|contact|connection|session)/i,
+  /(?:leadership|election|quorum|connection|session) (?:was |is )?lost/i,
+  // A length of time, as in "no tick for 1.5s".
+  /\b\d+(?:\.\d+)? ?(?:[mµun]?s|secs?|(?:milli)?seconds?|minutes?)\b/,
+];
+
+/**
+ * Whether a watchdog or a time-out may have ended the node. Only a sudden signal rules that out, or last words that give
+ * a reason which has nothing to do with time.
+ */
+function mayHaveTimedOut(event: NodeEnd, history: History): boolean {
+  if (event.what === "exited" && isSudden(event)) return false;
+
+  const line = lastWordsOf(event)?.line ?? "";
+  return line === "" || isSilentExit(event, history) || signsOfDelay.some((sign) => sign.test(line));
 }
 
 const doClientsRoute = (history: History): boolean => history.length > 0 && history.node(0) === null;

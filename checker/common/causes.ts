@@ -30,6 +30,12 @@ interface CauseRow {
  * grow with the time limit, so a longer run would miss them again.
  */
 export const causes = {
+  "needs-normal-speed": {
+    owner: "setup",
+    code: "infrastructure",
+    meaning: "the system ran faster than normal, which alone may explain what looks like a bug",
+    advice: "repeat the run with --speed 1: if the system fails there too, that counts",
+  },
   "test-failed": {
     owner: "machine",
     code: "infrastructure",

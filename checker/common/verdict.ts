@@ -4,7 +4,7 @@
 // adds the missing fields to make a `CheckerResult`. A `Verdict` combines the results of all checkers: a violation
 // outranks unknown, and unknown outranks valid. Wherever a field here is a number that names an operation, it is that
 // operation's `index`.
-import type { JsonValue, Operation } from "../../history/index.js";
+import type { JsonValue, Operation, RunSpeed } from "../../history/index.js";
 import { unknownReason, type Cause, type Owner } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
@@ -357,11 +357,22 @@ export function adviceLines(entries: readonly Omit<NotTested, "message">[]): rea
 /** The format version of `verdict.json`. */
 export const verdictVersion = 3;
 
+/** The speed of a run that was faster than normal (docs/speed.md). */
+export interface JudgedSpeed extends RunSpeed {
+  /**
+   * False if the machine was too slow for this speed: nodes or Minos starved, the load overwhelmed them, or leaders fell
+   * without a fault. Only the verdict of a run has this field.
+   */
+  readonly keptUp?: boolean;
+}
+
 export interface Verdict {
   readonly version: typeof verdictVersion;
   readonly valid: Validity;
   /** The model that was required, such as `regular`, or else the name of the checker. Absent if nothing was judged. */
   readonly consistency?: string | undefined;
+  /** Absent at normal speed. */
+  readonly speed?: JudgedSpeed;
   /** The verdict in a sentence. */
   readonly summary: string;
   readonly violations: readonly Violation[];

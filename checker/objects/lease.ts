@@ -9,7 +9,7 @@
 // - rising tokens: each holder gets a greater token than all earlier holders.
 // - fencing: after a write with some token, no write with a smaller one is accepted.
 // Source: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
-import { sessionOf, some, toArray, type Operation, type Sequence } from "../../history/index.js";
+import { clockRateOf, sessionOf, some, speedIn, toArray, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { successfulOperations, keysIn, selectOperations } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
@@ -17,6 +17,7 @@ import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { groupBy, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
+import { needsNormalSpeed } from "../speed.js";
 import { endNs, maxShown, unknownUnless, clientOf, describeWith } from "./common.js";
 
 const name = "lease";
@@ -158,11 +159,16 @@ interface Leases {
 const neighboursIn = (grants: readonly TokenUse[]) =>
   grants.slice(1).map((next, index) => [grants[index] ?? next, next] as const);
 
-/**
- * Works out how long each lease certainly lasted. From `steadyUntilNs` on, a clock may be wrong, so no lease is certain
- * to last beyond that time.
- */
-function leasesOf(operations: Sequence<Operation>, steadyUntilNs: number): Leases {
+/** What is known of the clock by which the nodes measure leases. */
+interface NodesClock {
+  /** How many times as fast as the clock of the history it runs. */
+  readonly rate: number;
+  /** From this time on, a clock may be wrong, so no lease is certain to last beyond it. */
+  readonly steadyUntilNs: number;
+}
+
+/** Works out how long each lease certainly lasted. */
+function leasesOf(operations: Sequence<Operation>, { rate, steadyUntilNs }: NodesClock): Leases {
   const released = selectOperations(operations, (called, outcome) => called === "lease-release" && outcome !== "fail");
   const releases = groupBy(released, ({ input }) => input);
   // When the release of a lease began. A release that was over before the lease was requested belongs to an earlier
@@ -173,7 +179,7 @@ function leasesOf(operations: Sequence<Operation>, steadyUntilNs: number): Lease
   const leaseOf = (operation: Operation, token: number): TokenUse => {
     const { callNs } = operation;
     // The lease may begin as soon as the request is sent, so its time to live counts from the call.
-    const expiresNs = Math.min(callNs + certainShareOfTtl * ttlMsOf(operation) * 1e6, steadyUntilNs);
+    const expiresNs = Math.min(callNs + (certainShareOfTtl * ttlMsOf(operation) * 1e6) / rate, steadyUntilNs);
     return { operation, token, untilNs: Math.max(callNs, Math.min(releasedNs({ token, operation }), expiresNs)) };
   };
 
@@ -223,9 +229,8 @@ function judgeFencing(operations: Sequence<Operation>, clock?: Clock) {
   return { violations, fenced: late.length - unfenced.length };
 }
 
-/** Judges one lock. From `steadyUntilNs` on, a clock may be wrong, so any lease may end at any time. */
-function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock?: Clock) {
-  const { grants, renewals, refused, expired } = leasesOf(operations, steadyUntilNs);
+function judgeLock(operations: Sequence<Operation>, nodesClock: NodesClock, clock?: Clock) {
+  const { grants, renewals, refused, expired } = leasesOf(operations, nodesClock);
   const fencing = judgeFencing(operations, clock);
 
   const violations = [
@@ -288,7 +293,11 @@ function check(run: Recorded): CheckerResult {
   const isForeign = run.mode === "history" && others[0]?.type !== "header";
   const clockFault = firstClockFault(run, isForeign);
   const steadyUntilNs = clockFault?.fromNs ?? Infinity;
-  const locks = keysIn(operations).map((key) => judgeLock(key.operations, steadyUntilNs, run.clock));
+  const speed = speedIn(others);
+  const rate = clockRateOf(speed);
+  const judgeLocks = (nodesClock: NodesClock) =>
+    keysIn(operations).map((key) => judgeLock(key.operations, nodesClock, run.clock));
+  const locks = judgeLocks({ rate, steadyUntilNs });
 
   // Whether a client was refused a lock while the clocks were still right.
   const isContested = some(
@@ -299,10 +308,17 @@ function check(run: Recorded): CheckerResult {
   const counts = { granted: 0, refused: 0, expired: 0, fenced: 0 };
   for (const field of ["granted", "refused", "expired", "fenced"] as const)
     for (const lock of locks) counts[field] += lock[field];
-  const violations = locks.flatMap((lock) => lock.violations);
+
+  // At a higher speed, only those violations count that remain if every lease may end at any time.
+  const allViolations = locks.flatMap((lock) => lock.violations);
+  const violations =
+    speed === undefined
+      ? allViolations
+      : judgeLocks({ rate, steadyUntilNs: -Infinity }).flatMap((lock) => lock.violations);
 
   // A valid result needs a history that has put each guarantee to the test.
   const unknown = [
+    ...(speed === undefined ? [] : allViolations.map((violation) => needsNormalSpeed(speed, violation))),
     ...unknownUnless(
       isContested,
       clockFault === null ? "no client was refused a lock" : `${unjudged}: ${clockFault.advice}`,

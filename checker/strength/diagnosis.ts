@@ -323,13 +323,14 @@ const blamingClient = ({ reason, count }: CountedReason, history: History): Unkn
   unknownReason("client-broke-contract", `${reason} (${count} of ${history.length} operations)`);
 
 /**
- * Describes the nodes that waited for a processor for at least half of an interval. Null if none did.
+ * Describes the nodes that waited for a processor for at least the share `starvedShare` of an interval. Null if none did.
  * A wait during a fault of that node does not count, because the fault may have caused it.
  */
-function starvedNodes(
+export function starvedNodes(
   { history, faults }: Pick<PackedRun, "history" | "faults">,
   fromNs: TimeNs,
   toNs: TimeNs,
+  starvedShare = 0.5,
 ): string | null {
   // A fault is not seen to end if its node never gets ready again. But for that node, it is over with the restart.
   const starts = nodeEvents(history.others, "started");
@@ -354,7 +355,7 @@ function starvedNodes(
     if (endedNs > beganNs && !isDuringFault) waits.set(node, { sumNs: sumNs + endedNs - beganNs, untilNs: endedNs });
   }
 
-  const starved = [...waits].filter(([, { sumNs }]) => 2 * sumNs >= toNs - fromNs);
+  const starved = [...waits].filter(([, { sumNs }]) => sumNs >= starvedShare * (toNs - fromNs));
   if (starved.length === 0) return null;
 
   const minShare = Math.min(...starved.map(([, { sumNs }]) => sumNs)) / (toNs - fromNs);

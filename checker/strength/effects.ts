@@ -3,7 +3,7 @@
 // A system whose delete always answers "not found", or whose cas always fails, may break no model, but that function
 // was not tested. A workload can say what counts as an effect of each function. By default, any success does.
 import { plural } from "../../common/index.js";
-import { some, type History, type Operation } from "../../history/index.js";
+import { clockRateOf, some, speedIn, type History, type Operation } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { anyAnswer, type Effect } from "../common/effect.js";
 import { withCommonestError } from "../common/errors.js";
@@ -19,6 +19,8 @@ export interface JudgedSignature {
 }
 
 const defaultEnoughCalls = 20;
+
+const clockRateIn = ({ others }: History): number => clockRateOf(speedIn(others));
 
 type Input = Pick<PackedRun, "history" | "setup" | "signatures">;
 
@@ -39,7 +41,7 @@ export function functionsWithoutEffect({ history, setup, signatures = {} }: Inpu
     const hasSucceeded = some(successes(), () => true);
     // If no call succeeded, the message says that, and does not name the function's special effect.
     const effect = hasSucceeded ? (signatures[name]?.effect ?? anyAnswer) : anyAnswer;
-    if (some(successes(), (operation) => effect.isIn(operation, history))) continue;
+    if (some(successes(), (operation) => effect.isIn(operation, history, clockRateIn(history)))) continue;
 
     const calls = history.count(isCall);
     const inCalls = hasSucceeded ? ` in ${plural(calls, "call")}` : "";
@@ -56,7 +58,7 @@ function hadEnoughChances(calls: Iterable<Operation>, effect: Effect, history: H
   const enough = effect.enoughCalls ?? defaultEnoughCalls;
   let chances = 0;
   for (const call of calls) {
-    if (effect.wasDue?.(call, history) === false) continue;
+    if (effect.wasDue?.(call, history, clockRateIn(history)) === false) continue;
     chances += 1;
     if (chances === enough) return true;
   }

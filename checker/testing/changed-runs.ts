@@ -1,5 +1,5 @@
 // A valid run, and changes of it that make its verdict unknown.
-import type { FaultEvent, FaultEvidence, HistoryEvent, RunnerDetails } from "../../history/index.js";
+import type { FaultEvent, FaultEvidence, HistoryEvent, RunnerDetails, RunSpeed } from "../../history/index.js";
 import type { Cause } from "../common/causes.js";
 import type { Result } from "../common/verdict.js";
 import { judge, type JudgeInput } from "../judge.js";
@@ -95,4 +95,24 @@ export function restarting<T extends { events: readonly HistoryEvent[] }>(change
     ...change,
     events: change.events.toSpliced(quietAt, 0, nodeEvent("started", "n1", quiet?.type === "phase" ? quiet.time : 0)),
   };
+}
+
+/** The run had four times the normal speed. Its header is added, or replaced. */
+export function speeding<T extends { events: readonly HistoryEvent[] }>(change: T, speed: Partial<RunSpeed> = {}): T {
+  const header: HistoryEvent = {
+    type: "header",
+    format: "minos-history",
+    version: 2,
+    model: "cas-register",
+    speed: { factor: 4, by: "clock", isPromised: true, ...speed },
+    initial: null,
+    keyed: true,
+    clock: { unit: "ns", origin: "run-start" },
+    plan: "fast",
+    run: "fast",
+    build: null,
+    concurrency: 1,
+    startedAt: "",
+  };
+  return { ...change, events: [header, ...change.events.filter(({ type }) => type !== "header")] };
 }

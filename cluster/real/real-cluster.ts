@@ -8,6 +8,7 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
 import { thresholdsIn, type Thresholds } from "../thresholds.js";
+import { clockRateOf } from "../../history/index.js";
 import { askStatus, Readiness } from "../clients/ask-status.js";
 import { assertCapable, neededForShape, type CapabilityName, type UnsupportedReasons } from "../capabilities.js";
 import type { Clients, ClientSite } from "../clients.js";
@@ -30,6 +31,7 @@ import { assertValidOptions } from "./unsupported.js";
 import { SystemMembers } from "../clients/system-members.js";
 import { completeLaunch } from "../complete-system.js";
 import type { Launch, NodeContext } from "../launch.js";
+import { speedOf } from "../speed.js";
 import type { NodeStatus } from "../status.js";
 import { nodeContext, type Addresses } from "./topology.js";
 import { RealVersions } from "./real-versions.js";
@@ -140,9 +142,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       assertValidOptions(this.clusterOptions);
       await this.versions.open();
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
-      // `prepare` lists the capabilities that the run's faults will need. Only the supported ones are set up.
-      const prepared = this.clusterOptions.prepare?.filter((name) => this.whyUnsupported(name) === null) ?? [];
-      await this.interceptors.open(this.nodes, (node) => this.directoryOf(node), prepared);
+      await this.#openInterceptors();
       this.clients?.warmUp(this.clusterOptions.plan?.concurrency ?? 1);
 
       const details = await this.launch(signal);
@@ -165,6 +165,18 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       if (error instanceof UsageError) throw error;
       throw new ClusterError(messageOf(error));
     }
+  }
+
+  async #openInterceptors(): Promise<void> {
+    const { system, plan, prepare = [] } = this.clusterOptions;
+    const clockRate = clockRateOf(speedOf(system, plan));
+    const neededForSpeed = clockRate === 1 ? [] : (["clock", "clock-rate"] as const);
+    // A stored plan may come from another machine. Without its faster clock, the checkers would mismeasure each lease.
+    this.assertCapable(...neededForSpeed);
+
+    // `prepare` lists the capabilities that the run's faults will need. Only the supported ones are set up.
+    const prepared = [...prepare.filter((name) => this.whyUnsupported(name) === null), ...neededForSpeed];
+    await this.interceptors.open(this.nodes, (node) => this.directoryOf(node), prepared, clockRate);
   }
 
   /** Runs the one-time setup of the system and of its clients, such as creating a table. */

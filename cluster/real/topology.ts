@@ -55,6 +55,7 @@ export function nodeContext(system: System, addresses: Addresses, settings: Node
   return {
     ...settings,
     thresholds: thresholdsIn(plan?.thresholds),
+    speed: system.shortensTimeouts === true ? (plan?.speed ?? 1) : 1,
     listenOn,
     addressOf,
     listen: { client: listenOn("client"), peer: listenOn("peer"), admin: listenOn("admin") },

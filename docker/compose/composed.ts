@@ -117,6 +117,7 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
     on: {
       name,
       notes: [...describeRoles(project.roles), ...project.notes],
+      otherServices: project.roles.others,
       nodeNames: () => nodes,
       create: async (cluster) =>
         new ComposeCluster({ ...cluster, project: await projectWith(thresholdsIn(cluster.plan?.thresholds)), client }),
@@ -241,6 +242,10 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
     ...(claimsDurability === undefined ? {} : { claimsDurability }),
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),
     clockTolerance: project.roles.clockTolerance ?? system.clockTolerance,
+    // Only the unused `launch` could shorten time-outs. The file may add services and settings that rely on time, so only
+    // its `x-minos` can promise a speed, but a system that forbids speed does so here too.
+    shortensTimeouts: false,
+    maxSpeed: project.roles.maxSpeed ?? (system.maxSpeed === 1 ? 1 : undefined),
     // The compose file decides where the data is, so only its `x-minos` can name the files.
     dataFiles: project.roles.dataFiles,
     // The thresholds of the user's `System` object are dropped, because only its `launch`, which is not used, could

@@ -6,6 +6,7 @@
 import type { Checker } from "../../checker/index.js";
 import type { PointsChecker } from "../faults/points/checker.js";
 import type { PointMemory } from "../faults/points/memory.js";
+import { normalTimingOf } from "../../cluster/index.js";
 import type { Cluster, GroupLayout, NodeName, Plan, Runtime, System, SystemTiming } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { FaultEvent, HistoryEvent } from "../../history/index.js";
@@ -52,7 +53,7 @@ export type ExecutorLimits = Readonly<typeof defaultExecutorLimits>;
 
 /** The limits that depend on how fast a system boots, stops and elects a leader. */
 export function limitsOf(timing: SystemTiming): Partial<ExecutorLimits> {
-  const { electionTimeoutMs, bootTimeoutMs, stopTimeoutMs = 0 } = timing;
+  const { electionTimeoutMs, bootTimeoutMs, stopTimeoutMs = 0 } = normalTimingOf(timing);
   const settleMs = Math.max(defaultExecutorLimits.settleMs, bootTimeoutMs);
   const resolveMs = Math.max(defaultExecutorLimits.resolveMs, 4 * electionTimeoutMs);
   return { bootMs: bootTimeoutMs, stopMs: stopTimeoutMs, settleMs, resolveMs };

@@ -1,5 +1,5 @@
 // Converts what a cluster reports, such as the exit of a node or a change of leader, into events of the history.
-import type { ClusterEvent, LastWords, LeaderChange } from "../../cluster/index.js";
+import { speedOf, type ClusterEvent, type LastWords, type LeaderChange } from "../../cluster/index.js";
 import type { HeaderRecord, NodeDetails, OtherRecord } from "../../history/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 
@@ -12,10 +12,12 @@ export const ownChecker = "own-checker";
 /** The header of a run's history. */
 export function historyHeader(test: PreparedTest, run: string, startedAt: Date): HeaderRecord {
   const { plan, system } = test;
+  const speed = speedOf(system, plan);
   return {
     model: test.workload.checker.model ?? ownChecker,
     ...(system.checker === undefined ? {} : { systemChecker: system.checker.name }),
     ...(plan.consistency === undefined ? {} : { consistency: plan.consistency }),
+    ...(speed === undefined ? {} : { speed }),
     initial: system.initialValue,
     keyed: true,
     plan: plan.name,

@@ -5,6 +5,7 @@
 //   quiet        The load goes on until the system has settled (settling.ts), or the recovery bound has passed.
 //                While the writes of some key keep failing, it goes on until that is decided (stall-watch.ts).
 //   final-read   Every key is read through every server. Then lagging replicas get time to catch up.
+import { defaultLoadAfterReturnMs } from "../../cluster/index.js";
 import type { GroupLayout, GroupStatus, NodeName, Runtime, System, Plan } from "../../cluster/index.js";
 import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
@@ -59,12 +60,6 @@ const skippedHeal: HealReport = { healed: true, problems: [], linksHealed: true,
  */
 const unaskedMs = 1_000;
 
-/**
- * By default, the load goes on for this long after the last node has returned from a fault. Some bugs show that late:
- * Redis, for example, loses writes 8 s after a deposed primary is back.
- */
-const defaultAfterReturnMs = 10_000;
-
 export interface PhasesResult {
   /** The groups without the nodes that refuse to serve. */
   readonly groups: readonly GroupLayout[];
@@ -80,7 +75,7 @@ export async function performPhases(options: PhasesOptions): Promise<PhasesResul
     groups,
     groupOfKey: (key) => options.system.groupOfKey(key, groups()),
     reads: run.setup?.declared?.reads,
-    afterReturnMs: options.system.timing.loadAfterReturnMs ?? defaultAfterReturnMs,
+    afterReturnMs: options.system.timing.loadAfterReturnMs ?? defaultLoadAfterReturnMs,
   });
   const unsubscribe = recorder.subscribe((event) => settling.see(event));
   const boundMs = options.plan.recovery_bound_ms;

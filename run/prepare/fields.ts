@@ -7,6 +7,7 @@ import * as v from "valibot";
 import { plainCopyOf, type SystemDescription, type TimingDescription } from "../../cluster/index.js";
 import type { Workload } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
+import { optionTable } from "./options/table.js";
 
 const text = v.string("expected a string");
 const number = v.number("expected a number");
@@ -63,6 +64,8 @@ const systemSchemas = {
   ...optional(v.array(quotation, "expected an array"), "documentedWeaknesses"),
   ...optional(quotation, "damagePromise"),
   ...optional(number, "maxValueBytes"),
+  ...optional(optionTable.speed.type.schema, "maxSpeed"),
+  ...optional(flag, "shortensTimeouts"),
   ...optional(clockTolerance, "clockTolerance"),
   ...optional(anything, "initialValue", "checker"),
 } satisfies SchemasOf<SystemDescription>;

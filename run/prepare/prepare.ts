@@ -5,6 +5,7 @@
 import { randomInt } from "node:crypto";
 import { assertChecker } from "../../checker/index.js";
 import {
+  atSpeed,
   capabilitiesOf,
   completeSystem,
   groupsPerNodeSet,
@@ -43,6 +44,7 @@ import { consistencyOf, convergenceOf } from "./consistency.js";
 import { requirementsOf } from "./requirements.js";
 import { knownBugsOf } from "./known-bugs.js";
 import { optionTable } from "./options/table.js";
+import { assertSpeedFits } from "./speed.js";
 import { checkTest, type PreparedTest, type CompleteTest, type Test } from "./test.js";
 import { thresholdsOf } from "./thresholds.js";
 import { maxPlannedOperations } from "./history-limit.js";
@@ -82,8 +84,15 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     if (checker !== undefined) orRefusal(() => assertChecker(checker, `the "checker" of ${name}`), "library");
   }
 
+  await assertSpeedFits({ system, on, plan: numbers }, test.speed);
+
   const upgrade = await upgradeOf(completeTest);
-  const partialPlan = { ...numbers, ...upgrade, workload: { name: workload.name, options: test.load?.options ?? {} } };
+  const partialPlan = {
+    ...numbers,
+    ...speedFieldOf(test),
+    ...upgrade,
+    workload: { name: workload.name, options: test.load?.options ?? {} },
+  };
   const limits = await scheduleLimits({ system, on, workload, plan: partialPlan });
   const options = workloadOptionsOf({ system, on, plan: partialPlan }, limits.groups);
   const problems = workload.problems(options);
@@ -108,9 +117,15 @@ export async function prepare(test: Test): Promise<PreparedTest> {
  */
 const burstSize = 3;
 
-/** Fills in the defaults of the system, and chooses the form of the workload that fits the system's functions. */
+/** The plan's `speed`, which is absent at normal speed. */
+const speedFieldOf = ({ speed = 1 }: Pick<Test, "speed">): Pick<Plan, "speed"> => (speed === 1 ? {} : { speed });
+
+/**
+ * Fills in the defaults of the system, gives it the times of the test's speed, and chooses the form of the workload that
+ * fits the system's functions.
+ */
 function withCompleteParts(test: Test): CompleteTest {
-  const system = completeSystem(test.system);
+  const system = atSpeed(completeSystem(test.system), speedFieldOf(test));
   return { ...test, system, workload: formOf(test.workload, system, test.load?.options) };
 }
 
@@ -199,6 +214,7 @@ function planOf(
     ...(system.clientCommand === undefined ? {} : { client: system.clientCommand }),
     ...labels,
     ...thresholdsOf(test, numbers.seed),
+    ...speedFieldOf(test),
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,
     ...numbers,
@@ -387,11 +403,16 @@ interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
 }
 
 interface TestToSchedule extends Pick<CompleteTest, "system" | "on">, Partial<Pick<CompleteTest, "workload">> {
-  readonly plan: Pick<Plan, "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms" | "upgrade_to">;
+  readonly plan: Pick<
+    Plan,
+    "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms" | "upgrade_to" | "speed"
+  >;
 }
 
 /** What a schedule of faults must respect. This creates a cluster to ask for its abilities, but does not start it. */
-export async function scheduleLimits({ system, on, workload, plan }: TestToSchedule): Promise<ScheduleLimits> {
+export async function scheduleLimits(test: TestToSchedule): Promise<ScheduleLimits> {
+  const { on, workload, plan } = test;
+  const system = atSpeed(test.system, plan);
   const { replication } = plan;
   const nodes = nodesOn(on, plan.nodes);
   const cluster = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });

@@ -47,6 +47,8 @@ export interface Test {
   readonly load?: Load;
   /** Values for the system's `thresholds`, as `NAME=NUMBER,…`. They replace those that the seed draws. */
   readonly thresholds?: string | undefined;
+  /** The system's time-outs are divided by this number, and so are the lengths of drawn faults (docs/speed.md). Default: 1. */
+  readonly speed?: number | undefined;
   /** What the system promises (docs/models.md#consistency-models). Default: "linearizable" or "strict-serializable". */
   readonly consistency?: Consistency | undefined;
   /** With "off", the replicas need not agree after recovery. Default: "on". */
@@ -151,6 +153,7 @@ const testSchema = strictFields({
     }),
   ),
   thresholds: v.optional(v.pipe(v.string(), v.regex(thresholdsPattern, "expected NAME=NUMBER,NAME=NUMBER"))),
+  speed: numberInRangeOf(optionTable.speed),
   consistency: v.optional(v.picklist(consistencyModels)),
   convergence: v.optional(optionTable.convergence.type.schema),
   requirements: v.optional(

@@ -78,6 +78,8 @@ export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version 
     version,
     maxValueBytes: 2 ** 15,
     confined: "if-possible",
+    // A system runs faster than normal only if its own description says why that is safe.
+    maxSpeed: 1,
   }) satisfies Partial<SystemDescription>;
 
 /**

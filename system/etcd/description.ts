@@ -18,6 +18,10 @@ import { statusReader } from "./status.js";
 import { progressVariables, snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
 
+/** The defaults of etcd. */
+const electionTimeoutMs = 1_000;
+const heartbeatMs = 100;
+
 export async function describeEtcd(
   entry: CatalogueEntry,
   release: Release,
@@ -31,7 +35,7 @@ export async function describeEtcd(
     functions: ["get", "put", "cas", ...watchFunctions, ...(settings.client === "lean" ? nativeFunctions : [])],
     ports: { client: 2379, peer: 2380, admin: 2381 },
     timing: {
-      electionTimeoutMs: 1_000,
+      electionTimeoutMs,
       bootTimeoutMs: 30_000,
       // A leader that is told to stop tries for up to 7 s to hand over, and as long again to end open requests.
       stopTimeoutMs: 30_000,
@@ -63,6 +67,9 @@ export async function describeEtcd(
     // Raft and its reads do not depend on the time of day, so any offset is allowed. etcd's leases have no margin for a
     // clock that runs slow or fast, so no `drift` is allowed.
     clockTolerance: { offsetMs: Infinity },
+    // Raft is safe with any time-outs. Leases keep their lengths, because the clock is the machine's.
+    maxSpeed: 4,
+    shortensTimeouts: true,
     claimsDurability: settings.fsync === "on",
     adminActions,
     membership,
@@ -84,7 +91,16 @@ function argsOf(context: NodeContext, { version }: Release, { fsync }: EtcdSetti
   return [
     ...memberArgs(context, { peer: "peer", clients: ["client", "admin"] }),
     ...thresholdArgs(version, context),
+    ...speedArgs(context),
     ...(fsync === "off" ? ["--unsafe-no-fsync"] : []),
+  ];
+}
+
+function speedArgs({ speed }: NodeContext): readonly string[] {
+  if (speed === 1) return [];
+  return [
+    `--heartbeat-interval=${Math.floor(heartbeatMs / speed)}`,
+    `--election-timeout=${Math.ceil(electionTimeoutMs / speed)}`,
   ];
 }
 

@@ -63,6 +63,8 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     runningVersion,
     crashPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     electsLeaders: true,
+    // The servers stamp and expire all messages themselves, so no clock of a client matters.
+    maxSpeed: 4,
     claimsDurability: settings.sync_interval === "always",
     adminActions,
     thresholds: { groups: [8] },

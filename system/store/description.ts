@@ -79,6 +79,9 @@ export async function storeSystem(
     // Only leases use the time of day, so without them any offset is harmless. A wrong rate of the timers can slow the
     // store down, but none of its guarantees depends on that rate.
     clockTolerance: { offsetMs: lease?.clockBoundMs ?? Infinity, drift: 0.5 },
+    // A lease is counted partly in ticks and partly by the time of day, so the ticks must then keep their length.
+    maxSpeed: lease === null ? 2 : 1,
+    shortensTimeouts: true,
     membership: {
       spares,
       removedNode: "serves",
@@ -143,6 +146,7 @@ function nodeArguments(context: NodeContext): readonly string[] {
     "--listen-client": textOf(listen.client),
     "--listen-peer": textOf(listen.peer),
     "--listen-admin": textOf(listen.admin),
+    ...(context.speed === 1 ? {} : { "--speed": String(context.speed) }),
   };
 
   const peers = [...context.peers].flatMap(([peer, address]) => ["--peer", `${peer}=${textOf(address)}`]);

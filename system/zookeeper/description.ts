@@ -62,6 +62,9 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     membership,
     // ZooKeeper uses the time of day only for the stamps in `Stat` (its Programmer's Guide, "Time in ZooKeeper").
     clockTolerance: { offsetMs: Infinity },
+    // At speed 3, a leader and a follower part after half a second of silence. Java's own pauses come close to that.
+    maxSpeed: 3,
+    shortensTimeouts: true,
     launch: (context) => launch(entry, release, settings, context),
     async setUp(clients, signal) {
       for (const address of clients.values())

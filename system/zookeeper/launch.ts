@@ -115,7 +115,8 @@ function changingPeers(context: NodeContext, { times, members }: Joined): Peers 
 }
 
 function configurationOf(context: NodeContext, { forceSync }: ZooKeeperSettings): readonly string[] {
-  const { listen, dataDirectory } = context;
+  const { listen, dataDirectory, speed } = context;
+  const shortTickMs = Math.ceil(tickMs / speed);
   return [
     "standaloneEnabled=false",
     `clientPortAddress=${listen.client.host}`,
@@ -128,11 +129,12 @@ function configurationOf(context: NodeContext, { forceSync }: ZooKeeperSettings)
     ...Object.entries(context.thresholds).map(([name, value]) => `${name}=${value}`),
     // In KiB. By default, each start reserves a log of 64 MiB.
     "preAllocSize=1024",
-    `tickTime=${tickMs}`,
+    `tickTime=${shortTickMs}`,
     `syncLimit=${syncLimitMs / tickMs}`,
-    `initLimit=${initLimitMs / tickMs}`,
+    // To join a leader is work for the disk and the processor, so no speed shortens that limit.
+    `initLimit=${Math.ceil(initLimitMs / shortTickMs)}`,
     // By default, a server that was cut off waits up to a minute before it votes again.
-    "fastleader.maxNotificationInterval=1000",
+    `fastleader.maxNotificationInterval=${Math.ceil(1_000 / speed)}`,
     "admin.enableServer=false",
     "metricsProvider.className=org.apache.zookeeper.metrics.impl.NullMetricsProvider",
   ];

@@ -20,11 +20,16 @@ const isGrant = (operation: Operation): boolean => isAcquire(operation) && opera
 const certainShareOfLease = 0.9;
 
 /** Whether `acquire` returned while the lease that `release` gave up could not yet have expired by itself. */
-function isWithinLease(acquire: Operation | undefined, release: Operation, operations: Sequence<Operation>): boolean {
+function isWithinLease(
+  acquire: Operation | undefined,
+  release: Operation,
+  operations: Sequence<Operation>,
+  clockRate = 1,
+): boolean {
   const grant = nearest(release, operations, -1, isGrant);
   if (acquire === undefined || grant?.output !== release.input) return false;
 
-  const certainNs = certainShareOfLease * Number(fieldOf(grant.input, "ttl_ms")) * 1e6;
+  const certainNs = (certainShareOfLease * Number(fieldOf(grant.input, "ttl_ms")) * 1e6) / clockRate;
   return (acquire.returnNs ?? Infinity) < grant.callNs + certainNs;
 }
 
@@ -34,10 +39,11 @@ function isWithinLease(acquire: Operation | undefined, release: Operation, opera
  */
 const frees: Effect = {
   did: "freed a lock before its lease expired",
-  isIn: (release, operations) => isWithinLease(nearest(release, operations, 1, isGrant), release, operations),
-  wasDue(release, operations) {
+  isIn: (release, operations, clockRate) =>
+    isWithinLease(nearest(release, operations, 1, isGrant), release, operations, clockRate),
+  wasDue(release, operations, clockRate) {
     const next = nearest(release, operations, 1, (later) => isAcquire(later) && precedes(release, later));
-    return isWithinLease(next, release, operations);
+    return isWithinLease(next, release, operations, clockRate);
   },
   enoughCalls: 3,
 };

@@ -11,7 +11,7 @@ test("after a restart, the monotonic clock keeps its lead, with what it has gain
   await clock.set({ how: "rate", rate: 2 });
   vi.advanceTimersByTime(1_000);
   clock.handOver();
-  expect(requests).toEqual(["set-clock 0 2000000", "make-clock 1 1250000", "set-clock 0 2000000"]);
+  expect(requests).toEqual(["set-clock 0 2000000", "make-clock 1 1250000 1 0", "set-clock 0 2000000"]);
 });
 
 test("a wrong time of day outlasts a restart, and one that was set right does not", async () => {
@@ -19,7 +19,7 @@ test("a wrong time of day outlasts a restart, and one that was set right does no
   const clock = new NodeClock(false, async (request) => (requests.push(request), false));
   await clock.set({ how: "jump", offsetMs: -3_000 });
   clock.handOver();
-  expect(requests.slice(1)).toEqual(["make-clock 0 0", "set-clock -3000000 1000000"]);
+  expect(requests.slice(1)).toEqual(["make-clock 0 0 1 0", "set-clock -3000000 1000000"]);
   await clock.set(null);
   clock.handOver();
   expect(requests.at(-1)).toBe("set-clock 0 1000000");
@@ -35,5 +35,5 @@ test("after a power cut, the monotonic clock has no lead, which could put it bef
   vi.advanceTimersByTime(1_000);
   clock.handOver();
 
-  expect(requests.slice(1)).toEqual(["make-clock 1 0", "set-clock 0 500000"]);
+  expect(requests.slice(1)).toEqual(["make-clock 1 0 1 0", "set-clock 0 500000"]);
 });

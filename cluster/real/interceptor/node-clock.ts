@@ -1,21 +1,35 @@
-// Controls the clock of one node, for faults of clocks.
+// Controls the clock of one node, for faults of clocks and for the speed of a run (cluster/speed.ts).
 //
 // Each node runs under an interceptor, a helper process of Minos (contract.ts), which changes what the node's programs
 // read from the clocks (program/clock/clock.h). It knows two settings: an offset of the time of day, and a rate of the
 // monotonic clock. This file builds the faults from them; a drift, for example, is an offset that grows in small steps.
 // An interceptor ends with its node, so this file also keeps the settings and hands them to the next one. Otherwise a
 // restart would set the monotonic clock back.
+//
+// At a higher speed, both clocks of all nodes run faster from the start, and a fault comes on top of that. At speed 4,
+// a `clock-rate` of 0.5 lets the monotonic clock run twice as fast as the machine's. Readings leave the speed out, so
+// they show how a node differs from a healthy one.
 import { ClusterError } from "../../cluster.js";
 import type { ClockReading, ClockTrouble } from "../../parts.js";
 
 /** Sends a request to the node's interceptor. Resolves to its answer, or to false if there is no interceptor now. */
 type AskInterceptor = (request: string) => Promise<string | false>;
 
+/** The clock that all healthy nodes share. */
+export interface SharedClock {
+  /** How many times as fast as the machine's clock it runs. */
+  readonly speed: number;
+  /** The Unix time at which its time of day agreed with the machine's. */
+  readonly originMs: number;
+}
+
+const machineClock: SharedClock = { speed: 1, originMs: 0 };
+
 /** The interval between the steps of a drifting time of day. */
 const driftStepMs = 50;
 
 /** The advice for an obstacle that the user cannot remove. */
-const leaveOut = "leave the faults of clocks out";
+const leaveOut = "run it at speed 1, and leave the faults of clocks out";
 /**
  * An obstacle is a reason why the interceptor cannot give a node a clock of its own. This table explains each one that
  * it can report. In `why`, `%` stands for the program's name. To "translate" a timed wait is to convert its time-out
@@ -65,20 +79,25 @@ export class NodeClock {
   /** Changes the offset again and again during a drift or a strobe. */
   #timer: NodeJS.Timeout | undefined;
   #offsetMs = 0;
-  #rate = 1;
+  /** The rate of the monotonic clock, compared with the machine's. */
+  #rate: number;
   /**
    * How far the node's monotonic clock is ahead of the machine's: it led by `ms` when the machine's clock showed
    * `atMs`, and has run at `rate` since then.
    */
-  #lead = { ms: 0, atMs: 0, rate: 1 };
+  #lead: { readonly ms: number; readonly atMs: number; readonly rate: number };
   /** Whether the node has had a power cut since its last start. */
   #hasRebooted = false;
 
-  /** `hasRate` says whether faults may change the rate. The interceptor then has to follow every timed wait. */
+  /** `hasRate` says whether the rate may differ from 1. The interceptor then has to follow every timed wait. */
   constructor(
     private readonly hasRate: boolean,
     private readonly ask: AskInterceptor,
-  ) {}
+    private readonly shared = machineClock,
+  ) {
+    this.#rate = shared.speed;
+    this.#lead = { ms: 0, atMs: machineNowMs(), rate: shared.speed };
+  }
 
   /**
    * Sends the settings to the interceptor of a node that has just started. The monotonic clock keeps its lead, the time
@@ -89,7 +108,8 @@ export class NodeClock {
     this.#hasRebooted = false;
 
     const leadUs = Math.ceil(this.#leadAt(machineNowMs()) * 1e3);
-    void this.ask(`make-clock ${Number(this.hasRate)} ${leadUs}`);
+    const { speed, originMs } = this.shared;
+    void this.ask(`make-clock ${Number(this.hasRate)} ${leadUs} ${speed} ${originMs * 1e3}`);
     void this.#send(this.#offsetMs);
   }
 
@@ -103,7 +123,7 @@ export class NodeClock {
     if (trouble?.how === "rate" && !this.hasRate) throw new ClusterError("the cluster has not been booted with rates");
 
     this.stop();
-    this.#rate = trouble?.how === "rate" ? trouble.rate : 1;
+    this.#rate = this.shared.speed * (trouble?.how === "rate" ? trouble.rate : 1);
 
     const beganMs = performance.now();
     if (trouble?.how === "drift")
@@ -118,7 +138,11 @@ export class NodeClock {
   async observe(): Promise<ClockReading> {
     const answer = await this.ask("show-clock");
     if (answer === false) throw new ClusterError("the node does not run");
-    return parseReading(answer);
+
+    const reading = parseReading(answer);
+    const { speed } = this.shared;
+    const gainedBySpeedMs = (speed - 1) * reading.machineMs;
+    return { ...reading, monotonicAheadMs: (reading.monotonicAheadMs - gainedBySpeedMs) / speed };
   }
 
   /** Stops the steps of a drift or a strobe. The offset stays as it is. */

@@ -22,7 +22,7 @@ import type { ClockTrouble } from "../../parts.js";
 import type { LoopDisk } from "../loop-disk.js";
 import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
 import { Interruptions } from "./interruptions.js";
-import { NodeClock, obstacleOf, type ClockObstacle } from "./node-clock.js";
+import { NodeClock, obstacleOf, type ClockObstacle, type SharedClock } from "./node-clock.js";
 import { complaintIn, interceptorFailureCode, interceptorProgram, placeProgram } from "./program.js";
 
 /** An interceptor that takes longer to answer a request has failed. */
@@ -52,6 +52,8 @@ export interface NodeInterceptorOptions {
   readonly directory: string;
   /** Some of `crash-points`, `clock` and `clock-rate`. Only the calls that these abilities need are intercepted. */
   readonly abilities: readonly CapabilityName[];
+  /** The faster clock of all nodes. It needs the ability `clock-rate`. Default: the machine's clock. */
+  readonly sharedClock?: SharedClock | undefined;
   /** Gets the events about crash points. */
   readonly report: (event: InterceptorEvent) => void;
   /** Is told when the node may exit through no fault of its own. */
@@ -125,7 +127,7 @@ export class NodeInterceptor {
 
     const ask = async (request: string) => this.#session !== null && this.#ask(this.#session, request);
     if (options.abilities.some((name) => name !== "crash-points"))
-      this.#clock = new NodeClock(options.abilities.includes("clock-rate"), ask);
+      this.#clock = new NodeClock(options.abilities.includes("clock-rate"), ask, options.sharedClock);
 
     options.exits.addEvidence((node) =>
       node === options.node ? { interruptedCall: this.#interruptions.evidence } : {},
@@ -203,7 +205,7 @@ export class NodeInterceptor {
     if (this.#session?.order) await this.#awaitAnswer(this.#session, this.#sendOrder(this.#session, null));
   }
 
-  /** The node's clock. Undefined unless the run has faults of clocks. */
+  /** The node's clock. Undefined unless the run has faults of clocks or a faster clock. */
   get clock() {
     const clock = this.#clock;
     const session = this.#session;

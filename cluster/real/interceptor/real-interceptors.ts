@@ -9,6 +9,7 @@ import type { ExpectedExits } from "../../expected-exits.js";
 import type { NodeName } from "../../names.js";
 import type { LoopDisk } from "../loop-disk.js";
 import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Interceptors, Point } from "./contract.js";
+import type { SharedClock } from "./node-clock.js";
 import { NodeInterceptor } from "./node-interceptor.js";
 import { unsupportedByInterceptors } from "./program.js";
 
@@ -23,6 +24,8 @@ export class RealInterceptors implements Interceptors {
   readonly #listeners = new Set<(event: InterceptorEvent) => void>();
   readonly #knownPoints = { files: new Set<Point>(), lines: new Set<Point>() };
   #hasReportedLimit = false;
+  /** Undefined unless the run has a faster clock. */
+  #sharedClock: SharedClock | undefined;
 
   constructor(
     private readonly exits: ExpectedExits,
@@ -48,7 +51,7 @@ export class RealInterceptors implements Interceptors {
     await this.of(node)?.release();
   }
 
-  /** The node's interceptor. Undefined unless the run uses crash points or faults of clocks. */
+  /** The node's interceptor. Undefined unless the run uses crash points, faults of clocks or a faster clock. */
   of(node: NodeName): NodeInterceptor | undefined {
     return this.#interceptors.get(node);
   }
@@ -59,15 +62,22 @@ export class RealInterceptors implements Interceptors {
   }
 
   /**
-   * Gives each node an interceptor, if the run needs one. `prepared` lists the capabilities that its faults will use.
+   * Gives each node an interceptor, if the run needs one. `prepared` lists the capabilities that it will use.
+   * The clocks of all nodes run `clockRate` times as fast as the machine's.
    */
-  async open(nodes: readonly NodeName[], directoryOf: (node: NodeName) => string, prepared: readonly CapabilityName[]) {
+  async open(
+    nodes: readonly NodeName[],
+    directoryOf: (node: NodeName) => string,
+    prepared: readonly CapabilityName[],
+    clockRate = 1,
+  ) {
     // The keys of this object are the capabilities that need an interceptor, whether this machine supports them or not.
     const abilities = prepared.filter((name) => name in unsupportedByInterceptors());
     if (abilities.length === 0) return;
 
     const report = (event: InterceptorEvent) => this.#report(event);
-    const commonOptions = { exits: this.exits, emit: this.emit, report, abilities };
+    this.#sharedClock = clockRate === 1 ? undefined : { speed: clockRate, originMs: Date.now() };
+    const commonOptions = { exits: this.exits, emit: this.emit, report, abilities, sharedClock: this.#sharedClock };
     for (const node of nodes) {
       const directory = join(directoryOf(node), "interceptor");
       this.#interceptors.set(node, new NodeInterceptor({ ...commonOptions, node, directory }));
@@ -87,9 +97,10 @@ export class RealInterceptors implements Interceptors {
 
   /** The error that refuses the run if a node's clock cannot work, or null. `hasFailed` says that the boot failed. */
   refusalOfClocks(hasFailed: boolean): UsageError | null {
+    const refused = this.#sharedClock === undefined ? "faults of clocks are refused" : "the highest speed is 1";
     for (const interceptor of this.#interceptors.values()) {
       const obstacle = interceptor.obstacleAtBoot(hasFailed);
-      if (obstacle !== null) return new UsageError(`faults of clocks are refused: ${obstacle.why}`, obstacle.advice);
+      if (obstacle !== null) return new UsageError(`${refused}: ${obstacle.why}`, obstacle.advice);
     }
     return null;
   }

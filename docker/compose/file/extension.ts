@@ -8,6 +8,7 @@ const names = v.optional(v.array(v.string("expected a name"), "expected a list o
 const duration = v.optional(v.string('expected a duration, such as "2s"'));
 const flag = v.optional(v.boolean("expected true or false"));
 const expectedShare = "expected a share from 0 to 0.9, such as 0.1";
+const expectedSpeed = "expected a whole number from 1 to 10";
 const expectedWholeNumbers = "expected a list of whole numbers, such as [10, 100]";
 const wholeNumber = v.pipe(
   v.number(expectedWholeNumbers),
@@ -33,6 +34,14 @@ const entries = {
   clock_offset: v.optional(v.string('expected "any", or a duration such as "250ms"')),
   clock_drift: v.optional(
     v.pipe(v.number(expectedShare), v.minValue(0, expectedShare), v.maxValue(0.9, expectedShare)),
+  ),
+  max_speed: v.optional(
+    v.pipe(
+      v.number(expectedSpeed),
+      v.integer(expectedSpeed),
+      v.minValue(1, expectedSpeed),
+      v.maxValue(10, expectedSpeed),
+    ),
   ),
   consistency: v.optional(v.string("expected a model, such as regular")),
   convergence: v.optional(v.picklist(["on", "off"], 'expected "on" or "off"')),

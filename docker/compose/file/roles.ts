@@ -31,6 +31,8 @@ export interface Roles {
   readonly nodes: readonly NodeName[];
   /** The containers that get the requests of clients. */
   readonly servers: readonly NodeName[];
+  /** The containers that run for the whole test and get no faults. The client's and those of jobs are not among them. */
+  readonly others: readonly string[];
   /** Why each container has its role. */
   readonly reasons: ReadonlyMap<string, string>;
   /** The service in whose container the clients run, or null if they run on this machine. */
@@ -50,6 +52,8 @@ export interface Roles {
   readonly leaseMs: number | undefined;
   /** `x-minos.clock_offset` and `clock_drift`: how far clocks may be off before the system may give wrong answers. */
   readonly clockTolerance: System["clockTolerance"];
+  /** `x-minos.max_speed`. See `System.maxSpeed`. */
+  readonly maxSpeed: number | undefined;
   /** `x-minos.claims_durability`. See `System.claimsDurability`. */
   readonly claimsDurability: boolean | undefined;
   /** `x-minos.needs_survivor`. See `System.needsSurvivor`. */
@@ -101,7 +105,8 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const excluded = statedList("exclude", "exclude") ?? [];
   const statedNodes = statedList("targets", "nodes");
   // No faults go to the excluded services, the client's service, and jobs, for whose end other services wait.
-  const leftAlone = new Set([...excluded, client, ...(resolve(jobsOf(model), file) ?? [])]);
+  const jobs = resolve(jobsOf(model), file) ?? [];
+  const leftAlone = new Set([...excluded, client, ...jobs]);
 
   // A service may be listed both as a node and as excluded. If one list is an option and the other is in the file, the
   // option wins. If both are options, or both are in the file, that is an error.
@@ -138,7 +143,8 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
     return guessedReason ?? "as x-minos or an option says";
   };
   const reasons = new Map(containers.map((name) => [name, reasonOf(nodeName(name))]));
-  return { nodes, servers, reasons, client, ...settingsOf(extension, file, choice, resolve) };
+  const others = containers.map(nodeName).filter((name) => name !== client && ![...nodes, ...jobs].includes(name));
+  return { nodes, servers, others, reasons, client, ...settingsOf(extension, file, choice, resolve) };
 }
 
 function assertUsableNames(containers: readonly string[], file: string): void {
@@ -170,7 +176,7 @@ function settingsOf(
   file: string,
   choice: Choice,
   resolve: ResolveNames,
-): Omit<Roles, "nodes" | "servers" | "reasons" | "client"> {
+): Omit<Roles, "nodes" | "servers" | "others" | "reasons" | "client"> {
   const originOf = (field: string): string => `${file}: x-minos.${field}`;
   const durationMsOf = (
     field: "election_timeout" | "boot_timeout" | "recovery_bound" | "lease",
@@ -201,6 +207,7 @@ function settingsOf(
     recoveryBoundMs: durationMsOf("recovery_bound"),
     leaseMs: durationMsOf("lease"),
     clockTolerance: offset === undefined && drift === undefined ? undefined : { offsetMs, drift },
+    maxSpeed: extension.max_speed,
     promise: { ...(consistency && { consistency }), ...(convergence && { convergence }) },
     claimsDurability: extension.claims_durability,
     needsSurvivor: extension.needs_survivor,

@@ -127,6 +127,10 @@ export const optionTable = {
     type: text("name=n", thresholdsPattern, "NAME=NUMBER, or several with commas between them"), group: "System", inPlan: "sometimes",
     help: "small values for limits of the system, such as its snapshot interval, so that rarely used code runs; the preset `deep` draws the others from the seed (docs/deep.md)",
   },
+  speed: {
+    type: whole(1, 10), default: 1, group: "System", inPlan: "sometimes",
+    help: "let the system live so many times as fast, by shorter time-outs or a faster clock; a find that depends on time is then unknown (docs/speed.md)",
+  },
   workload: {
     type: text("name", namePattern, "a workload's name"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
     help: "what the clients do; docs/workloads.md lists the workloads",

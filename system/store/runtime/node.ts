@@ -105,7 +105,7 @@ export class StoreNode {
     const node = new StoreNode(options, listener);
     await Promise.all([node.#inbound.listen(peer), node.#clients.listen(client), node.#admin.listen(admin)]);
     for (const link of node.#outbound.values()) link.start();
-    node.#ticker = setInterval(() => node.#engine.push({ type: "tick" }), tickMs);
+    node.#ticker = setInterval(() => node.#engine.push({ type: "tick" }), tickMs / options.speed);
     return node;
   }
 

@@ -20,6 +20,7 @@ describe("the command line", () => {
   it("gives every setting", () => {
     expect(parseOptions(good)).toEqual({
       node: "n1",
+      speed: 1,
       nodes: ["n1", "n2"],
       replication: 2,
       settings: parseSettings(""),

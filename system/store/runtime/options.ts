@@ -15,6 +15,8 @@ export interface NodeOptions {
   /** The number of nodes in each group. */
   readonly replication: number;
   readonly settings: StoreSettings;
+  /** The time between two ticks is divided by this number, and with it every time-out. Default: 1. */
+  readonly speed: number;
   /** An id that all nodes of the cluster share, and that keeps out the nodes of other clusters. */
   readonly cluster: string;
   /** The path of the data directory. */
@@ -32,7 +34,7 @@ export interface NodeOptions {
 export const usage =
   "usage: node.js --node NAME --nodes NAME,NAME,… --replication N --cluster ID --data DIRECTORY" +
   " --listen-client HOST:PORT --listen-peer HOST:PORT --listen-admin HOST:PORT --peer NAME=HOST:PORT …" +
-  " [--set NAME=VALUE,…]";
+  " [--set NAME=VALUE,…] [--speed N]";
 
 /** Throws an Error whose message names the wrong argument. */
 export function parseOptions(args: readonly string[]): NodeOptions {
@@ -67,6 +69,9 @@ export function parseOptions(args: readonly string[]): NodeOptions {
   if (!Number.isSafeInteger(replication) || replication < 1)
     throw new Error("--replication must be a positive integer");
 
+  const speed = Number(values.get("--speed") ?? 1);
+  if (!Number.isSafeInteger(speed) || speed < 1) throw new Error("--speed must be a positive integer");
+
   const settings = parseSettings(values.get("--set"));
   const members = nodes.length - settings.spares;
   if (members % replication !== 0)
@@ -81,6 +86,7 @@ export function parseOptions(args: readonly string[]): NodeOptions {
     nodes,
     replication,
     settings,
+    speed,
     cluster: text("--cluster"),
     data: text("--data"),
     listenClient: parseAddress("--listen-client", text("--listen-client")),
@@ -102,6 +108,7 @@ const known = new Set([
   "--listen-admin",
   "--peer",
   "--set",
+  "--speed",
 ]);
 
 /** Parses HOST:PORT. `name` is the option, for the error message. */

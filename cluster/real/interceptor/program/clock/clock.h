@@ -146,8 +146,9 @@ static void follow_threads(void) {
   }
 }
 
-// The request "make-clock HAS_RATE LEAD" creates the shared memory. HAS_RATE is 1 if the monotonic clock may get
-// another rate, and LEAD says how many microseconds it is ahead already.
+// The request "make-clock HAS_RATE LEAD SPEED ORIGIN" creates the shared memory. HAS_RATE is 1 if the monotonic clock
+// may get another rate, and LEAD says how many microseconds it is ahead already. Both clocks begin to run SPEED times
+// as fast as the machine's. The time of day has done so since ORIGIN, in microseconds of Unix time.
 static void make_clock(const char *details) {
   has_rate = parse_number(&details);
 
@@ -168,7 +169,11 @@ static void make_clock(const char *details) {
     if (same_as != CLOCK_MONOTONIC) shared_clock->base[id] = machine_now(same_as) - machine_now(CLOCK_MONOTONIC);
   }
 
-  shared_clock->setting.lead = parse_number(&details) * 1000;
+  long lead = parse_number(&details) * 1000;
+  double gain = parse_number(&details) - 1;
+  shared_clock->setting = (Setting){0, gain == 0 ? 0 : machine_now(CLOCK_MONOTONIC), lead, gain, gain};
+  shared_clock->speed_gain = gain;
+  shared_clock->origin = parse_number(&details) * 1000;
   shared_clock->stage = WANTED;
 }
 

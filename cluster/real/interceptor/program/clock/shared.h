@@ -6,7 +6,7 @@
 //
 // All times are in nanoseconds. With the machine's monotonic time t:
 //
-//   time of day = the machine's time of day + wall
+//   time of day = d + wall + (d - origin) * speed_gain,  where d is the machine's time of day
 //   monotonic   = t + lead + (t - changed_at) * (before if t < changed_at, or else after)
 #include <linux/time.h>
 #include <stdbool.h>
@@ -25,7 +25,7 @@ typedef struct {
 } Setting;
 
 // One reading of the clocks: the machine's monotonic time, how far the node's monotonic time is ahead of it (`lead`),
-// and how far the node's time of day is ahead of the machine's (`wall`).
+// and how far the node's time of day is ahead of what the speed of the run alone would make it (`wall`).
 typedef struct {
   long machine, lead, wall;
 } Reading;
@@ -43,6 +43,10 @@ typedef struct {
   Setting setting;
   // How far each clock of the machine is ahead of its CLOCK_MONOTONIC.
   long base[CLOCK_COUNT];
+  // The speed of the run minus 1, and the machine's time of day from which the nodes' one has run at that speed. Both
+  // are the same for all nodes and never change, so the nodes agree on the time of day, also after a restart.
+  double speed_gain;
+  long origin;
   // Set if the kernel's vDSO makes a system call for each reading on this machine. Ours then makes the call itself.
   bool has_no_fast_clock;
 
@@ -91,9 +95,19 @@ static inline long machine_now(int id) {
   return time.tv_sec * SECOND + time.tv_nsec;
 }
 
+// What a clock of the time of day showed at the origin. Only CLOCK_TAI differs from the others, by its leap seconds.
+static inline long origin_of(int id) {
+  return shared_clock->origin + (id == CLOCK_TAI ? shared_clock->base[id] - shared_clock->base[CLOCK_REALTIME] : 0);
+}
+
+// How much the speed of the run has added to a time of day when the machine's shows `machine`.
+static inline long gained_by_speed(int id, long machine) {
+  return (machine - origin_of(id)) * shared_clock->speed_gain;
+}
+
 // What a clock of the node shows when that of the machine shows `machine`.
 static inline long node_time(const Setting *setting, int id, long machine) {
-  if (is_wall_clock(id)) return machine + setting->wall;
+  if (is_wall_clock(id)) return machine + gained_by_speed(id, machine) + setting->wall;
   long elapsed = machine - shared_clock->base[id] - setting->changed_at;
   return machine + setting->lead + (long)(elapsed * (elapsed < 0 ? setting->before : setting->after));
 }
@@ -119,7 +133,7 @@ static inline Reading read_both_clocks(void) {
   read_with_setting(CLOCK_MONOTONIC, &machine, &setting);
 
   long lead = node_time(&setting, CLOCK_MONOTONIC, machine) - machine;
-  long wall_offset = node_time(&setting, CLOCK_REALTIME, wall) - wall;
+  long wall_offset = node_time(&setting, CLOCK_REALTIME, wall) - wall - gained_by_speed(CLOCK_REALTIME, wall);
   return (Reading){machine, lead, wall_offset};
 }
 

@@ -11,11 +11,12 @@ static int read_machine(int id, struct timespec *time) {
 
 // What a clock of the machine shows when that of the node shows `on_node`. This is the inverse of `node_time`.
 static long machine_time(const Setting *setting, int id, long on_node) {
-  if (is_wall_clock(id)) return on_node - setting->wall;
-
-  long change_time = shared_clock->base[id] + setting->changed_at;
-  long elapsed = on_node - setting->lead - change_time;
+  bool is_wall = is_wall_clock(id);
+  long change_time = is_wall ? origin_of(id) : shared_clock->base[id] + setting->changed_at;
+  long elapsed = on_node - (is_wall ? setting->wall : setting->lead) - change_time;
   double gain = elapsed < 0 ? setting->before : setting->after;
+  if (is_wall) gain = shared_clock->speed_gain;
+
   // At the normal rate, stay with whole numbers, which are exact.
   if (gain == 0) return change_time + elapsed;
 
@@ -26,7 +27,7 @@ static long machine_time(const Setting *setting, int id, long on_node) {
 
 // How fast a clock of the node runs compared with the machine's, after the last change of the rate.
 static double rate_of(const Setting *setting, int id) {
-  return is_wall_clock(id) ? 1 : 1 + setting->after;
+  return 1 + (is_wall_clock(id) ? shared_clock->speed_gain : setting->after);
 }
 
 // Whether a time of this clock that was translated with the setting `used` is wrong under `current`.

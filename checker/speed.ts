@@ -1,0 +1,94 @@
+// Keeps the speed of a run (cluster/speed.ts) from accusing a correct system.
+//
+// To a node that runs at speed 4, the machine seems four times as slow. A correct system may then stop serving, let a
+// lease run out, or be ended by its own watchdog. So whatever depends on time proves nothing until it shows at normal
+// speed, and the verdict is unknown with the cause `needs-normal-speed`:
+//
+//   what the run has shown                              with a promise        without one
+//   a lost write, a stale read, replicas that differ    a violation           unknown
+//   a missed time bound, a lease that ends early        unknown               unknown
+//   a reason to suspect the system                      unknown, no suspect   unknown, no suspect
+//
+// The promise is the system's `maxSpeed`. Without it, even a lost write may come from a clock that Minos cannot see,
+// such as that of a client which stamps its writes. The checkers of leases and of crashes sort their own violations
+// with `needsNormalSpeed`, because only they can tell which ones depend on time.
+import { nodeEvents, speedIn, type HistoryEvent, type RunSpeed } from "../history/index.js";
+import { causeOf, causes, ownerOf, unknownReason, type Cause } from "./common/causes.js";
+import type { PackedRun } from "./common/packed-run.js";
+import type { CheckerResult, JudgedSpeed, UnknownReason } from "./common/verdict.js";
+import { starvedNodes } from "./strength/diagnosis.js";
+
+const cause = "needs-normal-speed";
+
+/** The reason that stands for a violation or a suspicion which the speed may have caused. */
+export function needsNormalSpeed({ factor }: RunSpeed, { message }: { readonly message: string }): UnknownReason {
+  return unknownReason(cause, `at speed ${factor}, this need not be the system's fault: ${message}`);
+}
+
+/** Turns the violations of a result into reasons for an unknown verdict, if the run's speed may have caused them. */
+export function downgradeAtSpeed(result: CheckerResult, events: readonly HistoryEvent[]): CheckerResult {
+  const speed = speedIn(events);
+  if (speed === undefined || result.violations.length === 0) return result;
+  if (speed.isPromised && result.isBoundByTime !== true) return result;
+
+  const advice = `${causes[cause].advice}; if the system is safe at any speed, state that (docs/speed.md#the-promise)`;
+  const reasons = result.violations.map((violation) => ({
+    ...needsNormalSpeed(speed, violation),
+    ...(result.isBoundByTime === true ? {} : { advice }),
+  }));
+  return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...reasons] };
+}
+
+/**
+ * Puts a reason with the cause `needs-normal-speed` in front if the decisive reason suspects the system. Each such
+ * reason says that the system was late or has given up, which the speed alone may explain.
+ */
+export function withoutSuspicionAtSpeed(
+  reasons: readonly UnknownReason[],
+  events: readonly HistoryEvent[],
+): readonly UnknownReason[] {
+  const speed = speedIn(events);
+  const [decisive, ...others] = reasons;
+  if (speed === undefined || decisive === undefined || ownerOf(decisive) !== "system") return reasons;
+
+  const { advice: _adviceAtNormalSpeed, ...suspicion } = decisive;
+  return [{ ...needsNormalSpeed(speed, suspicion), advice: causes[cause].advice }, suspicion, ...others];
+}
+
+/** The causes that say that the nodes or Minos had too little time for the load. */
+const causesOfOverload: ReadonlySet<Cause> = new Set([
+  "runner-starved",
+  "nodes-starved",
+  "runner-busy",
+  "clients-busy",
+  "operations-time-out",
+]);
+
+/** One election without a fault may be an accident, or a late consequence of the last fault. */
+const maxUnprovokedElections = 1;
+
+/** The speed of a run, and whether the machine has kept up with it. Undefined at normal speed. */
+export function judgedSpeed(run: PackedRun, reasons: readonly UnknownReason[]): JudgedSpeed | undefined {
+  const speed = speedIn(run.history.others);
+  if (speed === undefined || run.mode !== "run") return speed;
+
+  // A node counts as starved if it waits for half of the time. At speed 4, a wait weighs four times as much.
+  const haveNodesStarved = starvedNodes(run, 0, run.history.endNs, 0.5 / speed.factor) !== null;
+  const isOverloaded = reasons.some((reason) => causesOfOverload.has(causeOf(reason)));
+  const hasLostLeaders = countUnprovokedElections(run) > maxUnprovokedElections;
+  return { ...speed, keptUp: !haveNodesStarved && !isOverloaded && !hasLostLeaders };
+}
+
+/** Counts the elections that no fault explains, in the group that had the most. They mean that heartbeats came late. */
+function countUnprovokedElections({ history, faults, nearFaultNs = 0 }: PackedRun): number {
+  const isNearFault = (timeNs: number): boolean =>
+    faults.some(
+      ({ requested, confirmedOff }) =>
+        requested !== null && requested <= timeNs && timeNs <= (confirmedOff ?? Infinity) + nearFaultNs,
+    );
+
+  const countByGroup = new Map<number, number>();
+  for (const { time, detail } of nodeEvents(history.others, "leader-change"))
+    if (!isNearFault(time)) countByGroup.set(detail.group, (countByGroup.get(detail.group) ?? 0) + 1);
+  return Math.max(0, ...countByGroup.values());
+}

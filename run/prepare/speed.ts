@@ -1,0 +1,34 @@
+// Decides how fast a test may run. cluster/speed.ts explains what speed is, and which systems can have it.
+import { capabilitiesOf, nodesOn, speedLimitOf, type Plan, type SpeedLimit } from "../../cluster/index.js";
+import { UsageError } from "../../common/index.js";
+import type { CompleteTest } from "./test.js";
+
+interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
+  readonly plan: Pick<Plan, "nodes" | "replication">;
+}
+
+/**
+ * The highest speed that a test may have, which is `factor` in the result. This starts nothing. So it cannot know of a
+ * program that fails to get a faster clock, such as one that needs io_uring; the boot of such a run is refused.
+ */
+export async function highestSpeed({ system, on, plan }: SizedTest): Promise<SpeedLimit> {
+  const nodes = nodesOn(on, plan.nodes);
+  const { replication } = plan;
+  const cluster = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });
+
+  const otherServers = system.servers?.filter((server) => !nodes.includes(server)) ?? [];
+  return speedLimitOf(system, {
+    isVirtual: on.isVirtual === true,
+    capabilities: capabilitiesOf(cluster, system),
+    outsiders: [...new Set([...otherServers, ...(on.otherServices ?? [])])],
+  });
+}
+
+/** Throws UsageError if the test may not have this speed. */
+export async function assertSpeedFits(test: SizedTest, speed = 1): Promise<void> {
+  if (speed === 1) return;
+
+  const { factor, why } = await highestSpeed(test);
+  if (speed > factor)
+    throw new UsageError(`--speed ${speed}: the highest speed is ${factor}, because ${why}`, "see docs/speed.md");
+}
