@@ -118,6 +118,10 @@ export type FaultSpec = {
   readonly series?: string;
   /** Only in a *step*, which is one of a scripted sequence of overlapping faults: its time after the first step. */
   readonly start_ms?: number;
+  /** The number of the fault's trial (`trials.ts`). */
+  readonly trial?: number;
+  /** The fault only accompanies the other faults of its trial. */
+  readonly background?: boolean;
 };
 
 /** One stage of one fault. */

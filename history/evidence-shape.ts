@@ -139,6 +139,8 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   }),
   "node-starved": object<RunnerDetails["node-starved"]>({ node: isString, waited_ms: isNumber, ran_ms: isNumber }),
   "dropped-arrivals": object<RunnerDetails["dropped-arrivals"]>({ count: isInteger }),
+  "trial-begin": object<RunnerDetails["trial-begin"]>({ trial: isInteger, family: isString }),
+  "trial-end": object<RunnerDetails["trial-end"]>({ trial: isInteger, family: isString }),
   "no-write": object<RunnerDetails["no-write"]>({ waited_ms: isNumber }),
   "not-settled": object<RunnerDetails["not-settled"]>({
     nodes: listOf(isString),

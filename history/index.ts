@@ -56,6 +56,7 @@ export * from "./transactions/micro-operation.js";
 export * from "./transactions/operations.js";
 export { stepFormatter } from "./transactions/step-formatter.js";
 export * from "./transactions/transaction-history.js";
+export * from "./trials.js";
 export { flagOfOption } from "./unused-options.js";
 export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, notSent } from "./broken-contract.js";
 export { digestOf } from "./digest.js";

@@ -85,6 +85,13 @@ export type Transition = {
   readonly seen_by: (typeof transitionSigns)[number];
 };
 
+/** Names a *trial*: a few consecutive faults of one family, the recovery from them, and a look at the result. */
+export type TrialMark = {
+  /** The trial's number in the plan, from 1. */
+  readonly trial: number;
+  readonly family: string;
+};
+
 /** The detail of each kind of runner event. */
 export interface RunnerDetails {
   /** A message for people. No code reads it. */
@@ -117,6 +124,10 @@ export interface RunnerDetails {
   /** `count` operations were due while every client was busy, and were skipped. */
   readonly "dropped-arrivals": { readonly count: number };
 
+  /** The first fault of a trial is due. `trials.ts` reads this event and the next. */
+  readonly "trial-begin": TrialMark;
+  /** The trial's faults have ended, the system has served again, and Minos has looked at the result. */
+  readonly "trial-end": TrialMark;
   /** The faults wait for the first acknowledged write. None came within `waited_ms`, so no fault began. */
   readonly "no-write": { readonly waited_ms: number };
   /** After a fault was over, these nodes gave no answer and these groups accepted no write for this long. */

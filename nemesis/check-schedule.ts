@@ -69,13 +69,18 @@ export function checkSchedule({ timing, faults }: Schedule, limits: ScheduleLimi
   );
   return [
     ...problemsOfSingleFaults,
-    ...checkExclusions(faults, limits),
-    ...checkSurvivors(faults, limits),
-    ...checkServers(faults, limits),
+    ...conflictsAmong(faults, limits),
     ...checkPace({ timing, faults }),
     ...(timing === "timetable" ? checkGaps(faults, limits) : []),
   ];
 }
+
+/** Returns one sentence for each fault that cannot be in the same run as the others, whenever it comes. */
+export const conflictsAmong = (faults: readonly Fault[], limits: ScheduleLimits): readonly string[] => [
+  ...checkExclusions(faults, limits),
+  ...checkSurvivors(faults, limits),
+  ...checkServers(faults, limits),
+];
 
 function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLimits): readonly string[] {
   const problems = checkTimes(fault, limits);
@@ -124,6 +129,12 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
     problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
   if (!isStep(fault) && hasFieldOfStep)
     problems.push("only a step takes when, until and election_ms: give it start_ms");
+
+  if (fault.trial !== undefined && fault.paced !== true) problems.push('belongs to a trial: give it "paced: true"');
+  if (fault.trial === undefined && (fault.family ?? fault.background) !== undefined)
+    problems.push("only a fault of a trial takes family and background: give it the number of its trial");
+  if (fault.background === true && isStep(fault))
+    problems.push("a background fault begins with its trial, so it cannot be a step: leave start_ms out");
 
   const endMs = endOf(fault, limits.kinds);
   if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);

@@ -122,6 +122,24 @@ faults:
 - With \`election_ms\`, a step's times scale with the elections that the run has seen. The history keeps the scaled times.
 - Steps may leave each other no target or no traffic. Such a step does not count, and a third of all must show an effect.
 
+## Trials
+
+A *trial* is a few consecutive paced faults, the recovery from them, and a look at the result. [\`deep\`](deep.md) and [hunts](hunt.md) consist
+of trials, and the verdict says in which one a violation showed. In a list of your own, give the faults of a trial the same number in \`trial\`:
+
+\`\`\`yaml
+faults:
+  - { kind: latency, target: { by: follower, group: 0 }, latency_ms: 50, trial: 1, background: true, for_ms: 1500, at_ms: 0, paced: true }
+  - { kind: kill, target: { by: leader, group: 0 }, trial: 1, for_ms: 1500, at_ms: 0, paced: true }
+\`\`\`
+
+- The history marks each trial with the runner's events \`trial-begin\` and \`trial-end\`. What happens until the next trial begins still belongs to it.
+- A fault with \`background: true\` begins with its trial. The other faults follow after its \`for_ms\`, and it ends when they have ended.
+- A background fault ends earlier if another fault needs one of its links or nodes, or if the system does not soon serve between two faults.
+  So no system has to recover while such a fault is on.
+- A fault that finds no target or shows no effect tests nothing, and the verdict warns of it. The run is unknown if that happens to more than half of
+  the faults that are no steps and no background, or if a fault is not seen to end.
+
 ## Rules for schedules
 
 - Presets target groups of three or more. \`standard\`, \`crashes\`, \`partitions\` and \`gentle\` also target one or two nodes that have no leader.

@@ -24,6 +24,10 @@ export interface FaultSpan {
    * wait for a target or for traffic, so it often shows no effect.
    */
   readonly isStep?: true;
+  /** The number of the fault's trial (docs/faults.md#trials), if it has one. */
+  readonly trial?: number;
+  /** The fault only accompanies the other faults of its trial, and gives way to them. */
+  readonly isBackground?: true;
   /**
    * This field and the next three are the moments in the picture above. Each is null if the fault never got that far.
    */
@@ -99,6 +103,8 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     series: first?.spec.series ?? null,
     // Only a step has a start time of its own in the schedule.
     ...(first?.spec.start_ms === undefined ? {} : { isStep: true }),
+    ...(first?.spec.trial === undefined ? {} : { trial: first.spec.trial }),
+    ...(first?.spec.background === true ? { isBackground: true } : {}),
     requested: timeOf("requested"),
     confirmedOn: timeOf("confirmed-on"),
     healRequested: timeOf("heal-requested"),
@@ -171,25 +177,38 @@ const minConfirmationsOfKind = 10;
  * remaining faults still test more than any short run does. A fault that may still be active is never tolerated.
  */
 export function toleratedMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
+  const backgrounds = faults.filter(({ isBackground }) => isBackground);
   const steps = faults.filter(({ isStep }) => isStep);
-  const singleFaults = faults.filter(({ isStep }) => !isStep);
-  return [...toleratedStepMisses(steps), ...toleratedSingleMisses(singleFaults)];
+  const singleFaults = faults.filter(({ isStep, isBackground }) => !isStep && !isBackground);
+  const ofTrials = singleFaults.filter(({ trial }) => trial !== undefined);
+  const others = singleFaults.filter(({ trial }) => trial === undefined);
+
+  return [
+    ...missesUpTo(1, backgrounds),
+    ...missesUpTo(toleratedShareOfSteps, steps),
+    ...missesUpTo(toleratedShareInTrials, ofTrials),
+    ...toleratedSingleMisses(others),
+  ];
 }
 
 const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean =>
   requested === null || confirmedOff !== null;
 
+/** One step often takes away the target or the traffic that the next step needs, so most of them may miss. */
+const toleratedShareOfSteps = 2 / 3;
 /**
- * The misses among steps that are tolerated. One step often takes away the target or the traffic that the next step
- * needs, so it is enough that a third of all steps show an effect.
+ * Trials draw from every kind of fault, and nobody has asked for a particular one. A kind that cannot show on this
+ * system, such as a narrow link that carries few bytes, must not void what the other trials have tested.
  */
-function toleratedStepMisses(steps: readonly FaultSpan[]): readonly FaultSpan[] {
-  const missed = steps.filter(({ confirmedOn }) => confirmedOn === null);
-  const hasEnoughHits = 3 * missed.length <= 2 * steps.length;
-  return hasEnoughHits ? missed.filter(isCertainlyOver) : [];
+const toleratedShareInTrials = 1 / 2;
+
+/** The misses among these faults that are certainly over. None if more than this share of the faults has missed. */
+function missesUpTo(share: number, faults: readonly FaultSpan[]): readonly FaultSpan[] {
+  const missed = faults.filter(({ confirmedOn }) => confirmedOn === null);
+  return missed.length <= share * faults.length ? missed.filter(isCertainlyOver) : [];
 }
 
-/** The misses that are tolerated among the faults that are not steps. */
+/** The misses that are tolerated among the faults that are no steps and belong to no trial. */
 function toleratedSingleMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const applicable = faults.filter((fault) => !cannotHaveEffect(fault));
   const missed = applicable.filter(({ confirmedOn }) => confirmedOn === null);

@@ -36,7 +36,12 @@ function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): Unkno
 
   const gaps: UnknownReason[] = [];
   const tolerated = new Set(toleratedMisses(faults).map(({ fault }) => fault));
-  for (let index = 0; index < expectedFaults; index++) {
+  // The time limit may drop trials in the middle of a plan, so the faults of trials are those that became due.
+  const hasTrials = faults.some(({ trial }) => trial !== undefined);
+  const expected = hasTrials
+    ? faults.map(({ fault }) => fault)
+    : Array.from({ length: expectedFaults }, (_, index) => index);
+  for (const index of expected) {
     if (tolerated.has(index)) continue;
     const span = faults.find(({ fault }) => fault === index);
     const gap =

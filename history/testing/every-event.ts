@@ -32,6 +32,8 @@ const runnerDetails: RunnerDetails = {
   "runner-load": { lag_p99_ms: 2.5, busy_share: 0.4, throttled_ms: 0, throttled_periods: 0 },
   "node-starved": { node: "n1", waited_ms: 900, ran_ms: 20 },
   "dropped-arrivals": { count: 12 },
+  "trial-begin": { trial: 14, family: "churn" },
+  "trial-end": { trial: 14, family: "churn" },
   "no-write": { waited_ms: 60_000 },
   "not-settled": { nodes: ["n2"], groups: [0], waited_ms: 5_000 },
   "unreadable-keys": { node: "n2", keys: ["once7"], tries: 50, tried_ms: 5_000, error: "checksum mismatch" },
@@ -86,7 +88,7 @@ const fault: FaultEvent = {
   fault: 0,
   stage: "unconfirmed",
   kind: "crash-point",
-  spec: { kind: "crash-point", series: "first", start_ms: 20 },
+  spec: { kind: "crash-point", series: "first", start_ms: 20, trial: 14, background: false },
   targets: ["n1"],
   evidence: {
     nodes: {

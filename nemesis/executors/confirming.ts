@@ -23,6 +23,7 @@ import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../
 import type { FaultEvidence, FaultStage } from "../../history/index.js";
 import { keepRestarting, confirmAllHealthy, refusedNodes } from "./bring-back.js";
 import { linksOf, probesBefore, type FaultAction, type Baseline } from "../faults/actions.js";
+import { Backgrounds } from "./background.js";
 import { Planner } from "./planner.js";
 import { confirm, type Polling } from "../faults/confirm.js";
 import { withClaims, type PlannedFault } from "../faults/planning.js";
@@ -37,12 +38,12 @@ import {
 } from "./contract.js";
 import { NodeControl } from "../faults/node-control.js";
 import { delayWithTimer } from "./delay.js";
-import { describeFault, type Fault } from "../faults/index.js";
+import { definitionOf, describeFault, type Fault } from "../faults/index.js";
 import { groupsDisturbed, avoidFinishedJobs } from "../faults/roles.js";
 import { withTimeLimit, type Observer, type Sample } from "../faults/observe.js";
-import { runPaced, type Pace } from "./pace.js";
+import { runPaced, type Pace, type PacedOptions } from "./pace.js";
 import { Sequences, type Step } from "./sequence.js";
-import { isStep } from "../faults/definition.js";
+import { isStep, overlapsOthers } from "../faults/definition.js";
 import { noCrashPointEvidence, pointsChecker } from "../faults/points/checker.js";
 import { runTimetable, type TimetableOptions } from "./timetable.js";
 import { confirmFlowing, type Observation, type Confirmation } from "../faults/confirmation.js";
@@ -99,6 +100,7 @@ class ConfirmingExecutor implements Executor {
   /** The helpers and the shared state that each action's `begin` and `end` get. */
   readonly #control: NodeControl;
   readonly #planner: Planner;
+  readonly #backgrounds = new Backgrounds();
   /**
    * The first error of the executor itself: a failed write to the history, or a bug. It stops the schedule, and `run`
    * rejects with it after healing.
@@ -165,7 +167,10 @@ class ConfirmingExecutor implements Executor {
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
 
-    if (faults.some(({ kind }) => kind === "crash-point")) this.checker = pointsChecker(this.#control.points);
+    const atPoints = faults.filter(({ kind }) => kind === "crash-point");
+    // A run with many families of faults may end before the turn of its crash points, and is no worse for that.
+    const mustMeetPoint = atPoints.some(({ trial, droppable }) => trial === undefined || droppable !== true);
+    if (atPoints.length > 0) this.checker = pointsChecker(this.#control.points, mustMeetPoint);
 
     const timetable: TimetableOptions = {
       groupsOf: (fault) => groupsDisturbed(fault, groups()),
@@ -177,8 +182,22 @@ class ConfirmingExecutor implements Executor {
     if (pace === undefined) {
       await runTimetable(faults, timetable);
     } else {
-      const sequences = this.#createSequences(pace, timetable, pending, signal);
-      await runPaced(faults, timetable, sequences, pace, stopped).catch((error: unknown) => this.#fail(error));
+      const paced: PacedOptions = {
+        ...timetable,
+        pace,
+        sequences: this.#createSequences(pace, timetable, pending, signal),
+        backgrounds: this.#backgrounds,
+        beginBackground: async (spec, index) => {
+          if (stopped.aborted) return;
+          pending.delete(index);
+          const step = await this.#requestStep(spec, index, true, signal);
+          if (step !== null) this.#backgrounds.begin(step, this.#isOfClients(spec));
+        },
+        patienceMs: Math.min(this.#limits.resolveMs, this.#limits.recoveryMs / 2),
+        delay: this.#delay,
+        stopped,
+      };
+      await runPaced(faults, paced).catch((error: unknown) => this.#fail(error));
     }
     signal.removeEventListener("abort", stop);
 
@@ -233,6 +252,10 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
+  #isOfClients(spec: Fault): boolean {
+    return definitionOf(spec, this.#options.kinds).layer === "clients";
+  }
+
   #fail(error: unknown): void {
     this.#failure ??= asError(error);
     this.#stop.abort();
@@ -263,7 +286,10 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
-  /** Requests a step of a sequence, whose start and end `sequence.ts` then times. Returns null if it has no target. */
+  /**
+   * Requests a step of a sequence or a background fault, whose start and end `sequence.ts` or `background.ts` then
+   * times. Returns null if it has no target.
+   */
   async #requestStep(spec: Fault, index: number, mayWait: boolean, signal: AbortSignal): Promise<Step | null> {
     const open = await this.#request(spec, index, signal, mayWait);
     if (open === null) return null;
@@ -302,12 +328,13 @@ class ConfirmingExecutor implements Executor {
     }
 
     const { action, targets } = planned;
+    if (!this.#isOfClients(spec)) await this.#backgrounds.giveWayTo(action);
     const sampleCount = mayWait ? (action.probesBeforeTimes ?? 1) : 1;
     const before = await this.#sampleBaseline(action, sampleCount, signal);
 
     // A fault exposes more bugs if it meets an operation in flight, so it waits briefly for one. A step of a sequence
     // must keep to its time, and does not wait.
-    if (!isStep(spec)) await this.#waitForLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
+    if (!overlapsOthers(spec)) await this.#waitForLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
 
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
     this.#openFaults.set(index, open);
@@ -348,9 +375,9 @@ class ConfirmingExecutor implements Executor {
     const giveUpMs = this.#nowMs() + waitMs;
     for (;;) {
       // No `await` may come between reading the claims and adding one, or two faults could claim the same targets.
-      const view = withClaims(await this.#currentView(), [...this.#claims.values()]);
+      const view = withClaims(await this.#currentView(), this.#firmClaims());
       const planned = isStep(spec)
-        ? this.#planner.planStep(spec, `fault ${index}`, view, [...this.#claims.values()])
+        ? this.#planner.planStep(spec, `fault ${index}`, view, this.#firmClaims())
         : this.#planner.plan(spec, `fault ${index}`, view);
       if (planned.type === "planned") {
         this.#claims.set(index, planned.action);
@@ -361,6 +388,12 @@ class ConfirmingExecutor implements Executor {
       if (signal.aborted) return { ...planned, reason: `load ended; ${planned.reason}` };
       await this.#delay(this.#limits.pollMs, signal);
     }
+  }
+
+  /** The claims that a new fault must respect. A background fault has no such claim, because it gives way. */
+  #firmClaims(): readonly FaultAction[] {
+    const firm = [...this.#claims].filter(([index]) => this.#options.faults[index]?.background !== true);
+    return firm.map(([, action]) => action);
   }
 
   /** Waits until the load has reached some state, but no longer than `forMs`. */
@@ -381,7 +414,7 @@ class ConfirmingExecutor implements Executor {
 
     const damaged = [...this.#control.damaged.keys()];
     const sample = await this.#observer.poll({ processes: nodes, ready: damaged });
-    const links = [...this.#claims.values()].flatMap(linksOf);
+    const links = this.#firmClaims().flatMap(linksOf);
 
     return {
       nodes,
@@ -438,7 +471,7 @@ class ConfirmingExecutor implements Executor {
     if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return confirmation;
 
     // A step of a sequence may be over before the usual `unusedMs` have passed, so it uses a shorter time.
-    const unusedMs = isStep(spec) ? this.#limits.observationMs : this.#limits.unusedMs;
+    const unusedMs = overlapsOthers(spec) ? this.#limits.observationMs : this.#limits.unusedMs;
     return confirmOnUsedLinks(action.links, confirmation, { unusedMs, healed });
   }
 
@@ -477,7 +510,7 @@ class ConfirmingExecutor implements Executor {
 
     // A step gives up its claim at once, because the next step of its sequence may need the same targets before this
     // end is confirmed.
-    if (isStep(open.spec)) this.#claims.delete(open.fault);
+    if (overlapsOthers(open.spec)) this.#claims.delete(open.fault);
     return () => this.#confirmEnd(open, beforeHeal, callError, signal);
   }
 
@@ -497,7 +530,7 @@ class ConfirmingExecutor implements Executor {
     };
     // If the heal's call has failed, a silent link may well be still cut. So no link is then excused as unused.
     const confirmation = callError === null ? this.#skippingUnusedLinks(open, true, onAllTargets) : onAllTargets;
-    const mayWaitForBoot = action.startsNodes === true || isStep(open.spec);
+    const mayWaitForBoot = action.startsNodes === true || overlapsOthers(open.spec);
     const { confirmed, evidence } = await this.#confirm(confirmation, signal, mayWaitForBoot ? this.#limits.bootMs : 0);
 
     this.#openFaults.delete(open.fault);

@@ -3,9 +3,15 @@
 //   warm-up | serves? | fault 1 | serves? | fault 2 | serves? | …
 //
 // So a system that recovers fast gets many faults, and a slow one is not hit while it is still down. The list of faults
-// may be longer than the run: those at its end that are marked `droppable` are left out when the time is up.
+// may be longer than the run: those that are marked `droppable` are left out when the time is up.
+//
+// Consecutive faults with the same number in `trial` form a *trial*. The run is told when a trial begins, and looks at
+// the system when it ends. The trial's background faults (`background.ts`) are on while its other faults take place.
+import type { TrialMark } from "../../history/index.js";
+import { isStep } from "../faults/definition.js";
 import type { Fault } from "../faults/index.js";
-import { stepsStartingAt, type Sequences } from "./sequence.js";
+import type { Backgrounds } from "./background.js";
+import { disturbancesOf, type Sequences } from "./sequence.js";
 import type { TimetableOptions } from "./timetable.js";
 
 /** What a paced schedule needs from the run. */
@@ -19,6 +25,26 @@ export interface Pace {
   untilServed(signal: AbortSignal): Promise<boolean>;
   /** Keeps the load from starting operations for this long. */
   holdLoad?(forMs: number): void;
+  /** Called before the first fault of a trial. */
+  beginTrial?(trial: TrialMark): void;
+  /**
+   * Called when all faults of a trial have ended and the system has served. The run then looks at the result. Returns
+   * false if no further fault shall begin.
+   */
+  endTrial?(trial: TrialMark, signal: AbortSignal): Promise<boolean>;
+}
+
+export interface PacedOptions extends Pick<TimetableOptions, "nowMs" | "sleepUntil" | "carryOut"> {
+  readonly pace: Pace;
+  readonly sequences: Pick<Sequences, "carryOut">;
+  readonly backgrounds: Pick<Backgrounds, "isAnyOn" | "endAll">;
+  /** Begins a background fault, which `backgrounds` then keeps. */
+  readonly beginBackground: (fault: Fault, index: number) => Promise<void>;
+  /** How long the system may take to serve between two faults, before the background faults are ended for it. */
+  readonly patienceMs: number;
+  readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
+  /** Aborts when the schedule is stopped. */
+  readonly stopped: AbortSignal;
 }
 
 /**
@@ -32,39 +58,94 @@ const warmUpMs = 3_000;
  */
 const timeToBeginMs = 150;
 
+/** A fault with its index in the schedule. */
+type Entry = readonly [index: number, fault: Fault];
+
 /** Carries out the faults in the order of their list, until the time is up or the system stops serving. */
-export async function runPaced(
-  faults: readonly Fault[],
-  { nowMs, sleepUntil, carryOut }: Pick<TimetableOptions, "nowMs" | "sleepUntil" | "carryOut">,
-  sequences: Pick<Sequences, "carryOut">,
-  pace: Pace,
-  signal: AbortSignal,
-): Promise<void> {
-  // Only the faults after the last one that is not `droppable` may be left out.
-  const lastRequiredIndex = faults.findLastIndex(({ droppable }) => droppable !== true);
-  const isDropped = (index: number): boolean => index > lastRequiredIndex && nowMs() >= pace.timeLimitMs;
+export async function runPaced(faults: readonly Fault[], options: PacedOptions): Promise<void> {
+  const { pace, sleepUntil, backgrounds, stopped } = options;
 
   await sleepUntil(warmUpMs);
-  if (!(await pace.untilServed(signal))) return;
+  if (!(await pace.untilServed(stopped))) return;
 
-  /** The index of the first fault after the last sequence that was carried out. */
-  let nextIndex = 0;
-  for (const [index, fault] of faults.entries()) {
-    // A sequence is a list of overlapping faults, its steps (`sequence.ts`). All steps are carried out when the loop
-    // comes to the first, so the later ones are skipped here.
-    if (index < nextIndex) continue;
-
-    await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.quiet_before_ms ?? 0)));
-    if (isDropped(index)) return;
-
-    if (fault.idle_ms !== undefined) {
-      pace.holdLoad?.(fault.idle_ms + timeToBeginMs);
-      await sleepUntil(nowMs() + fault.idle_ms);
-    }
-
-    const steps = stepsStartingAt(faults, index);
-    nextIndex = index + steps.length;
-    await (steps.length === 0 ? carryOut(fault, index) : sequences.carryOut(steps, index, isDropped));
-    if (!(await pace.untilServed(signal))) return;
+  for (const entries of splitIntoTrials(faults)) {
+    const goesOn = await runTrial(entries, options).finally(() => backgrounds.endAll());
+    if (!goesOn) return;
   }
+}
+
+/** Splits the list wherever the field `trial` changes. Faults without that field are treated like one trial. */
+function splitIntoTrials(faults: readonly Fault[]): readonly (readonly Entry[])[] {
+  const trials: Entry[][] = [];
+  for (const [index, fault] of faults.entries()) {
+    if (index === 0 || fault.trial !== faults[index - 1]?.trial) trials.push([]);
+    trials.at(-1)?.push([index, fault]);
+  }
+  return trials;
+}
+
+/** Carries out one trial, unless the time limit drops it. Returns false if no further fault shall begin. */
+async function runTrial(entries: readonly Entry[], options: PacedOptions): Promise<boolean> {
+  const { pace, nowMs, sleepUntil, backgrounds, stopped } = options;
+  const isDropped = ({ droppable }: Fault): boolean => droppable === true && nowMs() >= pace.timeLimitMs;
+  const faults = entries.map(([, fault]) => fault);
+  if (faults.every(isDropped)) return true;
+
+  const { trial, family = "listed" } = faults[0] ?? {};
+  const mark = trial === undefined ? null : { trial, family };
+  if (mark !== null) pace.beginTrial?.(mark);
+
+  const backgroundEntries = entries.filter(([, fault]) => fault.background === true && !isDropped(fault));
+  for (const [index, fault] of backgroundEntries) await options.beginBackground(fault, index);
+  await sleepUntil(nowMs() + Math.max(0, ...backgroundEntries.map(([, fault]) => fault.for_ms)));
+
+  /** Whether a fault has ended since the system last served. */
+  let mustServe = false;
+  let index = entries[0]?.[0] ?? 0;
+  for (const disturbance of disturbancesOf(faults)) {
+    const [first] = disturbance;
+    const firstIndex = index;
+    index += disturbance.length;
+    if (first === undefined || first.background === true || isDropped(first)) continue;
+
+    if (mustServe && !(await untilServedBetweenFaults(options))) return false;
+    mustServe = false;
+    await sleepUntil(Math.max(first.at_ms, nowMs() + (first.quiet_before_ms ?? 0)));
+    if (isDropped(first)) continue;
+
+    if (first.idle_ms !== undefined) {
+      pace.holdLoad?.(first.idle_ms + timeToBeginMs);
+      await sleepUntil(nowMs() + first.idle_ms);
+    }
+    if (isStep(first)) await options.sequences.carryOut(disturbance, firstIndex, isDropped);
+    else await options.carryOut(first, firstIndex);
+    mustServe = true;
+  }
+
+  await backgrounds.endAll();
+  const hasDisturbed = mustServe || backgroundEntries.length > 0;
+  if (hasDisturbed && !(await pace.untilServed(stopped))) return false;
+  return mark === null || ((await pace.endTrial?.(mark, stopped)) ?? true);
+}
+
+/**
+ * Waits until the system serves between two faults of a trial. No system has to serve under a background fault. So if
+ * it does not do so soon, those faults are ended, and only then does its time for a recovery begin.
+ */
+async function untilServedBetweenFaults(options: PacedOptions): Promise<boolean> {
+  const { pace, backgrounds, patienceMs, delay, stopped } = options;
+
+  if (backgrounds.isAnyOn) {
+    const waitOver = new AbortController();
+    const signal = AbortSignal.any([stopped, waitOver.signal]);
+    const endWait = (): void => waitOver.abort();
+    void delay(patienceMs, signal).then(endWait);
+
+    const goesOn = await pace.untilServed(signal);
+    const hasLostPatience = signal.aborted;
+    endWait();
+    if (!hasLostPatience) return goesOn;
+    await backgrounds.endAll();
+  }
+  return pace.untilServed(stopped);
 }

@@ -6,7 +6,7 @@
 // does no I/O.
 import type { Random } from "../../common/index.js";
 import type { FaultAction } from "../faults/actions.js";
-import { isStep } from "../faults/definition.js";
+import { overlapsOthers } from "../faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds } from "../faults/index.js";
 import type { Planned, PlannedFault } from "../faults/planning.js";
 import { assignRoles, groupOfRoles, withRolesResolved, type RoleAssignment } from "../faults/roles.js";
@@ -53,9 +53,9 @@ export class Planner {
     // Only a `NoTarget` has a `type`. It says why the roles could not be assigned.
     if ("type" in roles) return roles;
 
-    // The steps of a sequence share a series too, but each has targets of its own.
+    // The steps of a sequence and its background share a series too, but each has targets of its own.
     const { series = null } = fault;
-    const earlier = series === null || isStep(fault) ? undefined : this.#firstOfSeries.get(series);
+    const earlier = series === null || overlapsOthers(fault) ? undefined : this.#firstOfSeries.get(series);
     const withNodes = withRolesResolved(fault, roles);
     const targeted = earlier === undefined ? withNodes : withTargetsOf(withNodes, earlier);
 

@@ -49,11 +49,16 @@ export interface SequenceOptions {
   readonly timeLimitMs: number;
 }
 
-/** The steps of the sequence that begins at `index`; none if that fault is no step. */
-export function stepsStartingAt(faults: readonly Fault[], index: number): readonly Fault[] {
-  const series = faults[index]?.series;
-  const end = faults.findIndex((fault, position) => position >= index && (!isStep(fault) || fault.series !== series));
-  return faults.slice(index, end < 0 ? undefined : end);
+/** Splits paced faults into *disturbances*, each of which is a single fault or all steps of one sequence. */
+export function disturbancesOf(faults: readonly Fault[]): readonly (readonly Fault[])[] {
+  const disturbances: Fault[][] = [];
+  for (const [index, fault] of faults.entries()) {
+    const previous = faults[index - 1];
+    const continues = previous !== undefined && isStep(previous) && isStep(fault) && previous.series === fault.series;
+    if (!continues) disturbances.push([]);
+    disturbances.at(-1)?.push(fault);
+  }
+  return disturbances;
 }
 
 // The factor by which a step's times are multiplied stays between these two values. Otherwise a few unusually slow or
@@ -78,7 +83,7 @@ export class Sequences {
    * Carries out the steps of one sequence, and resolves when all have ended. `firstIndex` is the index of the first in
    * the schedule. No further step begins once `isDropped` is true.
    */
-  async carryOut(steps: readonly Fault[], firstIndex: number, isDropped: (index: number) => boolean): Promise<void> {
+  async carryOut(steps: readonly Fault[], firstIndex: number, isDropped: (step: Fault) => boolean): Promise<void> {
     const { nowMs, delay, stopped, request, leaderOf, control } = this.options;
     const first = steps[0];
     if (first === undefined) return;
@@ -101,7 +106,7 @@ export class Sequences {
 
     const scaledSteps = steps.map((step) => this.#scaleToElections(step));
     for (const [position, spec] of scaledSteps.entries()) {
-      if (isDropped(firstIndex + position)) break;
+      if (isDropped(spec)) break;
 
       // Wait for the step's time, and then for the event that its `when` names.
       const dueMs = (): number => originMs + (spec.start_ms ?? 0);

@@ -15,7 +15,7 @@ import type { PlannedFault } from "./planning.js";
 import { resolveTarget } from "./targets.js";
 import type { ClusterView } from "./view.js";
 import type { PartitionShape } from "./partition-shapes.js";
-import { flag, name, number, object, oneOf, optional, target, type Frozen, type Target } from "./fields.js";
+import { flag, name, number, object, oneOf, optional, target, whole, type Frozen, type Target } from "./fields.js";
 
 /**
  * The fields that every fault has, and that say when it happens. Times are milliseconds since the load began. A "paced"
@@ -34,7 +34,13 @@ export const timed = {
     number(1, 60_000),
     "The load rests for this long before this paced fault. Only the readers at each node go on.",
   ),
-  droppable: optional(flag, "If this paced fault and all later ones have this, the time limit may drop them."),
+  droppable: optional(flag, "This paced fault is left out if the time limit has passed when its turn comes."),
+  trial: optional(whole(1), "Consecutive paced faults with the same number form one [trial](#trials)."),
+  family: optional(name, "The name by which the record and the verdict call the fault's trial."),
+  background: optional(
+    flag,
+    "This fault begins with its trial, `for_ms` before the trial's other faults, and lasts until they have ended.",
+  ),
   series: optional(
     name,
     "Faults of one series count as one disturbance, and take the targets of the first of them unless they name their own.",
@@ -57,6 +63,9 @@ export type Timed = Frozen<v.InferOutput<v.StrictObjectSchema<typeof timed, unde
 
 /** Whether a fault is a step of a sequence, which is a list of faults that overlap (`../executors/sequence.ts`). */
 export const isStep = (fault: Timed): boolean => fault.start_ms !== undefined;
+
+/** Whether a paced fault is on together with others, and so cannot wait for traffic or have its targets to itself. */
+export const overlapsOthers = (fault: Timed): boolean => isStep(fault) || fault.background === true;
 
 /** The shortest useful length of a step. A shorter step would end before it can be confirmed. */
 export const minStepMs = 200;

@@ -3,8 +3,9 @@
 // many short runs.
 //
 // - `timetable/`: most presets, such as `standard`. One disturbance at a time, at fixed times.
-// - `paced/`: `deep`, `explore` and others. Each fault begins as soon as the system serves again. A hunt on real nodes
-//   uses `explore`, whose sequences of overlapping faults (`paced/sequences.ts`) provoke stale reads and lost writes.
+// - `paced/`: `members`, `damage` and others. Each fault begins as soon as the system serves again.
+// - `trials/`: `deep`, and `explore` for a hunt on real nodes. Their faults are paced too, and come in short trials of
+//   many families.
 // - `hunt/`: a hunt in the simulation, with many faults that overlap.
 // - `alternating.ts` and `rough/`: Maelstrom programs.
 import type { JsonValue } from "../../history/index.js";
@@ -16,12 +17,11 @@ import { parseListed, type Nemesis } from "./nemesis.js";
 import { clocks } from "./paced/clocks.js";
 import { connections } from "./paced/connections.js";
 import { damage } from "./paced/damage.js";
-import { deep } from "./paced/deep.js";
-import { explore } from "./paced/explore.js";
 import { members } from "./paced/members.js";
 import { upgrade } from "./paced/upgrade.js";
 import { rough } from "./rough/rounds.js";
 import { nemesisOfKinds, timetablePresets } from "./timetable/nemesis.js";
+import { deep, explore } from "./trials/presets.js";
 
 /** The nemeses that `--nemesis` knows by name, gentlest first. */
 export const presets: readonly Nemesis[] = [

@@ -27,17 +27,17 @@ export interface PointsChecker extends Checker {
 
 type Coverage = Pick<PointCoverage, "points" | "selections">;
 
-/** The checker of a run that has `crash-point` faults. */
-export const pointsChecker = (coverage: Coverage): PointsChecker => ({
+/** The checker of a run that has `crash-point` faults. Without `mustMeetPoint`, it only reports what they have met. */
+export const pointsChecker = (coverage: Coverage, mustMeetPoint = true): PointsChecker => ({
   name: "crash-points",
   untriedPoints: () =>
     coverage.points.filter(({ point, injections }) => injections === 0 && !isLogPoint(point)).map(({ point }) => point),
   observedPoints: () => coverage.points.map(({ point }) => point),
-  check: () => checkCoverage(coverage),
+  check: () => checkCoverage(coverage, mustMeetPoint),
 });
 
 /** `selections` has the outcome for each combination of `how` and point pattern that the run's faults have had. */
-function checkCoverage({ points, selections }: Coverage): Result {
+function checkCoverage({ points, selections }: Coverage, mustMeetPoint: boolean): Result {
   const mostTriedFirst = points.toSorted((one, other) => other.injections - one.injections);
   const filePoints = mostTriedFirst.filter(({ point }) => !isLogPoint(point));
   const logPoints = mostTriedFirst.filter(({ point }) => isLogPoint(point));
@@ -57,7 +57,7 @@ function checkCoverage({ points, selections }: Coverage): Result {
   // The run needs a fault that met its point. If any fault aimed at a file, that must be a point of a file, and a fault
   // at a log line is not enough.
   const hasAimedAtFiles = [...selections.values()].some(({ isAtFile }) => isAtFile);
-  if (injectionsAt(hasAimedAtFiles ? filePoints : logPoints) > 0)
+  if (!mustMeetPoint || injectionsAt(hasAimedAtFiles ? filePoints : logPoints) > 0)
     return { valid: true, message, warnings: warningsOfMisses(selections), table };
 
   const reason = {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ClockTolerance } from "../../../cluster/index.js";
 import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith, unable } from "../../testing/schedule-limits.js";
-import { exploredFamilies } from "./explore.js";
+import { exploredFamilies } from "../trials/presets.js";
 
 const tolerating = (clockTolerance: ClockTolerance | undefined, limits = limitsOf(3, 3)) => ({
   ...limits,

@@ -13,7 +13,7 @@ import { assertDrawable, whyUnable } from "../timetable/nemesis.js";
 import { droppableAfter, faultCountToFillRun, waivedForPacedFaults, type Disturbance } from "./common.js";
 import { SequenceBuilder } from "./sequence-builder.js";
 import { wrongClock } from "./sequences.js";
-import { drawAcrossTiers } from "./tiers.js";
+import { scopesOf } from "./tiers.js";
 
 /** The least time that any system needs for a fault and its recovery. It decides how many faults fill a run. */
 const minMsPerFault = 400;
@@ -22,24 +22,32 @@ const minMsPerFault = 400;
  * Draws one round, in which each of the `kinds` that the cluster can inject comes twice: once with a partition, and
  * once without.
  */
-export function drawClockRound(
+function drawClockRound(
   limits: ScheduleLimits,
   group: GroupLayout,
   roundIndex: number,
   random: Random,
-  kinds = toleratedKinds(limits.system.clockTolerance),
+  kinds: readonly string[],
 ): Disturbance[] {
   const supportedKinds = random.shuffle(kinds.filter((kind) => whyUnable(kind, limits) === null));
 
   const round: Disturbance[] = [];
   for (const withPartition of [true, false]) {
     for (const kind of supportedKinds) {
-      const series = `${kind} ${roundIndex}.${Number(withPartition)} of ${group.members[0]}`;
+      const series = `${kind} ${roundIndex}.${Number(withPartition)} of ${group.members.join(" ")}`;
       const steps = wrongClock(new SequenceBuilder(limits, group, series, random), kind, withPartition);
       round.push(limits.system.electsLeaders === false ? withoutLeader(steps, group, random) : steps);
     }
   }
   return round;
+}
+
+/** Takes the first disturbance of each round, then the second of each, and so on. */
+function interleave(rounds: readonly (readonly Disturbance[])[]): readonly Disturbance[] {
+  return rounds
+    .flatMap((round) => round.map((disturbance, index) => ({ disturbance, index })))
+    .toSorted((one, other) => one.index - other.index)
+    .map(({ disturbance }) => disturbance);
 }
 
 export const clocks = {
@@ -59,10 +67,10 @@ export const clocks = {
     for (let roundIndex = 0; faults.length < count; roundIndex += 1) {
       for (const group of limits.groups) {
         // A tier is the members that run the same service. Each tier gets a round of its own.
-        const round = drawAcrossTiers(limits, group, random, (tierLimits, tier, tierRandom) =>
-          drawClockRound(tierLimits, tier, roundIndex, tierRandom, kinds),
+        const rounds = scopesOf(limits, group, random).map((scope) =>
+          drawClockRound(scope.limits, scope.group, roundIndex, random, kinds),
         );
-        faults.push(...round.flat());
+        faults.push(...interleave(rounds).flat());
       }
     }
     return { timing: "paced", faults: droppableAfter(kinds.length, faults) };

@@ -26,9 +26,14 @@ const tiersHit = (faults: readonly BuiltInFault[]) =>
       .map((node) => services[node]),
   );
 
-test.for(["deep", "explore,crash-points"])("%s cuts the power of each tier first, also of a lone node", (nemesis) => {
-  const first = draw(nemesis).slice(0, 5);
+test("deep cuts the power of each tier first, also of a lone node", () => {
+  const first = draw("deep").slice(0, 5);
   expect(tiersHit(first.filter((one) => "power_cut" in one))).toEqual(new Set(tiers));
+});
+
+test("a hunt's first trial of crash points hits each tier", () => {
+  const first = draw("explore,crash-points").filter(({ trial, background }) => trial === 1 && !background);
+  expect(tiersHit(first)).toEqual(new Set(tiers));
 });
 
 test.for(["deep", "explore,churn,absence,recovery"])(

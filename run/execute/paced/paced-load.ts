@@ -78,7 +78,8 @@ export class PacedLoad implements Generator {
    */
   async untilServed(signal: AbortSignal): Promise<boolean> {
     const { serving, runtime, boundMs, onStall } = this.options;
-    const requiredNodes = serving.onlyLeaderServes ? [] : serving.answering.filter((node) => this.#restarted.has(node));
+    const restarted = serving.answering.filter((node) => this.#restarted.has(node));
+    const requiredNodes = serving.onlyLeaderServes ? [] : restarted;
     this.#restarted.clear();
 
     const reads = this.options.reads();
@@ -108,6 +109,9 @@ export class PacedLoad implements Generator {
       }
       await runtime.delay(pollEveryMs, signal);
     }
+
+    // The wait may be taken up again, and these nodes then still owe their answers.
+    for (const node of restarted) this.#restarted.add(node);
     return false;
   }
 

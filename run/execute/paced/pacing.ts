@@ -100,6 +100,11 @@ export function pacing(
       await untilLeadersAreFresh(leaders, runtime, signal);
       return goesOn();
     },
+    beginTrial: (detail) => recording.record({ type: "runner", what: "trial-begin", detail }),
+    async endTrial(detail, signal) {
+      if (!signal.aborted) recording.record({ type: "runner", what: "trial-end", detail });
+      return goesOn();
+    },
   };
   return { run: withLoad(run, load), pace, writtenOnce };
 }

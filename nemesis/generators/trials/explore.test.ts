@@ -3,7 +3,8 @@ import { workloads } from "../../../workloads/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { namesOf } from "../../faults/roles.js";
 import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith, unable } from "../../testing/schedule-limits.js";
-import { exploredFamilies, familyNames } from "./explore.js";
+import { familyNames } from "./families.js";
+import { exploredFamilies } from "./presets.js";
 
 const limits = limitsOf(5, 5, 20_000);
 const namesFor = (other: ScheduleLimits) => exploredFamilies(other).map(({ name }) => name);

@@ -1,0 +1,54 @@
+// Finds the trials of a run in its history.
+//
+// A *trial* is a few consecutive faults of one family, the recovery from them, and a look at the result
+// (docs/faults.md#trials). The runner marks the begin and the end of each with an event, and each of its faults has the
+// trial's number. A trial reaches until the next one begins, because the harm that it has done may show late:
+//
+//   warm-up | begin 1 … end 1 … | begin 2 … end 2 … | begin 3 … end 3 … final reads
+//     none  |      trial 1      |      trial 2      |            trial 3
+import { runnerEvents, type HistoryEvent } from "./event.js";
+import type { TimeNs } from "./operation.js";
+
+export type Trial = {
+  /** The trial's number in the plan, from 1. */
+  readonly trial: number;
+  readonly family: string;
+  readonly beginNs: TimeNs;
+  /** When the system had served again and the look was done. Null if the run stopped before that. */
+  readonly endNs: TimeNs | null;
+  /** The kinds of the trial's faults that were seen to take effect, without those of its background. */
+  readonly confirmedKinds: readonly string[];
+};
+
+/** The trials that have begun, in their order. A run whose faults belong to no trials has none. */
+export function trialsOf(events: readonly HistoryEvent[]): readonly Trial[] {
+  const kindsByTrial = new Map<number, readonly string[]>();
+  for (const event of events) {
+    if (event.type !== "fault" || event.stage !== "confirmed-on") continue;
+    const { trial, background } = event.spec;
+    if (trial === undefined || background === true) continue;
+    kindsByTrial.set(trial, [...(kindsByTrial.get(trial) ?? []), event.kind]);
+  }
+
+  const endsNs = new Map(runnerEvents(events, "trial-end").map(({ time, detail }) => [detail.trial, time]));
+  return runnerEvents(events, "trial-begin").map(({ time, detail: { trial, family } }) => ({
+    trial,
+    family,
+    beginNs: time,
+    endNs: endsNs.get(trial) ?? null,
+    confirmedKinds: kindsByTrial.get(trial) ?? [],
+  }));
+}
+
+/** The trial to which a time belongs, such as that of an event. Null before the first trial. */
+export const trialAt = (trials: readonly Trial[], timeNs: TimeNs): Trial | null =>
+  trials.findLast(({ beginNs }) => beginNs <= timeNs) ?? null;
+
+/** How many trials of each family were carried out. A trial counts only if one of its faults was seen to take effect. */
+export function countTrialsByFamily(trials: readonly Trial[]): Readonly<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  for (const { family, confirmedKinds } of trials) {
+    if (confirmedKinds.length > 0) counts[family] = (counts[family] ?? 0) + 1;
+  }
+  return counts;
+}

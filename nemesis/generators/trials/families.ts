@@ -1,0 +1,55 @@
+// The families of faults (docs/hunt.md#families-of-faults). Each trial of a run belongs to one of them. `family.ts` says
+// what a row has, and `draw.ts` how the families take turns.
+import { connectionFaults } from "../../faults/client-control.js";
+import { toleratedKinds } from "../../faults/clocks.js";
+import type { Fault } from "../../faults/index.js";
+import { connectionFault } from "../paced/connections.js";
+import type { SequenceBuilder } from "../paced/sequence-builder.js";
+import { churn, memberChangeDuringOutage, staleLeader, wrongClock } from "../paced/sequences.js";
+import {
+  crashDuringRecovery,
+  crashesDuringAdminAction,
+  crashUnderWatchers,
+  crashWhileServing,
+  leaderOutage,
+} from "./crashes.js";
+import { hasMinority, inTurn, newSequence, type Family, type TrialContext } from "./family.js";
+
+/** Draws a sequence that takes nodes out of their group. Two members serve only together, so they get none. */
+const outagesOf =
+  (drawSteps: (sequence: SequenceBuilder) => readonly Fault[]): Family["draw"] =>
+  (context) =>
+    hasMinority(context) ? drawSteps(newSequence(context)) : [];
+
+const changeOfMembers: Family["draw"] = (context) =>
+  context.limits.capabilities["change-members"].able ? outagesOf(memberChangeDuringOutage)(context) : [];
+
+function brokenConnections(context: TrialContext): readonly Fault[] {
+  const kind = inTurn(connectionFaults, context);
+  return kind === undefined ? [] : [connectionFault(kind, context.group.members, 500)];
+}
+
+/** Each fault of clocks that the system tolerates comes twice: while the leader is cut off, and alone. */
+function wrongClocks(context: TrialContext): readonly Fault[] {
+  const { system, capabilities } = context.limits;
+  const kind = inTurn(toleratedKinds(system.clockTolerance), { turn: Math.floor(context.turn / 2) });
+  if (kind === undefined || !capabilities.clock.able) return [];
+
+  const steps = wrongClock(newSequence(context), kind, context.turn % 2 === 0);
+  return steps.some((step) => step.kind === kind) ? steps : [];
+}
+
+export const families: readonly Family[] = [
+  { name: "absence", weight: 8, draw: outagesOf(staleLeader) },
+  { name: "churn", weight: 6, draw: outagesOf(churn) },
+  { name: "crash-points", weight: 2, restarts: true, drawsPerTrial: 4, draw: crashWhileServing },
+  { name: "recovery", weight: 2, restarts: true, drawsPerTrial: 2, draw: crashDuringRecovery },
+  { name: "admin-actions", weight: 2, restarts: true, draw: crashesDuringAdminAction },
+  { name: "compactions", weight: 4, restarts: true, drawsPerTrial: 6, draw: crashUnderWatchers },
+  { name: "failovers", weight: 1, draw: leaderOutage },
+  { name: "member-changes", weight: 1.5, restarts: true, draw: changeOfMembers },
+  { name: "connections", weight: 1, slowsRun: true, drawsPerTrial: 2, draw: brokenConnections },
+  { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
+];
+
+export const familyNames: readonly string[] = families.map(({ name }) => name);

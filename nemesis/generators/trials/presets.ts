@@ -1,0 +1,106 @@
+// The two presets that consist of trials (`draw.ts`). They differ only in their families.
+//
+// - `explore` has the faults of a *hunt*, a search through many short runs (docs/hunt.md). It takes all families in an
+//   order that the seed draws. `explore,churn,recovery` takes only these two, and gives them their first trials in this
+//   order.
+// - `deep` concentrates on crashes at exact moments (docs/deep.md). Its order is fixed and it has no backgrounds, so
+//   that a bug that shows early has few possible causes.
+import { createRandom, type Random } from "../../../common/index.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import type { Fault } from "../../faults/index.js";
+import { tiersOf } from "../../faults/view.js";
+import type { Nemesis } from "../nemesis.js";
+import { faultCountToFillRun, waivedForPacedFaults } from "../paced/common.js";
+import { backgrounds } from "./backgrounds.js";
+import { canTake, drawTrials, minMsPerDisturbance } from "./draw.js";
+import { families, familyNames } from "./families.js";
+import type { Family, FaultFamily } from "./family.js";
+import { cannotLoseMember } from "./fit.js";
+
+/** The families that a test can take. Two of them may still exclude each other, and the one that is named first wins. */
+export const exploredFamilies = (limits: ScheduleLimits): readonly FaultFamily[] =>
+  families.filter((family) => canTake(family, limits));
+
+const familiesNamed = (names: readonly string[]): readonly Family[] =>
+  [...new Set(names)].flatMap((name) => families.filter((family) => family.name === name));
+
+const familyListInMarkdown = familyNames.map((name) => `\`${name}\``).join(", ");
+
+/** The nemesis that takes the families with these `names`, in this order. Without names, it takes all. */
+export const explore = (...names: readonly string[]): Nemesis => ({
+  name: ["explore", ...names].join(","),
+  description: `The trials of a [hunt](hunt.md), from the families ${familyListInMarkdown}. \`explore,churn,recovery\` takes only these two, beginning with the first.`,
+  timeLimitMs: 60_000,
+  drawsGroups: true,
+  drawsThresholds: true,
+  requirementsBeyond: waivedForPacedFaults,
+  draw(seed, limits) {
+    const random = createRandom(seed, "nemesis");
+    const options = { families: chooseFamilies(names, limits, random), backgrounds, drawsFirstTurns: true };
+    return { timing: "paced", faults: drawTrials(options, limits, random) };
+  },
+});
+
+/** Throws an Error if the test cannot take a named family, or can take none. */
+function chooseFamilies(names: readonly string[], limits: ScheduleLimits, random: Random): readonly Family[] {
+  const possibleNames = exploredFamilies(limits).map(({ name }) => name);
+  const impossibleName = names.find((name) => !possibleNames.includes(name));
+  if (impossibleName !== undefined || possibleNames.length === 0) {
+    const refused = impossibleName ?? "any fault";
+    const alternatives = possibleNames.join(", ") || "more with three nodes";
+    throw new Error(`--nemesis explore: this test cannot take ${refused}; it can take ${alternatives}`);
+  }
+
+  return familiesNamed(names.length > 0 ? names : random.shuffle(possibleNames));
+}
+
+export const deep = {
+  name: "deep",
+  description:
+    "Injects faults at crash points, during the system's own admin actions and during recovery, with small thresholds, late answers and broken connections of clients. Each fault begins as soon as the system has served again. See [deep](deep.md).",
+  timeLimitMs: 180_000,
+  drawsThresholds: true,
+  requirementsBeyond: waivedForPacedFaults,
+  draw(seed, limits) {
+    assertDeepCanRun(limits);
+    const options = { families: familiesOfDeep(limits), backgrounds: [], drawsFirstTurns: false };
+    return { timing: "paced", faults: requireCrashPoint(drawTrials(options, limits, createRandom(seed, "nemesis"))) };
+  },
+} as const satisfies Nemesis;
+
+/** Throws an Error if the cluster has no crash points, a group cannot lose any member, or the run is too long. */
+function assertDeepCanRun(limits: ScheduleLimits): void {
+  const capability = limits.capabilities["crash-points"];
+  if (!capability.able) throw new Error(`--nemesis deep needs crash points: ${capability.reason}`);
+  faultCountToFillRun("deep", limits, minMsPerDisturbance);
+
+  const hasNoTarget = limits.groups.some((group) =>
+    tiersOf(group, limits.system.services).every((tier) => cannotLoseMember(limits, tier)),
+  );
+  if (hasNoTarget)
+    throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
+}
+
+/** The families of `deep` in the order of their first trials, with weights of its own. */
+function familiesOfDeep({ system }: ScheduleLimits): readonly Family[] {
+  const crashes = { compactions: 8, "crash-points": 4, recovery: 3, "admin-actions": 4 };
+  // Where safety rests on a lease, an outage of the leader is the first thing to try, and gets half of the time.
+  const weights: Readonly<Record<string, number>> =
+    system.timing.leaseMs === undefined
+      ? { ...crashes, failovers: 2, connections: 0.4 }
+      : { failovers: 12, ...crashes, connections: 0.4 };
+
+  return familiesNamed(Object.keys(weights)).map((family) => ({ ...family, weight: weights[family.name] ?? 1 }));
+}
+
+/**
+ * Keeps the time limit from dropping the first fault at a crash point. A run with such a required fault is unknown
+ * unless some fault meets its point.
+ */
+function requireCrashPoint(faults: readonly Fault[]): readonly Fault[] {
+  const first = faults.find(({ kind }) => kind === "crash-point");
+  return faults.map((fault) => {
+    const { droppable: _droppable, ...required } = fault;
+    return fault === first ? required : fault;
+  });
+}
