@@ -37,8 +37,9 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
     interrupted: run.interrupted,
     notTested: verdict.notTested,
     tested: verdict.tested,
-    results: results.map(({ checker, valid, violations, unknown }) => ({
+    results: results.map(({ checker, workload, valid, violations, unknown }) => ({
       checker,
+      workload,
       valid,
       violations: abridgeViolations(violations),
       unknown: unknown.slice(0, maxKeptPerChecker),
@@ -54,8 +55,8 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
  */
 function abridgeViolations(violations: readonly Violation[]) {
   const distinct = firstOfEach(violations, ({ fingerprint }) => fingerprint).slice(0, maxKeptPerChecker);
-  return distinct.map(({ class: name, checker, message, key, operations, timeNs, fingerprint }) => {
-    return { class: name, by: checker, message, key, operations, timeNs, fingerprint };
+  return distinct.map(({ class: name, checker, workload, message, key, operations, timeNs, fingerprint }) => {
+    return { class: name, by: checker, workload, message, key, operations, timeNs, fingerprint };
   });
 }
 
@@ -101,11 +102,16 @@ function readResult(stored: JsonValue, operations: Sequence<Operation>): Checker
   } as unknown as Result;
   const result = completeResult(stringIn(stored, "checker") ?? "recorded", unchecked, operations);
 
-  const violations = result.violations.map((violation, index) => ({
-    ...violation,
-    checker: stringIn(arrayOrEmpty(storedViolations)[index], "by") ?? "recorded",
-  }));
-  return { ...result, violations };
+  const violations = result.violations.map((violation, index) => {
+    const storedViolation = arrayOrEmpty(storedViolations)[index];
+    return { ...violation, ...workloadIn(storedViolation), checker: stringIn(storedViolation, "by") ?? "recorded" };
+  });
+  return { ...result, ...workloadIn(stored), violations };
+}
+
+function workloadIn(stored: JsonValue | undefined): Pick<CheckerResult, "workload"> {
+  const workload = stringIn(stored, "workload");
+  return workload === null ? {} : { workload };
 }
 
 /** Merges the fresh results of checking a stored history with the results that its run has recorded. */
@@ -118,8 +124,10 @@ export function withRecorded(
   return [...keptFresh, ...keptRecorded];
 }
 
-const ofSameChecker = (results: readonly CheckerResult[], { checker }: CheckerResult): readonly CheckerResult[] =>
-  results.filter((result) => result.checker === checker);
+const ofSameChecker = (
+  results: readonly CheckerResult[],
+  { checker, workload }: CheckerResult,
+): readonly CheckerResult[] => results.filter((result) => result.checker === checker && result.workload === workload);
 
 /**
  * Whether a fresh result about a time bound must be dropped, because the run recorded "unknown" for the same checker.

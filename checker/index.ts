@@ -83,3 +83,5 @@ export { withoutSymptoms } from "./strength/diagnosis.js";
 export { inferInitialValue } from "./observation/first-reads.js";
 export { allowsDirtyReads } from "./transactions/common/levels.js";
 export { whySessionsAreUnknown } from "./common/sessions.js";
+export { byWorkload, severalWorkloads } from "./workloads/by-workload.js";
+export { reasonOfWorkload } from "./workloads/whole-indices.js";

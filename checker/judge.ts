@@ -11,8 +11,10 @@
 // 3. It downgrades the violations that need not be the system's fault to unknown (downgrade.ts, speed.ts).
 // 4. It combines the results. A violation outranks unknown, and unknown outranks valid. The worst violation, or the
 //    deepest cause of an unknown verdict, becomes the summary (verdict-text.ts).
+//
+// If several workloads have shared the run, the first two steps also judge each of them by itself (workloads/).
 import { messageOf } from "../common/index.js";
-import { History, MalformedHistory, nodeEvents, type HistoryEvent } from "../history/index.js";
+import { History, MalformedHistory, nodeEvents, workloadHistories, type HistoryEvent } from "../history/index.js";
 import { assertionChecker, assertionsIn } from "./checkers/assertions.js";
 import { checkCrashes } from "./checkers/crash.js";
 import { endsUnsettled, whyNotSettled } from "./checkers/not-settled.js";
@@ -21,7 +23,7 @@ import type { DecidedLogs } from "./checkers/decided-logs.js";
 import { causesFirst, ownerOf, unknownReason } from "./common/causes.js";
 import { all, withDeadline, resultsOf, type Checker } from "./common/checker.js";
 import { Deadline } from "./common/deadline.js";
-import { countErrors } from "./common/errors.js";
+import { countErrors, withCommonestError } from "./common/errors.js";
 import { promisedConsistencyIn } from "./common/events.js";
 import { faultSpans } from "./common/faults.js";
 import type { Observed } from "./common/judge-input.js";
@@ -38,6 +40,7 @@ import {
   type UnknownReason,
   type Verdict,
   type Violation,
+  type WorkloadVerdict,
 } from "./common/verdict.js";
 import { worstFirst } from "./common/worst-first.js";
 import { downgradeIfExcused } from "./downgrade.js";
@@ -53,9 +56,16 @@ import { answersOfDownNodes } from "./strength/down-nodes.js";
 import { functionsWithoutEffect } from "./strength/effects.js";
 import type { Measure } from "./strength/measure.js";
 import { findOutages, noOutages } from "./strength/outages.js";
-import { measureStrength, missedRequirements } from "./strength/test-strength.js";
-import { findVacuity } from "./strength/vacuity.js";
+import { measureStrength, measureWorkload, missedRequirements } from "./strength/test-strength.js";
+import { faultGaps, findVacuity, operationGaps } from "./strength/vacuity.js";
 import { limitationsOfHistories, summarise, warningsOf } from "./verdict-text.js";
+import {
+  resultsOfWorkload,
+  runsOfWorkloads,
+  whySomeAreUnjudged,
+  withWorkloadsNamed,
+  type RunOfWorkload,
+} from "./workloads/by-workload.js";
 
 export interface JudgeInput extends Omit<Observed, "events">, Pick<Verdict, "notTested" | "tested"> {
   readonly events: readonly HistoryEvent[] | History;
@@ -108,26 +118,43 @@ export function judge(input: JudgeInput): Verdict {
   const endedEarly = run.endedByViolation === true || interruptionsOf(run).length > 0;
   const clientProblem = isRun ? brokenClient(history) : null;
   const outages = isRun ? findOutages(run) : noOutages;
-  let strength: readonly Measure[] = [];
-  const checkStrength = (): Result => {
-    strength = [...measureStrength({ ...run, outages }), ...safetyResults.flatMap(({ measures = [] }) => measures)];
-    // A run that ended early misses most requirements. They are not listed, so that the verdict names why it ended.
-    return resultOfReasons(endedEarly ? [] : missedRequirements(strength, { ...run, outages }));
-  };
-  const strengthResults = runChecker({ name: "strength", check: checkStrength });
+  const workloadRuns = runsOfWorkloads(run);
+  const strength: Measure[] = [];
+  /** Makes the checker of test strength for the whole run, or for the workload with this name. */
+  const strengthChecker = (judged: PackedRun, workload?: string): Checker => ({
+    name: "strength",
+    check() {
+      const isWhole = workload === undefined;
+      const measured = { ...judged, outages: isWhole || !isRun ? outages : findOutages(judged) };
+      const own = isWhole ? measureStrength(measured) : measureWorkload(measured).map((of) => ({ ...of, workload }));
+      const ofCheckers = safetyResults.filter((result) => result.workload === workload);
+      const measures = [...own, ...ofCheckers.flatMap((result) => result.measures ?? [])];
+      strength.push(...measures);
+      // A run that ended early misses most requirements. They are not listed, so that the verdict names why it ended.
+      return resultOfReasons(endedEarly ? [] : missedRequirements(measures, measured));
+    },
+  });
+  const strengthResults = [
+    ...runChecker(strengthChecker(run)),
+    ...workloadRuns.flatMap((part) => resultsOfWorkload(strengthChecker(part, part.history.workload.name), part)),
+  ];
   // Each function of the workload must have had an effect (strength/effects.ts), unless the run ended early or has a
   // violation.
   const requiresEffects = !endedEarly && safetyResults.every(({ valid }) => valid !== false);
-  const vacuityResults = runChecker({
-    name: "vacuity",
-    check: () => checkVacuity(run, clientProblem, requiresEffects),
-  });
+  const vacuityResults = [
+    ...runChecker({ name: "vacuity", check: () => checkVacuity(run, clientProblem, requiresEffects) }),
+    ...workloadRuns.flatMap((part) => {
+      const check = (): Result => checkVacuityOfWorkload(part, endedEarly, requiresEffects);
+      return resultsOfWorkload({ name: "vacuity", check }, part);
+    }),
+  ];
 
   // Step 3: do not accuse the system of what the machine, the client or the speed has caused.
   const freshResults = [...safetyResults.map(withoutMeasures), ...strengthResults, ...vacuityResults]
     .map((result) => downgradeIfExcused(result, { run, strength, isClientBroken: clientProblem !== null }))
     .map((result) => byClock(result, history, run.clock))
-    .map((result) => downgradeAtSpeed(result, history.others));
+    .map((result) => downgradeAtSpeed(result, history.others))
+    .map((result) => withWorkloadsNamed(result, history));
 
   // Step 4: combine the results.
   const results = withRecorded(freshResults, recorded);
@@ -141,11 +168,15 @@ export function judge(input: JudgeInput): Verdict {
     : causesFirst(reasons);
   const decisiveReason = isRun && valid === "unknown" ? unknown[0] : undefined;
   const speed = judgedSpeed(run, unknown);
+  const workloads = workloadRuns.map((part) => verdictOfWorkload(part, results));
 
   return {
     version: verdictVersion,
     valid,
-    consistency: judgedConsistency(safetyResults, consistency) ?? checker.model ?? checker.name,
+    consistency:
+      workloads.length > 0
+        ? consistency
+        : (judgedConsistency(safetyResults, consistency) ?? checker.model ?? checker.name),
     ...(speed && { speed }),
     summary: summarise(run, valid, violations, unknown, results),
     violations,
@@ -153,6 +184,7 @@ export function judge(input: JudgeInput): Verdict {
     ...(decisiveReason && { owner: ownerOf(decisiveReason) }),
     warnings: warningsOf(run, logs, violations, results),
     checkers: results,
+    ...(workloads.length === 0 ? {} : { workloads }),
     strength,
     limitations: run.limitations ?? (run.mode === "history" ? limitationsOfHistories : []),
     ...(notTested === undefined ? {} : { notTested, tested }),
@@ -210,7 +242,10 @@ function crossCheckWithLiveViolation(
   liveViolation: Violation | null,
 ): readonly CheckerResult[] {
   if (liveViolation === null) return results;
-  const isConsistent = results.some(({ checker, valid }) => checker === liveViolation.checker && valid !== true);
+  const isConsistent = results.some(
+    ({ checker, workload, valid }) =>
+      checker === liveViolation.checker && workload === liveViolation.workload && valid !== true,
+  );
   if (isConsistent) return results;
 
   const message = `the ${liveViolation.checker} checker saw a violation during the run, but none in the whole history: ${liveViolation.message}`;
@@ -227,15 +262,34 @@ function checkVacuity(run: PackedRun, clientProblem: UnknownReason | null, requi
   const isRun = run.mode === "run";
 
   const answeredWhileDown = isRun ? answersOfDownNodes(history, run) : null;
-  const ineffective = isRun && requiresEffects && hasAnswer(history) ? functionsWithoutEffect(run) : null;
+  const judgesEffects = isRun && requiresEffects && hasAnswer(history) && !hasSeveralWorkloads(run);
+  const ineffective = judgesEffects ? functionsWithoutEffect(run) : null;
   const reasons = [
     clientProblem,
+    whySomeAreUnjudged(history),
     answeredWhileDown,
     ...(ineffective?.unknown ?? []),
     ...whyIncomplete(run),
     whyNotSettled(history),
   ].filter((reason) => reason !== null);
 
+  return withWarnings(resultOfReasons(reasons), ineffective?.warnings ?? []);
+}
+
+const hasSeveralWorkloads = ({ history }: PackedRun): boolean => workloadHistories(history).length > 0;
+
+/** Like `checkVacuity`, for what one of several workloads has left undone. */
+function checkVacuityOfWorkload(run: PackedRun, endedEarly: boolean, requiresEffects: boolean): Result {
+  // The reason why a run ended early is given once, for the whole run.
+  if (endedEarly) return resultOfReasons([]);
+  if (!hasAnswer(run.history)) {
+    const message = nothingAnswered + withCommonestError(run.history);
+    return resultOfReasons([{ code: "nothing-to-judge", message }]);
+  }
+  if (run.mode === "history") return resultOfReasons([]);
+
+  const ineffective = requiresEffects ? functionsWithoutEffect(run) : null;
+  const reasons = [...(ineffective?.unknown ?? []), ...operationGaps(run)];
   return withWarnings(resultOfReasons(reasons), ineffective?.warnings ?? []);
 }
 
@@ -250,7 +304,7 @@ function whyIncomplete(run: PackedRun): readonly UnknownReason[] {
   // If that violation is downgraded later, its excuse must lead the verdict. So this reason has a cause of low rank.
   if (run.endedByViolation === true)
     return [unknownReason("too-short", "the load was ended when a violation was seen", "interrupted")];
-  return findVacuity(run);
+  return hasSeveralWorkloads(run) ? faultGaps(run) : findVacuity(run);
 }
 
 /** The result of a check that cannot find violations: unknown if it has a reason, and otherwise valid. */
@@ -276,6 +330,26 @@ function judgedConsistency(results: readonly CheckerResult[], promised: string |
   // "linearizable" is also the default of runs that never check linearizability. So the verdict names it only if the
   // linearizability checker has run.
   return results.some(({ checker }) => checker === "linearizability") ? consistency : undefined;
+}
+
+/** What the results say about one of several workloads. */
+function verdictOfWorkload(
+  { history, consistency }: RunOfWorkload,
+  results: readonly CheckerResult[],
+): WorkloadVerdict {
+  const { name } = history.workload;
+  const isViolated = results.some(({ violations }) => violations.some(({ workload }) => workload === name));
+  // A checker of the whole run may give reasons and violations that concern only one workload.
+  const concerns = ({ workload = name }: { readonly workload?: string }): boolean => workload === name;
+  const isAllValid = !results.some(({ violations, unknown }) => [...violations, ...unknown].some(concerns));
+  const ownResults = results.filter(({ workload }) => workload === name);
+
+  return {
+    name,
+    valid: !isViolated && (isAllValid || "unknown"),
+    consistency: judgedConsistency(ownResults, consistency) ?? history.workload.model,
+    counts: countOutcomes(history),
+  };
 }
 
 function countOutcomes(history: History): Verdict["counts"] {

@@ -1,7 +1,7 @@
 // Writes the parts of a verdict that are only for people: its summary, its warnings and its limitations.
 // Nothing here decides whether a run is valid.
 import { plural } from "../common/index.js";
-import type { History } from "../history/index.js";
+import { workloadHistories, type History } from "../history/index.js";
 import type { DecidedLogs } from "./checkers/decided-logs.js";
 import { touchedKeys } from "./common/access.js";
 import { toleratedMisses } from "./common/faults.js";
@@ -33,7 +33,8 @@ export function summarise(
     return `Unknown${more}: ${reason.code}: ${reason.message}.`;
   }
 
-  const checkerMessages = results.map(({ message }) => message).filter((message) => message !== undefined);
+  // The messages of several workloads would make the summary too long. Their results keep them.
+  const checkerMessages = results.flatMap(({ message, workload }) => (workload === undefined ? (message ?? []) : []));
   return [describeValidRun(run, results), ...checkerMessages].join(" ");
 }
 
@@ -43,12 +44,15 @@ function describeValidRun({ history, faults }: PackedRun, results: readonly Chec
   const confirmedFaults = faults.filter(({ confirmedOn }) => confirmedOn !== null).length;
   const underFaults = confirmedFaults === 0 ? "" : ` under ${plural(confirmedFaults, "fault")}`;
 
+  const workloads = workloadHistories(history).map(({ workload }) => workload.name);
   const level = results.find((result) => result.level !== undefined)?.level;
-  if (level !== undefined) return `Valid: ${history.length} transactions on ${keys}${underFaults} satisfy ${level}.`;
+  if (level !== undefined && workloads.length === 0)
+    return `Valid: ${history.length} transactions on ${keys}${underFaults} satisfy ${level}.`;
 
   const isFullyProved = results.every(({ proved }) => proved === undefined);
   const claim = isFullyProved ? "are consistent" : "pass a check that is weaker than linearizability";
-  return `Valid: ${history.length} operations on ${keys}${underFaults} ${claim}.`;
+  const ofWorkloads = workloads.length === 0 ? "" : ` of the workloads ${workloads.join(", ")}`;
+  return `Valid: ${history.length} operations${ofWorkloads} on ${keys}${underFaults} ${claim}.`;
 }
 
 /** Everything that a reader of the verdict should know, but that does not change it. */

@@ -83,9 +83,20 @@ export function printStrength(verdict: Verdict, terminal: Terminal): void {
   const { operations, ok, fail, info } = verdict.counts;
   terminal.out(`  ${operations} operations: ${ok} ok, ${fail} fail, ${info} info`);
 
+  printMeasures(
+    verdict.strength.filter(({ workload }) => workload === undefined),
+    terminal,
+  );
+  for (const { name, valid, counts } of verdict.workloads ?? []) {
+    const outcome = valid === "unknown" ? valid : valid ? "valid" : "violation";
+    terminal.out(`  workload ${name}: ${outcome}, ${counts.ok} ok, ${counts.fail} fail, ${counts.info} info`);
+  }
+}
+
+function printMeasures(measures: Verdict["strength"], terminal: Terminal): void {
   // The measures whose requirement does not apply to this run, by the reason for that.
   const waived = new Map<string, string[]>();
-  for (const measure of verdict.strength) {
+  for (const measure of measures) {
     // `bound` is the minimum or limit that the measure must keep. It is `not-asked` if it does not apply to this run.
     const { id, unit, bound } = measure;
     const { name, meaning } = describeMeasure(measure);
@@ -126,6 +137,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     teardown_ms: Math.round(result.teardownMs),
     left_behind: result.leftBehind,
     counts: verdict.counts,
+    workloads: verdict.workloads,
     errors: verdict.errors ?? [],
     violations: verdict.violations,
     unknown: verdict.unknown,

@@ -7,6 +7,7 @@ import {
   type FaultEvent,
   type FaultSpec,
   type HeaderEvent,
+  type HeaderWorkload,
   type HistoryEvent,
   type InvokeEvent,
   type PhaseEvent,
@@ -114,6 +115,11 @@ const headerShape = object<Omit<HeaderEvent, "type" | "format" | "version" | "cl
   consistency: optional(isString),
   systemChecker: optional(isString),
   speed: optional(object<RunSpeed>({ factor: isSpeed, by: oneOf(["settings", "clock"]), isPromised: isBoolean })),
+  workloads: optional(
+    listOf(
+      object<HeaderWorkload>({ name: isString, keyPrefix: isString, model: isString, consistency: optional(isString) }),
+    ),
+  ),
   initial: isPresent,
   keyed: isBoolean,
   plan: isString,

@@ -13,6 +13,16 @@ import type { RunSpeed } from "./speed.js";
 /** The version of the format that Minos writes. */
 export const historyVersion = 2;
 
+/** One of the workloads of a run that has several. */
+export interface HeaderWorkload {
+  readonly name: string;
+  /** All keys of the workload begin with this text, and no other key does. */
+  readonly keyPrefix: string;
+  /** The model and the consistency model, as the header would have them if the workload had run alone. */
+  readonly model: string;
+  readonly consistency?: string;
+}
+
 /** First line of the file. */
 export interface HeaderEvent {
   readonly type: "header";
@@ -30,6 +40,8 @@ export interface HeaderEvent {
   readonly systemChecker?: string;
   /** Absent at normal speed. */
   readonly speed?: RunSpeed;
+  /** Only if several workloads have shared the run. Each is judged by itself (workload-history.ts). */
+  readonly workloads?: readonly HeaderWorkload[];
   /** Initial value of every key. */
   readonly initial: JsonValue;
   /** Whether operations carry keys that are judged independently. */

@@ -63,3 +63,4 @@ export { digestOf } from "./digest.js";
 export { isLogPairs, logTransaction, type LogAnswer, type LogBatch, type LogStep } from "./jepsen/log.js";
 export * from "./transact.js";
 export * from "./speed.js";
+export * from "./workload-history.js";

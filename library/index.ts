@@ -16,5 +16,5 @@ export { local } from "../cluster/local/backend.js";
 export { defineFault, faults, schedule, type Active, type Nemesis, type Schedule } from "../nemesis/index.js";
 export { simulatedSystem, simulation } from "../cluster/simulation/index.js";
 export { store } from "../system/index.js";
-export { builtInWorkloads as workloads, defineWorkload } from "../workloads/index.js";
+export { builtInWorkloads as workloads, combineWorkloads, defineWorkload } from "../workloads/index.js";
 export type { Workload, WorkloadDefinition } from "../workloads/index.js";

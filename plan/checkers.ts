@@ -3,6 +3,7 @@
 import { ownChecker, type FileModel } from "../run/index.js";
 import {
   all,
+  byWorkload,
   isolation,
   linearizable,
   modelNames,
@@ -11,7 +12,7 @@ import {
   validateMonotonicOperation,
   type Checker,
 } from "../checker/index.js";
-import { transactionModels } from "../history/index.js";
+import { transactionModels, type HeaderWorkload } from "../history/index.js";
 import { workloads } from "../workloads/index.js";
 import * as extensionExports from "./extensions.js";
 import type { Extension } from "./sources/source.js";
@@ -88,6 +89,21 @@ export function checkerOfWorkload(name: string, model: string): Checker | null {
   // registers. That version has a checker of its own.
   const checker = [workload?.checker, workload?.native?.checker].find((candidate) => candidate?.model === model);
   return checker === undefined ? null : withExtensionChecks(checker);
+}
+
+/**
+ * The checker of a history with several workloads, or null if Minos does not know the model of one of them.
+ * `standIn` takes the place of each checker that a user wrote.
+ */
+export function checkerOfWorkloads(
+  workloadsOfRun: readonly HeaderWorkload[],
+  standIn = userCheckerStandIn,
+): Checker | null {
+  const parts = workloadsOfRun.flatMap(({ name, model }) => {
+    const checker = model === ownChecker ? standIn : checkers.find((candidate) => candidate.model === model);
+    return checker === undefined ? [] : [{ name, checker }];
+  });
+  return parts.length === 0 || parts.length < workloadsOfRun.length ? null : byWorkload(parts);
 }
 
 /** The model of each workload of an extension, where the two names differ. */

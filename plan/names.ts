@@ -5,7 +5,7 @@ import { isWeaker } from "../checker/index.js";
 import type { Backend, System } from "../cluster/index.js";
 import { unknownName, UsageError } from "../common/index.js";
 import { type SystemWithParts } from "../run/index.js";
-import { fittingWorkload, workloads, type Workload } from "../workloads/index.js";
+import { combineWorkloads, fittingWorkload, workloads, type Workload } from "../workloads/index.js";
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
 import * as backends from "./backends.js";
 
@@ -71,9 +71,14 @@ export function defaultWorkloadOf(system?: SystemWithParts, consistency = system
   return name === "register" && isWeaker(consistency) ? "read-write" : name;
 }
 
-/** Finds a workload. Without a name, it returns the system's default workload. */
-export const workloadNamed = (name: string | undefined, system?: SystemWithParts, errorPrefix = ""): Workload =>
-  findByName("workload", name ?? defaultWorkloadOf(system), workloadsOf(system), errorPrefix);
+/**
+ * Finds a workload. Without a name, it returns the system's default workload. Several names with commas between them
+ * give the workload that runs all of those at once.
+ */
+export function workloadNamed(name: string | undefined, system?: SystemWithParts, errorPrefix = ""): Workload {
+  const names = (name ?? defaultWorkloadOf(system)).split(",");
+  return combineWorkloads(names.map((part) => findByName("workload", part, workloadsOf(system), errorPrefix)));
+}
 
 /** Finds a backend. `auto` is the first backend that the system brings, or else `local`. */
 export function backendNamed(

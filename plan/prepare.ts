@@ -23,7 +23,7 @@ import {
   type CompleteTest,
 } from "../run/index.js";
 import { withSyncedCopies } from "../run/synced-copies/index.js";
-import { formOf, hasTransactions, type Workload } from "../workloads/index.js";
+import { formOf, hasTransactions, withDefaultOptions, type Workload } from "../workloads/index.js";
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { provenanceOf } from "./rerun.js";
@@ -132,8 +132,8 @@ function chooseWorkload(request: PlanRequest, system: SystemWithParts) {
   const workload = workloadNamed(options.workload ?? defaultWorkloadOf(system, options.consistency), system);
 
   const changesRegisters = options.canary !== undefined || options.synced_copies === "on";
-  const requiredForm = workload.native !== undefined && changesRegisters ? { form: "cas" } : {};
-  const workloadOptions = { ...requiredForm, ...request.file?.workloadOptions };
+  const requiredForm = ({ native }: Workload) => (native !== undefined && changesRegisters ? { form: "cas" } : {});
+  const workloadOptions = withDefaultOptions(workload, request.file?.workloadOptions ?? {}, requiredForm);
   return { workload: formOf(workload, system, workloadOptions), workloadOptions };
 }
 

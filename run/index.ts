@@ -23,6 +23,7 @@ export type { Requirements } from "../checker/index.js";
 export type { Plan } from "../cluster/index.js";
 export { consistencyOf } from "./prepare/consistency.js";
 export { highestSpeed } from "./prepare/speed.js";
+export { workloadSets } from "./prepare/sharing.js";
 export { noRequirements } from "./prepare/requirements.js";
 export {
   assertFunctionsSupported,

@@ -12,7 +12,11 @@ type Schema = Readonly<Record<string, unknown>>;
 const duration: Schema = { type: "string", pattern: "^\\d+(\\.\\d+)?(ms|s|m|h)$" };
 const seedRanges: Schema = { type: "string", pattern: "^\\s*\\d+(\\.\\.\\d+)?\\s*(,\\s*\\d+(\\.\\.\\d+)?\\s*)*$" };
 const seed: Schema = { type: "integer", minimum: 0, maximum: 2 ** 32 - 1 };
-const workload: Schema = { enum: [...workloads.keys()] };
+const anyWorkload = `(${[...workloads.keys()].join("|")})`;
+/** One workload, or several that run at the same time. */
+const workload: Schema = {
+  anyOf: [{ enum: [...workloads.keys()] }, { type: "string", pattern: `^${anyWorkload}(,${anyWorkload})+$` }],
+};
 
 const kinds = `(?:${[...builtInKinds.keys()].join("|")})`;
 const nemesis: Schema = {

@@ -59,6 +59,49 @@ function sections(workloads: Iterable<Workload>): string {
   return all.map(({ workload, title }, at) => section(workload, inOrder.slice(0, at), title)).join("\n\n");
 }
 
+const severalAtOnce = `## Several workloads at once
+
+Name several workloads, and they run at the same time on one cluster. Each fault is then tried against all of them.
+
+\`\`\`sh
+npx --no-install minos run --workload register,set,list-append
+\`\`\`
+
+In the library, use \`combineWorkloads([workloads.register, workloads.set])\`. In a plan file, the options of each workload go
+under its name:
+
+\`\`\`yaml
+workload: { name: "register,set", options: { set: { read_share: 0.6 } } }
+\`\`\`
+
+| what | how it is divided |
+| --- | --- |
+| keys | The first workload has \`k100\`, \`k101\` and so on, and the second \`k110\`, \`k111\` and so on. Each gets \`--keys\` keys, or fewer if its default size is smaller |
+| rate | \`--rate\` is that of the whole run. The first workload gets four shares, and each other one gets two. One that calls the same functions as an earlier one gets only one share |
+| threads | \`--concurrency\` is that of the whole run too. Each workload gets two threads on each node if there are enough, and the rest is divided like the rate. The default grows with the number of workloads |
+| consistency | An isolation level holds for the workloads with transactions, and any other model for the rest |
+| [requirements](test-strength.md) | The plan has those of the whole run. Each workload must also complete its share of the operations, and meet the requirements on its contention and its reads by itself |
+
+Each workload's checker sees only that workload's operations. Each workload needs its own final reads, and a fault that has
+tested it. So a workload that did nothing makes the run unknown, however busy the others were. Crashes, faults and the recovery are
+judged for the whole run.
+
+A violation or a reason for an unknown verdict names its workload, in its message and in the field \`workload\`. The list
+\`workloads\` in \`verdict.json\` and in \`--json\` has a verdict for each workload, and what it has [not tested](verdict.md#what-a-run-has-tested) although another one has.
+
+Workloads that could disturb each other would accuse a correct system. So Minos refuses to run these together:
+
+- The scenarios and \`log-transactions\` always run alone.
+- So does [your own workload](library.md#write-a-workload), if it calls a function that no workload on this page has, or runs transactions.
+  Give it \`keepsToKeys: true\` if none of its operations reads or changes what belongs to another key.
+- With one key, every workload runs alone, because a system with a single register may ignore the key.
+- Workloads must not need different isolation levels, or more isolation than the run promises. Under a model that is weaker than
+  linearizability, all of them must be judged by that model.
+
+A [hunt](hunt.md) runs all workloads that fit, in as few such sets as it can. It takes only one of \`register\`, \`read-write\`,
+\`mixed\`, \`failover\` and \`cas-contention\`. These send the same requests to the same checker in another mix, so each further one
+would only take clients and rate from the others.`;
+
 export function workloadsDocument(workloads: Iterable<Workload>): string {
   return `# Workloads
 
@@ -95,6 +138,8 @@ How clients behave:
 Unless its section says otherwise, a workload calls \`get\`, \`put\` and \`cas\`, and is judged by
 ${ofRegisters.question}. We have measured
 [which workload finds which bug](../bench/MUTANTS.md#which-workload-finds-which-bug).
+
+${severalAtOnce}
 
 ${sections(workloads)}
 

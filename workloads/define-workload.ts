@@ -2,12 +2,13 @@
 // adds the rest of a workload: it decides when operations are due, suggests keys, pins each thread to a node, and
 // reads all keys at the end. Definitions may come from JavaScript, so this file also checks what the types promise.
 import { createRandom, type Random } from "../common/index.js";
-import { type JsonValue, type Operation } from "../history/index.js";
+import { transactFunction, transactionFunction, type JsonValue, type Operation } from "../history/index.js";
 import { assertChecker, judgesRegisters, linearizable, type Checker } from "../checker/index.js";
 import type { ClientRequest, NodeName, Signature } from "../cluster/index.js";
 import { generatedWorkload, nextStep, withoutStaleReads, type LoadContext } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
+import { builtInSignatures } from "./registry.js";
 import { limitsOfTransactions } from "./transactions.js";
 import type { MissedBugs, Workload } from "./workload.js";
 
@@ -75,9 +76,15 @@ export interface WorkloadDefinition {
    * has a model, and else `lost-writes`. Give `{}` if your checker notices the loss of an acknowledged write.
    */
   readonly notTested?: MissedBugs;
+  /**
+   * Whether each function reads and changes only what belongs to its key, so that the workload can share a cluster with
+   * others. Default: true if Minos' own workloads have all its functions.
+   */
+  readonly keepsToKeys?: boolean;
 }
 
-const knownFields = "name description functions reads effects buffered begin finalReads checker notTested".split(" ");
+const knownFields =
+  "name description functions reads effects buffered begin finalReads checker notTested keepsToKeys".split(" ");
 const workloadNamePattern = /^[a-z][a-z0-9-]*$/;
 /** The history's EDN file writes the name of each function as a keyword, which limits its characters. */
 const functionNamePattern = /^[a-z][\w-]*$/i;
@@ -117,6 +124,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     reads,
     checker,
     readsOf,
+    keepsToKeys: definition.keepsToKeys ?? functions.every(isKnownToKeepToKey),
     requirementsBeyond: judgesRegisters(checker) ? {} : withoutStaleReads(),
     signatures: new Map(functions.map((functionName) => [functionName, signatureOf(functionName, definition)])),
     notTested: definition.notTested ?? bugsMissedBy(checker),
@@ -130,6 +138,10 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     declared: { functions, reads, finalReads: readsOf(context.keys) },
   }));
 }
+
+/** A transaction has its keys in its steps, where Minos does not choose them. */
+const isKnownToKeepToKey = (name: string): boolean =>
+  builtInSignatures.has(name) && name !== transactionFunction && name !== transactFunction;
 
 /** The requests that each node must answer after the faults. Throws if the definition's own list is unusable. */
 function finalReadsOf(definition: WorkloadDefinition, keys: readonly string[]): readonly ClientRequest[] {

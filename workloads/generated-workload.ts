@@ -59,6 +59,7 @@ export function generatedWorkload(
   };
 
   return {
+    keepsToKeys: true,
     ...traits,
     ownOptions: table,
     ownFaults: null,
@@ -67,7 +68,7 @@ export function generatedWorkload(
       const messages = problems(options);
       if (messages.length > 0) throw new Error(messages.join("; "));
 
-      const initialKeys = spreadKeys(options.keys, options.groups, options.groupOfKey);
+      const initialKeys = spreadKeys(options.keys, options.groups, options.groupOfKey, options.keyPrefix);
       const parts = createRun({ keys: initialKeys, options, seed, numberOption: numberOptionOf(options) });
       const { load, keys = () => initialKeys, declared } = parts;
       const defaultFinalReads: WorkloadRun["finalReads"] = (boundMs, without) =>

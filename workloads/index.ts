@@ -1,11 +1,13 @@
 // A workload is a seeded generator of operations, and a checker that judges their answers. workload.ts has its
 // interface, and registry.ts lists the built-in ones. Generators are pure state machines (generator.ts), which the run
 // loop in run/ drives.
+export * from "./combined.js";
 export { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
 export { nearest, precedes } from "./effects.js";
 export { finalReads, getsOf } from "./final-reads.js";
 export * from "./generator.js";
 export { generatedWorkload, type LoadContext } from "./generated-workload.js";
+export { defaultKeyPrefix } from "./keys.js";
 export { burstOption, shapeOptions } from "./load-shape.js";
 export { checkOffsetLog, offsetLog } from "./log/checker.js";
 export { formOf } from "./native/form.js";

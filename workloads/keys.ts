@@ -1,6 +1,10 @@
 // Chooses the names of keys: `k0`, `k1`, and so on. A sharded system assigns each key to one group of nodes, usually by
 // a hash. The first few names might leave a group idle, so names are skipped until all groups have an equal share.
 import type { GroupLayout, JsonValue } from "../cluster/index.js";
+import type { WorkloadOptions } from "./workload.js";
+
+/** The keys of a workload that has the cluster to itself begin with this. */
+export const defaultKeyPrefix = "k";
 
 /** A search for keys gives up after this many names. A system that assigns none of them to some group has a bug. */
 const maxCandidates = 100_000;
@@ -13,6 +17,7 @@ export function spreadKeys(
   count: number,
   groups: readonly GroupLayout[],
   groupOfKey: (key: JsonValue) => number,
+  keyPrefix = defaultKeyPrefix,
 ): readonly string[] {
   const maxKeysInGroup = Math.ceil(count / groups.length);
   // If the keys do not divide evenly, this many groups get one key more than the others.
@@ -22,7 +27,7 @@ export function spreadKeys(
 
   const keys: string[] = [];
   for (let candidate = 0; candidate < maxCandidates && keys.length < count; candidate += 1) {
-    const key = `k${candidate}`;
+    const key = `${keyPrefix}${candidate}`;
     const group = groupOfKey(key);
     const room = groups.length === 0 ? 1 : (roomByGroup.get(group) ?? 0);
     if (room === 0) continue;
@@ -52,14 +57,15 @@ export const chainsOf = <Key>(keys: readonly Key[], length: number): readonly (r
  */
 export function keySuccessors(
   keys: readonly string[],
-  groupOfKey: (key: JsonValue) => number,
+  { groupOfKey, keyPrefix = defaultKeyPrefix }: Pick<WorkloadOptions, "groupOfKey" | "keyPrefix">,
 ): (key: string) => string {
-  let lastNumber = Math.max(0, ...keys.map((key) => Number(key.slice(1))));
+  let lastNumber = Math.max(0, ...keys.map((key) => Number(key.slice(keyPrefix.length))));
   return (key) => {
     const group = groupOfKey(key);
     for (let tries = 0; tries < maxCandidates; tries += 1) {
       lastNumber += 1;
-      if (groupOfKey(`k${lastNumber}`) === group) return `k${lastNumber}`;
+      const candidate = `${keyPrefix}${lastNumber}`;
+      if (groupOfKey(candidate) === group) return candidate;
     }
     throw new Error(`none of ${maxCandidates} names belongs to group ${group}`);
   };

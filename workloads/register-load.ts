@@ -129,7 +129,7 @@ export class RegisterLoad implements Generator {
 
     this.#byKey = new Map(this.#activeKeys.map((state) => [state.key, state]));
     this.#nodeByThread = Array.from({ length: options.concurrency }, (_, thread) => thread % options.nodes.length);
-    this.#successorOf = keySuccessors(keys, options.groupOfKey);
+    this.#successorOf = keySuccessors(keys, options);
   }
 
   /** All keys; if keys retire, only those with an acknowledged write. */

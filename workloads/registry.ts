@@ -66,6 +66,12 @@ export function signaturesOf({ signatures = new Map() }: Pick<Workload, "signatu
   return merged;
 }
 
+/**
+ * The workloads that differ only in their mix of get, put and cas. One checker judges them all, so one of them is enough
+ * in a run with several workloads.
+ */
+export const registerMixes: readonly Workload[] = [register, registerSmall, casContention, failover, mixed, readWrite];
+
 /** The workloads to try first for a system, beginning with the most general one. */
 const preferred = [register, readWrite, listAppend, queue, log, bank];
 

@@ -89,7 +89,7 @@ export class Transactions {
       inUse: keysOfGroup.map(newKeyState),
       retired: [],
     }));
-    this.#successorOf = keySuccessors(keys, options.groupOfKey);
+    this.#successorOf = keySuccessors(keys, options);
   }
 
   get allKeys(): readonly string[] {

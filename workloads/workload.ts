@@ -18,6 +18,8 @@ export interface WorkloadOptions {
   readonly concurrency: number;
   /** The number of keys. */
   readonly keys: number;
+  /** Each key must be this text and a number. Several workloads in one run get different ones. Default: `k`. */
+  readonly keyPrefix?: string;
   /** If true, no thread is kept for reads only. Default: false. */
   readonly allThreadsWrite?: boolean;
   /** The consistency model that the run requires, if its plan names one. */
@@ -41,6 +43,8 @@ export interface WorkloadRun {
   finalReads(boundMs: number, without?: ReadonlySet<string>): Generator;
   /** What the workload's checker needs to know of this run. */
   readonly setup?: WorkloadSetup | undefined;
+  /** The run of each of `Workload.parts`. */
+  readonly parts?: readonly WorkloadRun[] | undefined;
 }
 
 /** The least work that a run must have done to be valid. */
@@ -84,6 +88,13 @@ export interface Workload {
    * A variant that calls a system's own functions, such as `set-add`, in place of cas. `formOf` chooses between both.
    */
   readonly native?: Workload;
+  /** Only in the result of `combineWorkloads`: the workloads that run at the same time. */
+  readonly parts?: readonly Workload[];
+  /**
+   * Set if the workload makes its keys from `WorkloadOptions.keyPrefix`, and none of its operations reads or changes
+   * anything beyond its own keys. Only such a workload can share a cluster with others.
+   */
+  readonly keepsToKeys?: boolean;
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly createsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */

@@ -15,7 +15,7 @@ import { createRandom, type Random, UsageError } from "../../common/index.js";
 import { generators, outlineOfHunt, type HuntShape } from "../../nemesis/index.js";
 import { assertFunctionsSupported, consistencyOf, noRequirements, planOfHunt, type Plan } from "../../run/index.js";
 import { defaultWorkloadOf, workloadNamed } from "../../plan/index.js";
-import { formOf, hasTransactions, type Workload } from "../../workloads/index.js";
+import { formOf, hasTransactions, partsOf, type Workload } from "../../workloads/index.js";
 
 /** What the clients of a hunt do. The workload and the consistency model default to those of the system. */
 export interface HuntLoad {
@@ -190,7 +190,7 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
     load: {
       timeLimitMs,
       ratePerS: ratePerS * load.loadFactor,
-      concurrency: nodes * load.clientsPerNode,
+      concurrency: nodes * load.clientsPerNode * partsOf(workload).length,
       keys: keys * load.keyFactor,
       operationTimeoutMs: 500,
       recoveryBoundMs: 10_000,

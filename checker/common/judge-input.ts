@@ -125,6 +125,8 @@ export interface Observed {
   readonly keys?: readonly JsonValue[];
   /** In a run, the keys, options and declarations with which the workload started. */
   readonly setup?: WorkloadSetup | undefined;
+  /** In a run with several workloads, what holds for each of them in place of the same fields here. */
+  readonly workloads?: readonly WorkloadFacts[] | undefined;
   /** The replication groups of the system. */
   readonly groups?: readonly JudgeGroup[];
   /** The service that each node runs, if the system has several. Only nodes of one service are replicas of each other. */
@@ -155,6 +157,14 @@ export interface Observed {
   readonly warnings?: readonly string[];
   /** See `Verdict.limitations`. Default: none for a run, and the limits of any history for a recorded one. */
   readonly limitations?: readonly string[];
+}
+
+/** What is known of one of the workloads of a run. The header of the history has the rest. */
+export interface WorkloadFacts extends Pick<
+  Observed,
+  "keys" | "setup" | "signatures" | "requirements" | "waivedRequirements" | "corruptions"
+> {
+  readonly name: string;
 }
 
 /** The reasons why a correct system may not recover by itself. Each text is a clause for a message. */

@@ -4,7 +4,7 @@
 // `Recorded`, whose operations and events are plain arrays of objects. For a long run those arrays would take
 // gigabytes. So they are getters, which unpack the `History` only if a checker reads them. The checkers of Minos avoid
 // that: they call `sequencesOf`, which finds the `History` behind a `Recorded`.
-import type { History, HistoryEvent, Operation, Sequence } from "../../history/index.js";
+import { History, type HistoryEvent, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "./judge-input.js";
 import { freezeDeeply } from "./values.js";
 
@@ -108,6 +108,11 @@ export function copyOfRun(run: Recorded, changes: Partial<PackedRun> = {}): Reco
   const history = changes.history ?? historyBehind.get(run);
   if (history === undefined) return { ...run, ...changes, operations: [...run.operations] };
   return finishedRun({ ...circumstancesOf(run), ...changes, history });
+}
+
+/** The run with its packed history. The history is made from the run's events if none stands behind it. */
+export function packedRunOf(run: Recorded): PackedRun {
+  return { ...circumstancesOf(run), history: historyBehind.get(run) ?? History.of(run.events) };
 }
 
 export interface Sequences {

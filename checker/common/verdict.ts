@@ -93,6 +93,8 @@ export interface Violation {
   readonly class: ViolationClass;
   /** Which checker found it: `linearizability`, `crash`, `availability`, `agreement`, … */
   readonly checker: string;
+  /** In a run with several workloads, the one whose operations show the violation. Absent for a crash, for example. */
+  readonly workload?: string;
   /** One or two sentences for a person, times in seconds since the run began. */
   readonly message: string;
   /** The facts that the message states, as data. A message about operations is built from these and nothing else. */
@@ -187,6 +189,8 @@ export interface UnknownReason {
   readonly code: (typeof unknownCodes)[number];
   /** More exact than the code; docs/verdict.md lists all. Default: the cause that causes.ts assumes for the code. */
   readonly cause?: Cause;
+  /** In a run with several workloads, the one that the reason is about. Absent if it is about the whole run. */
+  readonly workload?: string;
   readonly message: string;
   /** The message without the raw JSON evidence at its end. Absent if it has none. */
   readonly brief?: string;
@@ -261,6 +265,8 @@ export interface Result {
 /** A complete result, as a verdict lists it. */
 export interface CheckerResult extends Omit<Result, "parts"> {
   readonly checker: string;
+  /** In a run with several workloads, the one that was judged. Absent if the whole run was. */
+  readonly workload?: string;
   readonly violations: readonly Violation[];
   readonly unknown: readonly UnknownReason[];
   /**
@@ -330,6 +336,8 @@ export interface NotTested {
 export interface Witness extends Pick<NotTested, "id" | "message"> {
   /** The service on which it was tested. Absent unless it was tested on only some of the system's services. */
   readonly service?: string | undefined;
+  /** In a run with several workloads, the one that has made the write and the read. */
+  readonly workload?: string;
   /** The fault's index in the schedule. */
   readonly fault: number;
   /** A node on which the fault took effect. */
@@ -352,6 +360,21 @@ export function adviceLines(entries: readonly Omit<NotTested, "message">[]): rea
     lineByAdvice.set(advice, `${topic}${scope}: ${advice}`);
   }
   return [...lineByAdvice.values()].slice(0, maxAdviceLines);
+}
+
+/** What a run with several workloads has shown of one of them. */
+export interface WorkloadVerdict {
+  readonly name: string;
+  /**
+   * False if the workload has a violation. True if it was judged with enough strength, and nothing is wrong with the run
+   * as a whole. What is wrong only with another workload does not count.
+   */
+  readonly valid: Validity;
+  /** As in `Verdict`. */
+  readonly consistency?: string | undefined;
+  readonly counts: Verdict["counts"];
+  /** What this workload has not tested, although another one has. The verdict's own list has the rest. */
+  readonly notTested?: readonly NotTested[];
 }
 
 /** The format version of `verdict.json`. */
@@ -381,6 +404,8 @@ export interface Verdict {
   readonly owner?: Owner;
   readonly warnings: readonly string[];
   readonly checkers: readonly CheckerResult[];
+  /** Only for a run with several workloads. */
+  readonly workloads?: readonly WorkloadVerdict[];
   /** The measures of *test strength*, which say how likely the run was to show a bug (docs/test-strength.md). */
   readonly strength: readonly Measure[];
   /** What this way of judging cannot see, one sentence each, such as the faults behind a recorded history. */

@@ -3,7 +3,7 @@
 //
 //   No order of all operations satisfies sequential: [0] precedes [2] in their session, [2] misses [1], [1] precedes
 //   [3] in their session, and [3] misses [0]. [0] on key "x": put 1 by process 0 was answered, 0.010 s to 0.020 s; …
-import { isSameJson, itemAt, type Operation, type Sequence } from "../../history/index.js";
+import { indexInFile, isSameJson, itemAt, type Operation, type Sequence } from "../../history/index.js";
 import { isSessionModel, type WeakerModel } from "../common/consistency.js";
 import { show } from "../common/values.js";
 import { violationAt, type Violation } from "../common/verdict.js";
@@ -37,7 +37,7 @@ export function describeRefutation(
   const ending = needsFinalReads ? " that ends with the final values" : "";
   const ordered = isSessionModel(promise) ? "the writes" : "all operations";
   const claim = `No order of ${ordered}${ending} satisfies ${promise}${describeCycle(refutation, operations)}.`;
-  const message = `${claim} ${describeOperations(core, clock)}.`;
+  const message = `${claim} ${describeOperations(core, operations, clock)}.`;
 
   // The culprit is the last read that has missed a write, if there is one.
   const staleRows = refutation.cycle.filter(({ kind }) => kind === "rw").map(({ from }) => from);
@@ -57,7 +57,7 @@ function classOf(staleRead: Operation | undefined, needsFinalReads: boolean): st
 function describeCycle({ cycle, assumesOrder }: Refutation, operations: Sequence<Operation>): string {
   if (cycle.length === 0) return "";
 
-  const named = (row: number): string => `[${itemAt(operations, row).index}]`;
+  const named = (row: number): string => `[${indexInFile(operations, itemAt(operations, row).index)}]`;
   const first = cycle.reduce((best, edge, index) => (edge.from < (cycle[best]?.from ?? 0) ? index : best), 0);
   const clauses = [...cycle.slice(first), ...cycle.slice(0, first)].map(({ from, to, kind }) =>
     reasons[kind](named(from), named(to)),
@@ -66,11 +66,18 @@ function describeCycle({ cycle, assumesOrder }: Refutation, operations: Sequence
   return assumesOrder ? `. Each order of the writes leads to a cycle, such as this one: ${listed}` : `: ${listed}`;
 }
 
-function describeOperations(core: readonly Operation[], clock: Clock | undefined): string {
+function describeOperations(
+  core: readonly Operation[],
+  operations: Sequence<Operation>,
+  clock: Clock | undefined,
+): string {
   const listed = core.slice(-maxListed);
   const onKey = ({ key }: Operation): string => (key === null ? "" : ` on key ${show(key)}:`);
   const lines = withMoments(
-    (moments) => listed.map((operation) => `[${operation.index}]${onKey(operation)} ${line(operation, moments)}`),
+    (moments) =>
+      listed.map(
+        (operation) => `[${indexInFile(operations, operation.index)}]${onKey(operation)} ${line(operation, moments)}`,
+      ),
     clock,
   );
   const heading = listed.length < core.length ? `The last ${listed.length} of ${core.length} operations are ` : "";

@@ -4,7 +4,7 @@
 // The transactions leave out each answer that several writes could explain, such as a read of a repeated value. A breach
 // among the rest is real. But the lack of one proves nothing, so such a history is valid only if it is shown to satisfy
 // a stronger model. A "row" is the position of an operation in operation-columns.ts.
-import { itemAt } from "../../history/index.js";
+import { indexInFile, itemAt } from "../../history/index.js";
 import { withinBudget } from "../common/budget.js";
 import { reasonOfDoubt } from "../common/final-reads.js";
 import { show } from "../common/values.js";
@@ -182,7 +182,7 @@ export class SessionJudge {
     if (this.#satisfiesStrongerModel) return resultOf(checkerName, []);
 
     const { index, key } = itemAt(operations, row);
-    const message = `${promise} is not decided: operation ${index} on key ${show(key)} does not tell which write it saw`;
+    const message = `${promise} is not decided: operation ${indexInFile(operations, index)} on key ${show(key)} does not tell which write it saw`;
     return resultOf(checkerName, [], undefined, [{ code: "not-applicable", message, advice: uniqueValuesAdvice }]);
   }
 

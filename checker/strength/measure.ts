@@ -99,6 +99,8 @@ interface MeasureValue {
   readonly id: MeasureId;
   readonly value: number;
   readonly unit: Unit;
+  /** In a run with several workloads, the one that was measured. Absent if the whole run was. */
+  readonly workload?: string;
 }
 
 /** A measure of the whole run. */

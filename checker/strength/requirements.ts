@@ -5,6 +5,7 @@
 // suggests. A plan lists the values under `requirements`. Plans, their schemas, verdicts, the report and
 // docs/test-strength.md all follow from these rows.
 import type { Cause } from "../common/causes.js";
+import { roundedRatio } from "../common/values.js";
 import * as onLogs from "./log-transactions.js";
 import { dependentReads } from "./dependent-reads.js";
 import * as measure from "./measurements.js";
@@ -22,6 +23,8 @@ export interface PlannedTest {
   readonly operationsPerNode: number;
   /** The minimums that a workload with a fixed script, for example, states itself. These replace the computed ones. */
   readonly scripted?: { readonly completedOperations: number; readonly operationsPerNode: number } | undefined;
+  /** The number of workloads that run at the same time. */
+  readonly workloadCount: number;
   readonly hasTransactions: boolean;
   /** Whether the workload runs transactions on logs, as Kafka has them. */
   readonly hasLogTransactions: boolean;
@@ -58,6 +61,13 @@ export interface PlannedTest {
   readonly mustRecover: boolean;
 }
 
+/** One of the workloads of a run that has several. The facts of `PlannedTest` are those of this workload. */
+export interface PlannedShare extends Pick<PlannedTest, "hasTransactions" | "ordersAcrossKeys" | "needsReads"> {
+  /** The workload's parts of the run's rate and of its threads, each from 0 to 1. */
+  readonly rateShare: number;
+  readonly threadShare: number;
+}
+
 /**
  * A minimum for a measure, or a limit if the requirement's name begins with `max_`. In a verdict, the measure's id is
  * that name without the prefix.
@@ -85,7 +95,22 @@ export interface Requirement {
   readonly isPerNode?: true;
   /** The minimum counts successes over the whole load, so it falls by the share that outages took (outages.ts). */
   readonly excusesOutages?: true;
+  /**
+   * Set if each of several workloads must meet the requirement by itself. Takes the plan's value, and returns the value
+   * for one workload, or undefined if the requirement does not apply to it.
+   */
+  readonly ofWorkload?: (value: number, share: PlannedShare) => number | undefined;
 }
+
+/** A workload's part of a required count is never below this, unless the whole run needs less. */
+const minCountOfWorkload = 5;
+/** In no workload may more than this share of the operations be indeterminate, unless the plan allows that. */
+const maxInfoShareOfWorkload = 0.5;
+
+// Each of the next two is an `ofWorkload`.
+const unchanged = (value: number): number => value;
+const byRateShare = (count: number, { rateShare }: PlannedShare): number =>
+  Math.max(Math.min(count, minCountOfWorkload), Math.floor(count * rateShare));
 
 /** The default limit for the longest time that Minos itself may wait for a processor. */
 export const maxRunnerLagMs = 2000;
@@ -116,6 +141,7 @@ export const requiredRequirements = {
     },
     cause: "too-short",
     excusesOutages: true,
+    ofWorkload: byRateShare,
   },
   confirmed_faults: {
     description: ["faults", "confirmed faults", "observed to take effect, and observed to end"],
@@ -140,6 +166,7 @@ export const requiredRequirements = {
     cause: measure.whyNodeIsIdle,
     isPerNode: true,
     excusesOutages: true,
+    ofWorkload: byRateShare,
   },
   max_info_share: {
     description: [
@@ -148,11 +175,16 @@ export const requiredRequirements = {
       "an info operation can explain almost any answer; those without a quorum do not count",
     ],
     measure: measure.infoShare,
-    default({ isPaced, mustRecover }) {
+    default({ isPaced, mustRecover, workloadCount }) {
       if (isPaced) return 0.5;
-      return mustRecover ? 0.1 : 1;
+      // Each further workload adds about half as many threads as the first one has, and no rate.
+      return mustRecover ? Math.min(maxInfoShareOfWorkload, (workloadCount + 1) / 20) : 1;
     },
     cause: measure.whyIndeterminate,
+    // While the system hangs, each thread times out again and again, whatever its rate. So a workload with many threads
+    // for its rate has a larger share of indeterminate operations than the run has.
+    ofWorkload: (limit, { threadShare, rateShare }) =>
+      Math.max(limit, Math.min(maxInfoShareOfWorkload, roundedRatio(limit * threadShare, rateShare))),
   },
   max_runner_lag_ms: {
     description: ["ms", "runner lag", "the longest time that Minos itself waited for a processor"],
@@ -189,6 +221,7 @@ export const optionalRequirements = {
     default: 2,
     cause: "no-contention",
     isOfPresets: true,
+    ofWorkload: unchanged,
   },
   contended_transactions: {
     description: [
@@ -206,6 +239,7 @@ export const optionalRequirements = {
     },
     cause: "no-contention",
     excusesOutages: true,
+    ofWorkload: (count, share) => (share.hasTransactions ? byRateShare(count, share) : undefined),
   },
   processing_transactions: {
     description: [
@@ -253,6 +287,7 @@ export const optionalRequirements = {
     },
     cause: "reads-show-little",
     excusesOutages: true,
+    ofWorkload: (count, share) => (share.ordersAcrossKeys ? byRateShare(count, share) : undefined),
   },
   in_flight_at_fault: {
     description: [
@@ -285,6 +320,7 @@ export const optionalRequirements = {
     measure: measure.fewestReadsAfter,
     default: ({ isPaced, needsReads }) => (isPaced && needsReads ? 1 : undefined),
     cause: "reads-show-little",
+    ofWorkload: (count, { needsReads }) => (needsReads ? count : undefined),
   },
   leader_changes_open: {
     description: ["changes", "leader changes with operations in flight", "a new leader could lose these operations"],
@@ -329,6 +365,7 @@ export const optionalRequirements = {
     measure: measure.minNodeShare,
     default: 0.05,
     cause: measure.whyNodeIsIdle,
+    ofWorkload: unchanged,
     isOfPresets: true,
     waiver: withoutNodes,
     isPerNode: true,
@@ -351,6 +388,7 @@ export const optionalRequirements = {
     measure: null,
     default: 0.3,
     cause: "reads-show-little",
+    ofWorkload: unchanged,
     isOfPresets: true,
   },
   exposing_reads_near_faults: {
@@ -362,6 +400,7 @@ export const optionalRequirements = {
     measure: null,
     default: 50,
     cause: "reads-show-little",
+    ofWorkload: unchanged,
     isOfPresets: true,
   },
 } as const satisfies Record<string, Requirement>;

@@ -50,6 +50,18 @@ export function measureStrength(input: StrengthInput): readonly Measure[] {
   return mode === "history" ? measures : [...measures, ...measuresOfRun(run)];
 }
 
+/** Takes the measures of the requirements that each of several workloads must meet by itself. */
+export function measureWorkload(input: StrengthInput): readonly Measure[] {
+  const { nodes = [] } = input;
+  const run = { ...input, nodes, requirements: requirementsAfterOutages(input) };
+  return [
+    measureRequired("completed_operations", run),
+    measureRequired("max_info_share", run),
+    ...(nodes.length > 0 ? [measureRequired("operations_per_node", run)] : []),
+    ...measureOptional(run),
+  ];
+}
+
 /** The plan's requirements, with lower minimums for what the system could not do while it had no quorum. */
 function requirementsAfterOutages({ requirements = {}, outages = noOutages }: StrengthInput): Partial<Requirements> {
   const lowered: Partial<Record<RequirementName, number>> = {};

@@ -19,7 +19,12 @@ export type VacuityInput = Omit<PackedRun, "mode" | "initial">;
 
 /** One reason for an unknown verdict for each *gap* in the run, that is, for each breach of the rules above. */
 export function findVacuity(input: VacuityInput): readonly UnknownReason[] {
-  const gaps = [...faultGaps(input), ...keyGaps(input)];
+  return [...faultGaps(input), ...operationGaps(input)];
+}
+
+/** The gaps that are about the operations, and not about the faults. Each of several workloads has its own. */
+export function operationGaps(input: VacuityInput): readonly UnknownReason[] {
+  const gaps = keyGaps(input);
   if (input.finalReads !== false) gaps.push(...finalReadGaps(input));
 
   if (input.history.hasFunction(transactionFunction) && contendedTransactions(input.history) === 0) {
@@ -31,7 +36,8 @@ export function findVacuity(input: VacuityInput): readonly UnknownReason[] {
 
 const vacuous = (cause: Cause, message: string): UnknownReason => unknownReason(cause, message, "vacuous");
 
-function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): UnknownReason[] {
+/** The gaps that are about the faults. */
+export function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): UnknownReason[] {
   if (expectedFaults <= 0) return [];
 
   const gaps: UnknownReason[] = [];

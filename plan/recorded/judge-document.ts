@@ -10,6 +10,7 @@ import {
   modelNamed,
   notJudged,
   refusedOperation,
+  severalWorkloads,
   type AnyModel,
   type Verdict,
   type WatchedLimits,
@@ -18,13 +19,14 @@ import {
   historyDocument,
   ignoredFunction,
   type Ambiguity,
+  type HeaderWorkload,
   type HistoryDocument,
   type HistoryEvent,
   type JsonValue,
   type Operation,
   type Sequence,
 } from "../../history/index.js";
-import { checkerOfModel, checkerOfWorkload, fileModelNamed } from "../checkers.js";
+import { checkerOfModel, checkerOfWorkload, checkerOfWorkloads, fileModelNamed } from "../checkers.js";
 import { assumedOf, type Assumed } from "./assumed.js";
 import { formatOptions, whyConvergenceIsUnused, type Asked } from "./check-command.js";
 import { chooseModel, refuseUnusedOption, type Advice, type ChosenModel, type Refusal } from "./choose-model.js";
@@ -100,6 +102,7 @@ const isOutOfBudget = ({ verdict }: JudgedDocument) => verdict.valid !== false &
 
 /** Judges one reading of a file. */
 function judgeReading(original: HistoryDocument, settings: DocumentSettings): JudgedDocument {
+  if (original.header?.workloads !== undefined) return judgeWorkloads(original, settings, original.header.workloads);
   if (settings.ownModel !== undefined) return judgeByOwnModel(original, settings, settings.ownModel);
 
   const unusedConvergence = whyConvergenceIsUnused(settings.asked, original.header?.consistency);
@@ -122,6 +125,26 @@ function judgeReading(original: HistoryDocument, settings: DocumentSettings): Ju
   const isInitialStated = document.header !== null || settings.asked.initial !== undefined;
   const inferred = isInitialStated ? undefined : inferInitialValue(document.packed, chosen.model, chosen.initial);
   if (inferred !== undefined) return judgeWithInferredInitial(document, settings, chosen.model, inferred);
+  return resultOf(document, chosen, runChecker(document, settings, chosen));
+}
+
+/** Judges the history of a run with several workloads, each by the model that the header names for it. */
+function judgeWorkloads(
+  document: HistoryDocument,
+  settings: DocumentSettings,
+  workloads: readonly HeaderWorkload[],
+): JudgedDocument {
+  const flags = formatOptions(settings.asked);
+  if (flags !== "") {
+    const why = `the run had several workloads, and its header says how each is judged; leave out ${flags}`;
+    return refuse(document, { why, advice: [] });
+  }
+
+  const checker = checkerOfWorkloads(workloads);
+  if (checker === null)
+    return refuse(document, { why: "its header names a model that Minos does not know", advice: [] });
+
+  const chosen = { model: severalWorkloads, initial: document.initial, checker };
   return resultOf(document, chosen, runChecker(document, settings, chosen));
 }
 

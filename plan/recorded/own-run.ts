@@ -16,7 +16,7 @@ import {
   type UnknownReason,
 } from "../../checker/index.js";
 import { canonical, type HistoryDocument, type Phase } from "../../history/index.js";
-import { checkerOfModel } from "../checkers.js";
+import { checkerOfModel, checkerOfWorkloads } from "../checkers.js";
 import { ownChecker } from "../../run/index.js";
 import type { Asked } from "./check-command.js";
 
@@ -72,11 +72,13 @@ export function inputOfRun(document: HistoryDocument, asked: Asked): RunInput {
     return { others: asked.model === undefined ? [operationsChangedChecker] : [], ...circumstances };
 
   const checkerNames = [...new Set(recorded.map(({ checker }) => checker))].join(", ");
+  const ofWorkloads = checkerOfWorkloads(header.workloads ?? [], recordedUserChecker);
   return {
     ...circumstances,
     ...testedInFindings(findings),
     recorded,
     ...(header.model === ownChecker ? { checker: recordedUserChecker } : {}),
+    ...(ofWorkloads === null ? {} : { checker: ofWorkloads }),
     ...(hadSystemChecker ? { others: [recordedUserChecker] } : {}),
     limitations: [
       `Statuses, logs, test strength and your own checkers were not judged again. The file's last line has what the run found with: ${checkerNames}.`,

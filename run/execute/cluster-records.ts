@@ -1,6 +1,7 @@
 // Converts what a cluster reports, such as the exit of a node or a change of leader, into events of the history.
-import { speedOf, type ClusterEvent, type LastWords, type LeaderChange } from "../../cluster/index.js";
-import type { HeaderRecord, NodeDetails, OtherRecord } from "../../history/index.js";
+import { speedOf, type ClusterEvent, type LastWords, type LeaderChange, type Plan } from "../../cluster/index.js";
+import type { HeaderRecord, HeaderWorkload, NodeDetails, OtherRecord } from "../../history/index.js";
+import { consistencyOfPart, keyPrefixOf, type Workload } from "../../workloads/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 
 /**
@@ -13,11 +14,13 @@ export const ownChecker = "own-checker";
 export function historyHeader(test: PreparedTest, run: string, startedAt: Date): HeaderRecord {
   const { plan, system } = test;
   const speed = speedOf(system, plan);
+  const { parts } = test.workload;
   return {
     model: test.workload.checker.model ?? ownChecker,
     ...(system.checker === undefined ? {} : { systemChecker: system.checker.name }),
     ...(plan.consistency === undefined ? {} : { consistency: plan.consistency }),
     ...(speed === undefined ? {} : { speed }),
+    ...(parts === undefined ? {} : { workloads: parts.map((part, index) => headerOfPart(part, index, plan)) }),
     initial: system.initialValue,
     keyed: true,
     plan: plan.name,
@@ -25,6 +28,16 @@ export function historyHeader(test: PreparedTest, run: string, startedAt: Date):
     build: system.buildHash,
     concurrency: plan.concurrency,
     startedAt: startedAt.toISOString(),
+  };
+}
+
+function headerOfPart(part: Workload, index: number, plan: Plan): HeaderWorkload {
+  const consistency = consistencyOfPart(part, plan.consistency);
+  return {
+    name: part.name,
+    keyPrefix: keyPrefixOf(index),
+    model: part.checker.model ?? ownChecker,
+    ...(consistency === undefined ? {} : { consistency }),
   };
 }
 

@@ -36,7 +36,8 @@ import { isLoadedModule, ModuleError, onModuleError } from "../module-errors.js"
 import { untilFirstWrite, waitsForWrite } from "./first-write.js";
 import { pacing } from "./paced/pacing.js";
 import { performPhases } from "./phases.js";
-import { servingIn } from "../prepare/prepare.js";
+import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
+import { workloadsOfRun, type RunningWorkload } from "../prepare/sharing.js";
 import { noProgress, type RunObserver } from "../progress.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
 import { backgroundReaderCount, runBackgroundReaders } from "./real/background-readers.js";
@@ -267,8 +268,10 @@ export class Execution {
 
     const threadCount = plan.concurrency + this.#readerCount;
     this.#workload = createLoad(this.input, groups, recording.note);
-    const workload = withReadsBeforeWrites(this.input, this.#workload, recorder);
+    const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
+    const workload = withReadsBeforeWrites(this.input, this.#workload, workloads, recorder);
     const { run, pace, writtenOnce } = pacing(this.input, workload, {
+      workloads,
       leaders: this.#watch,
       runtime: freeze ?? runtime,
       recorder,
@@ -297,9 +300,9 @@ export class Execution {
     const nemesis = this.#createExecutor(loop, recorder, pace);
     this.#executor = nemesis;
 
-    const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
+    const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run, workloads);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
-    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, run };
+    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, workloads };
     const readInBackground = (signal: AbortSignal) => runBackgroundReaders(readerOptions, signal);
     const waitForFirstWrite = () => untilFirstWrite(this.input, recorder, recording, runtime);
     this.#collectors.beforeLoad();
@@ -337,11 +340,17 @@ export class Execution {
   }
 
   /** Judges the history while it grows. Returns a function that stops this. */
-  #checkPrefixes(recorder: Recorder, driver: Driver, { setup }: WorkloadRun): () => void {
+  #checkPrefixes(
+    recorder: Recorder,
+    driver: Driver,
+    { setup }: WorkloadRun,
+    running: readonly RunningWorkload[],
+  ): () => void {
     const { plan, system, on, workload } = this.input;
+    const workloads = workload.parts && running.map((part) => ({ name: part.workload.name, setup: part.setup }));
     return watchPrefix({
       checkers: [workload.checker, system.checker, this.#isVirtual ? undefined : assertionChecker],
-      known: { initial: system.initialValue, consistency: plan.consistency, setup },
+      known: { initial: system.initialValue, consistency: plan.consistency, setup, workloads },
       recorder,
       clock: driver,
       isVirtual: on.isVirtual === true,

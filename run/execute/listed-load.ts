@@ -98,6 +98,7 @@ export function createLoad(
       return finalReads((workload.readsOf ?? getsOf)(keys, options), options.nodes, boundMs, without);
     },
     setup: generated.setup,
+    parts: generated.parts,
   };
 }
 
@@ -109,6 +110,7 @@ export const withLoad = (run: WorkloadRun, load: Generator): WorkloadRun => ({
   load,
   finalReads: (boundMs, without) => run.finalReads(boundMs, without),
   setup: run.setup,
+  parts: run.parts,
 });
 
 /** A load that sends each operation as soon as it is due and its thread is free. */

@@ -20,6 +20,7 @@ import { damageKinds } from "../../nemesis/index.js";
 import { getOf, type Generator, type GeneratorContext, type GeneratorStep } from "../../workloads/index.js";
 import type { GeneratorUpdate, PlannedOperation, WorkloadRun } from "../../workloads/index.js";
 import { servingIn } from "../prepare/prepare.js";
+import type { RunningWorkload } from "../prepare/sharing.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { listOption, withLoad } from "./listed-load.js";
 
@@ -30,6 +31,7 @@ const registerFunctions = ["get", "put", "cas"];
 export function withReadsBeforeWrites(
   test: PreparedTest,
   run: WorkloadRun,
+  workloads: readonly RunningWorkload[],
   recorder: Pick<Recorder, "subscribe">,
 ): WorkloadRun {
   const { system, on, workload, plan } = test;
@@ -37,12 +39,17 @@ export function withReadsBeforeWrites(
   const followsScript = workload.requirements !== undefined || listOption in plan.workload.options;
   if (on.isVirtual === true || system.wrapDriver !== undefined || followsScript) return run;
 
-  const { functions } = workload;
-  const usesRegisters = functions.includes("get") && functions.every((name) => registerFunctions.includes(name));
-  if (!usesRegisters || system.guaranteesRecovery === false) return run;
+  const ofRegisters = workloads.filter(
+    ({ workload: { functions } }) =>
+      functions.includes("get") && functions.every((name) => registerFunctions.includes(name)),
+  );
+  if (ofRegisters.length === 0 || system.guaranteesRecovery === false) return run;
 
   const load = new ReadBeforeWrite(run.load, servingIn(test));
-  recorder.subscribe((event) => load.see(event));
+  recorder.subscribe((event) => {
+    // The keys of other workloads never count as written, so their operations pass unchanged.
+    if (event.type !== "invoke" || ofRegisters.some((part) => part.ownsKey(event.key))) load.see(event);
+  });
   return withLoad(run, load);
 }
 

@@ -22,7 +22,7 @@ export interface PrefixWatch {
   /** The checkers of the workload and the system. Only those with `checkPrefix` take part. */
   readonly checkers: readonly (Checker | undefined)[];
   /** What the checkers get besides the history. */
-  readonly known: Pick<Recorded, "initial" | "consistency" | "setup">;
+  readonly known: Pick<Recorded, "initial" | "consistency" | "setup" | "workloads">;
   readonly recorder: Pick<Recorder, "history" | "subscribe">;
   readonly clock: Pick<Driver, "now" | "at">;
   /** On a virtual clock, neither the machine's speed nor its memory may decide anything. */

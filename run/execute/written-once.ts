@@ -11,7 +11,7 @@ import type { ClientReply, Driver, NodeName, Runtime } from "../../cluster/index
 import { createRandom } from "../../common/index.js";
 import type { HistoryEvent, InvokeEvent, JsonValue, RunnerDetails } from "../../history/index.js";
 import { isDamage } from "../../nemesis/index.js";
-import { keysChanged } from "../../workloads/index.js";
+import { keysChanged, partsOf } from "../../workloads/index.js";
 import { servingIn } from "../prepare/prepare.js";
 import type { PreparedTest } from "../prepare/test.js";
 import type { WrittenOnceCoverage } from "../run-record.js";
@@ -84,7 +84,14 @@ const untimed = { called: () => undefined, returned: () => undefined };
  * key must return.
  */
 export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): WrittenOnce | undefined {
-  const { system, on, workload, plan } = test;
+  const { system, on, plan } = test;
+  // Of several workloads, one of registers says most about what a get must return.
+  const parts = partsOf(test.workload);
+  const workload =
+    parts.find((part) => judgesRegisters(part.checker)) ??
+    parts.find(({ functions }) => functions.includes("get") || functions.includes("put")) ??
+    parts[0] ??
+    test.workload;
   const { checker, functions, notTested = {} } = workload;
 
   // Further clients would alter a simulation, a run whose system wraps the driver, and a workload that follows a

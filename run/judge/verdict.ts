@@ -4,12 +4,14 @@
 // 2. Give the history to `judge` of checker/, with the checkers of the workload, the system and the run.
 // 3. Annotate the violations with possible causes and with what is known about them (annotations.ts).
 import { answersOfDownNodes, hasSessions, judge, showsWhomClientsReach } from "../../checker/index.js";
-import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict } from "../../checker/index.js";
-import { runnerEvents, type History } from "../../history/index.js";
+import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict, WorkloadFacts } from "../../checker/index.js";
+import { runnerEvents, workloadHistories, type History } from "../../history/index.js";
 import { damageChecker, timingOf } from "../../nemesis/index.js";
-import { signaturesOf } from "../../workloads/index.js";
+import { partsOf, signaturesOf } from "../../workloads/index.js";
 import { judgedStatuses } from "../judged-statuses.js";
-import { servingIn } from "../prepare/prepare.js";
+import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
+import { requirementsOfWhole, requirementsOfWorkload } from "../prepare/requirements.js";
+import { workloadsOfRun } from "../prepare/sharing.js";
 import type { PreparedTest } from "../prepare/test.js";
 import type { RunRecord, SnapshotCounts } from "../run-record.js";
 import { annotate } from "./annotations.js";
@@ -18,8 +20,9 @@ import { effectiveFaults } from "./documented.js";
 import { exemptionsOf } from "./exemptions.js";
 import { fileChangesChecker } from "./file-changes.js";
 import { withAdvice } from "./not-tested/advice.js";
+import { mergeLists, type ListsOfRun } from "./not-tested/by-workload.js";
 import { entriesOfStatuses, gapsOfWrittenOnce } from "./not-tested/entries.js";
-import { testedIn, type TestedLists } from "./not-tested/list.js";
+import { testedIn, type ListInput, type TestedLists } from "./not-tested/list.js";
 
 /** Judges a run. The `overrides` add to the judge's input, or replace what the plan says. */
 export function verdictOf(
@@ -62,13 +65,14 @@ export function verdictOf(
     consistency: plan.consistency,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
-    requirements: plan.requirements,
+    requirements: workload.parts === undefined ? plan.requirements : requirementsOfWhole(plan.requirements),
     expectedFaults: record.faults,
     ...circumstancesOf(record, test),
     clientsRoute: system.clientsRoute ?? false,
     ...clientPathsOf(test),
     keys: record.workload?.keys ?? [],
     setup: record.workload?.setup,
+    workloads: workload.parts && factsOfWorkloads(record, test),
     groups: record.groups,
     services: system.services,
     groupOfKey: (key) => system.groupOfKey(key, record.groups),
@@ -80,15 +84,29 @@ export function verdictOf(
     ...overrides,
   });
 
-  return annotate(verdict, { test, history, faults });
+  const workloads = verdict.workloads?.map((ofWorkload) => ({
+    ...ofWorkload,
+    notTested: lists.notTestedByWorkload?.get(ofWorkload.name) ?? [],
+  }));
+  return annotate(workloads === undefined ? verdict : { ...verdict, workloads }, { test, history, faults });
 }
 
-function listTested(
-  record: RunRecord,
-  test: PreparedTest,
-  history: History,
-  faults: readonly FaultSpan[],
-): TestedLists {
+/** What holds for each of several workloads in place of what holds for the whole run. */
+function factsOfWorkloads(record: RunRecord, test: PreparedTest): readonly WorkloadFacts[] {
+  const { plan } = test;
+  return workloadsOfRun(test.workload, workloadOptionsOf(test, record.groups), record.workload).map((running) => {
+    const { workload, setup } = running;
+    const required = requirementsOfWorkload(plan, running);
+    const { signatures } = clientPathsOf({ ...test, workload });
+    // Planting errors in copies of a history takes long, so it is done only where a requirement needs its result.
+    const needsCorruptions =
+      (required.requirements.exposing_read_share ?? required.requirements.exposing_reads_near_faults) !== undefined;
+    const corruptions = needsCorruptions ? {} : { corruptions: { count: 0 } };
+    return { name: workload.name, keys: running.keys(), setup, signatures, ...required, ...corruptions };
+  });
+}
+
+function listTested(record: RunRecord, test: PreparedTest, history: History, faults: readonly FaultSpan[]): ListsOfRun {
   const clientPaths = clientPathsOf(test);
   const isVirtual = test.on.isVirtual === true;
   // If a node has answered while it was down, the clients talk to something else, and the faults have tested nothing.
@@ -96,7 +114,7 @@ function listTested(
 
   const isOpaque = test.subject?.hasStatus === false;
 
-  const lists = testedIn({
+  const input: ListInput = {
     history,
     system: test.system,
     workload: test.workload,
@@ -114,7 +132,14 @@ function listTested(
     ],
     mayMissNodes: !isVirtual && !isOpaque && !showsWhomClientsReach(history, clientPaths, servingIn(test).answering),
     isVirtual,
+  };
+
+  const ofWorkloads = workloadHistories(history).map((ofWorkload, index) => {
+    const workload = partsOf(test.workload)[index] ?? test.workload;
+    const { consistency } = ofWorkload.workload;
+    return { ...testedIn({ ...input, history: ofWorkload, workload, consistency }), history: ofWorkload };
   });
+  const lists = ofWorkloads.length === 0 ? testedIn(input) : mergeLists(ofWorkloads);
 
   const { groups, capabilities } = record;
   const situation = { system: test.system, plan: test.plan, groups, capabilities, isOpaque };
@@ -142,7 +167,7 @@ function notTestedByWrittenOnce({ writtenOnce }: RunRecord, { plan, workload }: 
 
   // A workload that keeps moving on to new keys, or that has final reads of its own (such as one that only appends), is
   // assumed not to overwrite the damage, and so needs no such keys.
-  const keepsDamage = workload.createsKeys ?? workload.hasOwnFinalReads ?? false;
+  const keepsDamage = partsOf(workload).some((part) => part.createsKeys ?? part.hasOwnFinalReads ?? false);
   return timingOf(plan.nemesis) === "paced" && !keepsDamage ? [entriesOfStatuses.noWrittenOnce] : [];
 }
 

@@ -5,7 +5,7 @@ import { consistencyModels, consistencyNamed, defaultIsolation, isolationLevelNa
 import { isWeaker, judgesRegisters, problemOfLevel, whyNoLevel } from "../../checker/index.js";
 import type { Plan, System } from "../../cluster/index.js";
 import { consumerIsolations, transactionFunction } from "../../history/index.js";
-import { hasLogTransactions, hasTransactions, type Workload } from "../../workloads/index.js";
+import { consistencyOfPart, hasLogTransactions, hasTransactions, type Workload } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
 import type { CompleteTest } from "./test.js";
 
@@ -23,11 +23,32 @@ export function convergenceOf(test: CompleteTest): Pick<Plan, "convergence"> {
 }
 
 /**
+ * The model that each of several workloads would have in a run of its own. The user names one model for all of them. If
+ * only some have transactions, an isolation level is taken to be meant for those, and `linearizable` for the others.
+ */
+export function modelsOfParts(
+  parts: readonly Workload[],
+  system: System,
+  requested: string | undefined,
+): readonly Plan["consistency"][] {
+  const fits = (part: Workload): boolean => isWeaker(requested) || consistencyOfPart(part, requested) !== undefined;
+  const requestOf = (part: Workload) => (fits(part) || !parts.some(fits) ? requested : undefined);
+  return parts.map((part) => consistencyOf(part, system, requestOf(part)).consistency);
+}
+
+/**
  * The plan's `consistency`, which is absent if the workload's checker keeps its own rules. `requested` is the user's
  * choice. Throws UsageError if the model is unknown, or if the workload would require something else.
  */
 export function consistencyOf(workload: Workload, system: System, requested?: string): Pick<Plan, "consistency"> {
-  const { name, checker, functions } = workload;
+  const { name, checker, functions, parts } = workload;
+  if (parts !== undefined) {
+    // Workloads that share a cluster agree on their model (sharing.ts). Linearizability goes without saying.
+    const models = modelsOfParts(parts, system, requested).filter((model) => model !== undefined);
+    const consistency = models.find((model) => model !== "linearizable") ?? models[0];
+    return consistency === undefined ? {} : { consistency };
+  }
+
   const { defaults = {} } = system;
   if ("isolation" in defaults) throw new UsageError("system.defaults.isolation: unknown field", 'write "consistency"');
   if (checker.level !== undefined && requested !== undefined && requested !== checker.level)

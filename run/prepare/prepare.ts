@@ -39,9 +39,17 @@ import {
   type Schedule,
   type ScheduleLimits,
 } from "../../nemesis/index.js";
-import { formOf, type Workload, type WorkloadOptions } from "../../workloads/index.js";
+import {
+  defaultThreadsPerNode,
+  formOf,
+  partsOf,
+  withDefaultOptions,
+  type Workload,
+  type WorkloadOptions,
+} from "../../workloads/index.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
 import { requirementsOf } from "./requirements.js";
+import { assertCanShare } from "./sharing.js";
 import { knownBugsOf } from "./known-bugs.js";
 import { optionTable } from "./options/table.js";
 import { assertSpeedFits } from "./speed.js";
@@ -80,11 +88,12 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   assertRateFits(completeTest, numbers);
   on.assertMachineSuffices?.(numbers);
   assertFunctionsSupported(workload, system);
-  for (const { name, checker } of [workload, system]) {
+  for (const { name, checker } of [...partsOf(workload), system]) {
     if (checker !== undefined) orRefusal(() => assertChecker(checker, `the "checker" of ${name}`), "library");
   }
 
   await assertSpeedFits({ system, on, plan: numbers }, test.speed);
+  assertCanShare(completeTest);
 
   const upgrade = await upgradeOf(completeTest);
   const partialPlan = {
@@ -106,7 +115,9 @@ export async function prepare(test: Test): Promise<PreparedTest> {
 
   const testWithNemesis = { ...completeTest, system, nemesis };
   const { needsBursts, ...requirements } = requirementsOf(testWithNemesis, options, replication, drawn);
-  const workloadOptions = needsBursts ? { burst: burstSize, ...options.own } : { ...options.own };
+  const burstOf = ({ ownOptions }: Workload) =>
+    needsBursts && ownOptions.some(({ name }) => name === "burst") ? { burst: burstSize } : {};
+  const workloadOptions = withDefaultOptions(workload, options.own, burstOf);
   const plan = planOf(testWithNemesis, { numbers, upgrade, options: workloadOptions, drawn, requirements });
   return { system, on, workload, plan, bugs: knownBugsOf({ system, plan }, test.knownBugs) };
 }
@@ -191,6 +202,9 @@ interface Decided {
   readonly requirements: Pick<Plan, "requirements" | "requirements_not_asked">;
 }
 
+/** The limit of the option `name`. The names of several workloads together may be longer. */
+const maxNameLength = 64;
+
 /** Writes the plan. A field that has its default is left out, and the order of the fields is that of plan files. */
 function planOf(
   test: CompleteTest & { readonly nemesis: Nemesis },
@@ -203,7 +217,7 @@ function planOf(
 
   return {
     version: 2,
-    name: test.name ?? workload.name,
+    name: test.name ?? workload.name.replaceAll(",", "-").slice(0, maxNameLength),
     system: system.name,
     // A third-party release is identified by its version. The included store and users' modules have a hash of their
     // build.
@@ -383,18 +397,27 @@ function numbersOf(test: CompleteTest): PlanNumbers {
   // If several groups share their nodes, each of them gets a key, even under a workload that prefers fewer keys.
   const sharingGroups = groupsPerNodeSet(thresholdsIn(thresholdsOf(test, seed).thresholds));
   const minKeys = sharingGroups === 1 ? 1 : sharingGroups * nodeSetCountOf(size, test.system);
-  const preferredKeys = prefers?.keys ?? Math.min(defaultOf("keys"), test.nemesis?.maxKeys ?? Infinity);
+  // `keys` holds for each of several workloads, so they share the system's default, down to that of Minos.
+  const sharedKeys = Math.max(optionTable.keys.default, Math.ceil(defaultOf("keys") / partsOf(test.workload).length));
+  const preferredKeys = prefers?.keys ?? Math.min(defaultOf("keys"), sharedKeys, test.nemesis?.maxKeys ?? Infinity);
 
   return {
     ...size,
     seed,
     time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? defaultOf("time_limit_ms"),
     rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? optionTable.rate_per_s.default,
-    concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * serverCountOf(test),
+    concurrency: load.concurrency ?? defaultConcurrencyOf(test),
     keys: load.keys ?? Math.max(preferredKeys, minKeys),
     operation_timeout_ms: load.operationTimeoutMs ?? defaultOf("operation_timeout_ms"),
     recovery_bound_ms: load.recoveryBoundMs ?? defaultOf("recovery_bound_ms"),
   };
+}
+
+function defaultConcurrencyOf(test: CompleteTest): number {
+  const serverCount = serverCountOf(test);
+  const ofSingle = test.system.defaults?.concurrency ?? 3 * serverCount;
+  const { parts } = test.workload;
+  return parts === undefined ? ofSingle : serverCount * defaultThreadsPerNode(parts, Math.ceil(ofSingle / serverCount));
 }
 
 /** A test whose plan has its size and its load. */
@@ -466,6 +489,8 @@ export function workloadOptionsOf(test: SizedTest, groups: readonly GroupLayout[
 
 /** Throws UsageError if the system cannot run the workload. */
 export function assertFunctionsSupported(workload: Workload, system: System): void {
+  for (const part of workload.parts ?? []) assertFunctionsSupported(part, system);
+
   const lacking = workload.functions.filter((name) => !system.functions.includes(name));
   if (lacking.length === 0) return;
   const lacks = system.clientCommand === undefined ? `${system.name} lacks` : "the client's answer to describe lacks";

@@ -4,12 +4,25 @@
 // faults come from a preset, such as `standard`, and only if the run is long and fast enough to meet them. If such a
 // requirement is waived, the plan keeps the reason. The user's own `requirements` replace any default.
 import { allowsStaleReads, consistencyNamed, isWeaker, judgesRegisters, spansKeys } from "../../checker/index.js";
-import { requirementNames, requirementTable, maxRunnerLagMs, nodeIsUnknown } from "../../checker/index.js";
-import type { RequirementName, Requirements, PlannedTest } from "../../checker/index.js";
-import { servingOf } from "../../cluster/index.js";
+import {
+  optionalRequirements,
+  requirementNames,
+  requirementTable,
+  maxRunnerLagMs,
+  nodeIsUnknown,
+} from "../../checker/index.js";
+import type { RequirementName, Requirements, PlannedShare, PlannedTest, WorkloadFacts } from "../../checker/index.js";
+import { servingOf, type Plan } from "../../cluster/index.js";
 import { fitsFewElections, kindsWith, unseatsLeader, type Schedule } from "../../nemesis/index.js";
-import { hasLogTransactions, hasTransactions, type WorkloadOptions } from "../../workloads/index.js";
+import {
+  hasLogTransactions,
+  hasTransactions,
+  partsOf,
+  type Workload,
+  type WorkloadOptions,
+} from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
+import type { RunningWorkload } from "./sharing.js";
 import type { CompleteTest } from "./test.js";
 
 /**
@@ -29,12 +42,13 @@ export const noRequirements: Requirements = {
  */
 const minTimeMs = 20_000;
 const minRatePerS = 100;
+const tooFewOperations = `there are fewer than ${minRatePerS} operations/s`;
 
 export interface PlannedRequirements {
   readonly requirements: Requirements;
   /** Why each requirement of presets is waived. Absent if the faults do not come from a preset. */
   readonly requirements_not_asked?: Record<string, string>;
-  /** Whether the load must come in bursts, which make operations overlap even while the system is fast. */
+  /** Whether a load that can come in bursts must do so. Bursts make operations overlap even while the system is fast. */
   readonly needsBursts: boolean;
 }
 
@@ -68,9 +82,55 @@ export function requirementsOf(
   }
 
   const requirements: Requirements = { ...noRequirements, ...defaults, ...test.requirements };
-  const needsBursts = hasPresetRequirements && workload.ownOptions.some(({ name }) => name === "burst");
-  return { requirements, ...(isPreset ? { requirements_not_asked: waived } : {}), needsBursts };
+  return { requirements, ...(isPreset ? { requirements_not_asked: waived } : {}), needsBursts: hasPresetRequirements };
 }
+
+/** The requirements of a run or of one workload, in the form in which the judge takes them. */
+type JudgedRequirements = Required<Pick<WorkloadFacts, "requirements" | "waivedRequirements">>;
+
+/**
+ * What one of several workloads must meet by itself. This follows from the plan's requirements, so whoever changes
+ * those changes them for all workloads.
+ */
+export function requirementsOfWorkload(
+  plan: Plan,
+  { workload, options, rateShare }: RunningWorkload,
+): JudgedRequirements {
+  const share: PlannedShare = {
+    rateShare,
+    threadShare: options.concurrency / plan.concurrency,
+    hasTransactions: hasTransactions(workload),
+    ordersAcrossKeys: ordersAcrossKeys(workload, options.consistency),
+    needsReads: needsReads(workload),
+  };
+  const whyTooSlow = options.ratePerS < minRatePerS ? tooFewOperations : undefined;
+
+  const requirements: Partial<Record<RequirementName, number>> = {};
+  const waivedRequirements: Record<string, string> = {};
+  for (const name of requirementNames) {
+    const { ofWorkload, isOfPresets = false } = requirementTable[name];
+    const ofRun = plan.requirements[name];
+    const value = ofRun === undefined ? undefined : ofWorkload?.(ofRun, share);
+    if (value === undefined) continue;
+
+    const whyWaived = isOfPresets ? (workload.requirementsBeyond?.[name] ?? whyTooSlow) : undefined;
+    if (whyWaived === undefined) requirements[name] = value;
+    else waivedRequirements[name] = whyWaived;
+  }
+  return { requirements, waivedRequirements };
+}
+
+/** What a run with several workloads must meet as a whole. An optional requirement of workloads has no meaning there. */
+export function requirementsOfWhole(requirements: Partial<Requirements>): Partial<Requirements> {
+  const isOfWorkloads = (name: string): boolean =>
+    name in optionalRequirements && requirementTable[name as RequirementName].ofWorkload !== undefined;
+  return Object.fromEntries(Object.entries(requirements).filter(([name]) => !isOfWorkloads(name)));
+}
+
+const needsReads = ({ requirementsBeyond }: Workload): boolean => requirementsBeyond?.reads_after_fault === undefined;
+
+const ordersAcrossKeys = ({ checker }: Workload, model: string | undefined): boolean =>
+  isWeaker(model) && spansKeys(model) && judgesRegisters(checker);
 
 /** The consistency model that the user or the system names, if any. */
 function modelOf({ system, consistency }: CompleteTest): string | undefined {
@@ -95,7 +155,7 @@ function waivedByModel(test: CompleteTest): Record<string, string> {
 function whyNoPresetRequirements({ on }: CompleteTest, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
   if (on.isVirtual === true) return "in virtual time, where a run is one of thousands";
   if (timeLimitMs < minTimeMs) return `the run is shorter than ${minTimeMs / 1000} s`;
-  return ratePerS < minRatePerS && `there are fewer than ${minRatePerS} operations/s`;
+  return ratePerS < minRatePerS && tooFewOperations;
 }
 
 /** The facts about a test from which the rows of the requirements compute their defaults. */
@@ -125,10 +185,11 @@ function plannedTestOf(
     // Each node must complete a twentieth of its even share.
     operationsPerNode: onlyLeaderServes ? 0 : Math.max(1, Math.floor(operations / options.nodes.length / 20)),
     scripted: workload.requirements?.(options),
+    workloadCount: partsOf(workload).length,
     hasTransactions: hasTransactions(workload),
     hasLogTransactions: hasLogTransactions(workload),
-    ordersAcrossKeys: isWeaker(model) && spansKeys(model) && judgesRegisters(workload.checker),
-    needsReads: workload.requirementsBeyond?.reads_after_fault === undefined,
+    ordersAcrossKeys: partsOf(workload).some((part) => ordersAcrossKeys(part, model)),
+    needsReads: needsReads(workload),
     faults: faults.map(({ kind }) => kind),
     // No node can replace the leader of a group of one.
     deposingFaults: replication === 1 ? 0 : faults.filter((fault) => unseatsLeader(fault, kinds)).length,
@@ -151,9 +212,11 @@ function assertMeasurable({ requirements = {}, workload }: CompleteTest, planned
   );
   if (planned.clientsRoute && perNode !== undefined)
     throw new UsageError(`requirements.${perNode} cannot be measured: ${nodeIsUnknown}`, "leave this requirement out");
-  if (planned.isPaced && planned.needsReads && workload.reads?.length === 0)
+
+  const withoutReads = partsOf(workload).find((part) => needsReads(part) && part.reads?.length === 0);
+  if (planned.isPaced && withoutReads !== undefined)
     throw new UsageError(
-      `paced faults, as in deep, need reads after each fault, and ${workload.name} has none`,
+      `paced faults, as in deep, need reads after each fault, and ${withoutReads.name} has none`,
       "give the workload a function in `reads`, or use --nemesis crash-point",
     );
 }

@@ -51,7 +51,7 @@ export interface Pipeline {
 
 /** Creates a pipeline for each key. Its output log gets the next unused key of the same group of nodes. */
 export function pipelinesOf({ keys, options }: Pick<LoadContext, "keys" | "options">): readonly Pipeline[] {
-  const successorOf = keySuccessors(keys, options.groupOfKey);
+  const successorOf = keySuccessors(keys, options);
   return keys.map((key) => ({ input: unknownLog(key), output: unknownLog(successorOf(key)), committedOffset: 0 }));
 }
 

@@ -58,6 +58,8 @@ export const logTransactions: Workload = generatedWorkload(
     readsOf: (keys, options) =>
       firstReadsOf(pipelinesOf({ keys: keys.map(String), options }), isolationOf(options.consistency)),
     hasOwnFinalReads: true,
+    // The names of its output logs and of its transactional ids are its own, and its checker needs a level of its own.
+    keepsToKeys: false,
     notTested,
     prefers: { keys: 4 },
     requirementsBeyond: {

@@ -28,7 +28,7 @@ export const nativeSet = nativeForm({
     wholeNumber("max_elements", 200, [1, 100_000], "number of elements after which a new key replaces the old one"),
   ],
   writer({ keys, options, inUse, finalKeys, numberOption }) {
-    const successorOf = keySuccessors(keys, options.groupOfKey);
+    const successorOf = keySuccessors(keys, options);
     const sizes = new Map<string, number>();
     let lastElement = 0;
 

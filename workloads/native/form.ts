@@ -2,6 +2,7 @@
 // form calls a system's own functions for them, such as `set-add`. The option `form` chooses, and by default the
 // functions of the client decide.
 import { composeResults, resultOf, resultsOf, type Checker } from "../../checker/index.js";
+import { combineWorkloads, ownOptionsOf } from "../combined.js";
 import { oneOf } from "../options.js";
 import type { Workload, WorkloadOptions } from "../workload.js";
 
@@ -18,9 +19,13 @@ export const formOption = oneOf(
 export function formOf(
   workload: Workload,
   { functions }: { readonly functions: readonly string[] },
-  { form = "auto" }: WorkloadOptions["own"] = {},
+  options: WorkloadOptions["own"] = {},
 ): Workload {
-  const { native } = workload;
+  const { native, parts } = workload;
+  if (parts !== undefined)
+    return combineWorkloads(parts.map((part) => formOf(part, { functions }, ownOptionsOf(part, options))));
+
+  const { form = "auto" } = options;
   if (native === undefined || form === "cas") return workload;
 
   const hasNativeFunction = native.functions.some((name) => functions.includes(name));

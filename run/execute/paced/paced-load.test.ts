@@ -31,8 +31,7 @@ async function afterRestart(answers: (what: string, nowMs: number) => boolean, o
   }
   const load = new PacedLoad({
     load: puts,
-    reads: () => getsOf(["a", "b", "c"]),
-    readFunctions: undefined,
+    workloads: [{ reads: () => getsOf(["a", "b", "c"]), readFunctions: undefined, ownsThread: () => true }],
     serving: servingOf({ onlyLeaderServes }, nodeNames(2)),
     runtime: { nowMs: () => nowMs, delay },
     boundMs: 1_000,

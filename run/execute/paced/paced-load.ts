@@ -12,12 +12,18 @@ import { isDamage } from "../../../nemesis/index.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/index.js";
 import { Sweep } from "./sweep.js";
 
-export interface PacedLoadOptions {
-  readonly load: Generator;
+/** One workload of the load. Only its own threads read its keys, because a time-out ends a client and its watcher. */
+export interface SweptWorkload {
   /** The requests that read all keys now. The list is empty if reading changes the state, as a dequeue does. */
   readonly reads: () => readonly ClientRequest[];
   /** The functions that change nothing, if the workload declares them. */
   readonly readFunctions: readonly string[] | undefined;
+  readonly ownsThread: (thread: number) => boolean;
+}
+
+export interface PacedLoadOptions {
+  readonly load: Generator;
+  readonly workloads: readonly SweptWorkload[];
   readonly serving: Serving;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   /** How long the system may take to serve again after a fault. */
@@ -51,10 +57,13 @@ export class PacedLoad implements Generator {
   readonly #damaged = new Set<string>();
   /** For each thread that is making a read of a sweep, the function that takes its outcome. */
   readonly #reading = new Map<number, (update: GeneratorUpdate) => void>();
+  /** The workload to which each read of a sweep belongs. */
+  readonly #ownerOfRead = new WeakMap<ClientRequest, SweptWorkload>();
   /**
-   * The threads that began an operation of the workload since the last fault, and whether a write and a read succeeded.
+   * The threads that began an operation of the load since the last fault, whether a write succeeded, and the workloads
+   * that still need a successful read.
    */
-  #sinceFault = { threads: new Set<number>(), hasWritten: false, hasRead: false };
+  #sinceFault = { threads: new Set<number>(), hasWritten: false, unread: new Set<SweptWorkload>() };
 
   constructor(private readonly options: PacedLoadOptions) {}
 
@@ -68,8 +77,16 @@ export class PacedLoad implements Generator {
 
     if (event.type !== "node" || event.what !== "started" || this.#areFaultsOver) return;
     this.#restarted.add(event.node as NodeName);
-    this.#sweep = new Sweep(this.options.reads(), this.options.serving.servers, []);
+    this.#sweep = new Sweep(this.#readsOfAll(), this.options.serving.servers, []);
     this.#isHeld = true;
+  }
+
+  #readsOfAll(): readonly ClientRequest[] {
+    return this.options.workloads.flatMap((workload) => {
+      const reads = workload.reads();
+      for (const read of reads) this.#ownerOfRead.set(read, workload);
+      return reads;
+    });
   }
 
   /**
@@ -82,12 +99,13 @@ export class PacedLoad implements Generator {
     const requiredNodes = serving.onlyLeaderServes ? [] : restarted;
     this.#restarted.clear();
 
-    const reads = this.options.reads();
-    const sweep = new Sweep(reads, serving.servers, requiredNodes);
+    const sweep = new Sweep(this.#readsOfAll(), serving.servers, requiredNodes);
     this.#sweep = sweep;
     // Without a sweep, a read of the load must succeed, unless the workload has no reads at all.
-    const hasRead = reads.length > 0 || this.options.readFunctions?.length === 0;
-    const since = { threads: new Set<number>(), hasWritten: false, hasRead };
+    const unread = this.options.workloads.filter(
+      ({ reads, readFunctions }) => reads().length === 0 && readFunctions?.length !== 0,
+    );
+    const since = { threads: new Set<number>(), hasWritten: false, unread: new Set(unread) };
     this.#sinceFault = since;
 
     const giveUpMs = runtime.nowMs() + boundMs;
@@ -95,7 +113,7 @@ export class PacedLoad implements Generator {
     let servedMs = Infinity;
     while (!signal.aborted) {
       const pendingServers = sweep.pendingServers.filter((node) => !this.#damaged.has(node));
-      const hasServed = sweep.hasReadAll && pendingServers.length === 0 && since.hasWritten && since.hasRead;
+      const hasServed = sweep.hasReadAll && pendingServers.length === 0 && since.hasWritten && since.unread.size === 0;
       if (hasServed) {
         servedMs = Math.min(servedMs, runtime.nowMs());
         const waitsForDamaged = sweep.pendingServers.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs;
@@ -149,7 +167,8 @@ export class PacedLoad implements Generator {
 
     for (const thread of freeThreads) {
       const node = servers[thread % servers.length];
-      const read = node === undefined ? null : sweep.take(node, nowMs);
+      const fits = (request: ClientRequest): boolean => this.#ownerOfRead.get(request)?.ownsThread(thread) === true;
+      const read = node === undefined ? null : sweep.take(node, nowMs, fits);
       if (node === undefined || read === null) continue;
       this.#reading.set(thread, (end) => sweep.completed(node, read, end.reply.outcome === "ok", end.nowMs));
       return { type: "operation", operation: { ...read, thread, intendedMs: nowMs, phase: "load" } };
@@ -164,7 +183,10 @@ export class PacedLoad implements Generator {
 
     this.options.load.update(update);
     if (reply.outcome !== "ok" || !this.#sinceFault.threads.has(operation.thread)) return;
-    if (keysWritten(operation, this.options.readFunctions).length === 0) this.#sinceFault.hasRead = true;
+
+    const workload = this.options.workloads.find(({ ownsThread }) => ownsThread(operation.thread));
+    if (workload === undefined) return;
+    if (keysWritten(operation, workload.readFunctions).length === 0) this.#sinceFault.unread.delete(workload);
     else this.#sinceFault.hasWritten ||= !isRefusedCas({ function: operation.function, output: reply.output });
   }
 

@@ -7,14 +7,16 @@ import type { Recorder } from "../../../history/index.js";
 import { timingOf, type Pace } from "../../../nemesis/index.js";
 import { getsOf, type WorkloadRun } from "../../../workloads/index.js";
 import { withLoad } from "../listed-load.js";
-import { servingIn, workloadOptionsOf } from "../../prepare/prepare.js";
+import { servingIn } from "../../prepare/prepare.js";
+import type { RunningWorkload } from "../../prepare/sharing.js";
 import type { Recording } from "../recording.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "../written-once.js";
 import type { StatusWatch } from "../status-watch.js";
-import { PacedLoad } from "./paced-load.js";
+import { PacedLoad, type SweptWorkload } from "./paced-load.js";
 
 interface PacingContext extends WrittenOnceOptions {
+  readonly workloads: readonly RunningWorkload[];
   readonly leaders: Leaders;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly recorder: Pick<Recorder, "subscribe">;
@@ -28,6 +30,16 @@ interface PacingContext extends WrittenOnceOptions {
  * factor times the number of keys that are in use at once.
  */
 const sweptGenerations = 4;
+
+function sweptWorkloadOf({ workload, options, keys, ownsThread }: RunningWorkload): SweptWorkload {
+  const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
+  const reads = (): readonly ClientRequest[] => {
+    const swept = workload.createsKeys === true ? keys().slice(-sweptGenerations * options.keys) : keys();
+    // A read that changes the state, such as a dequeue, is left out. It must wait for the final reads.
+    return readsOf(swept, options).filter((request) => workload.reads?.includes(request.function) ?? true);
+  };
+  return { reads, readFunctions: workload.reads, ownsThread };
+}
 
 interface Pacing {
   /** The workload's run. With paced faults, its load also reads all keys after each fault. */
@@ -45,9 +57,9 @@ interface Pacing {
 export function pacing(
   test: PreparedTest,
   run: WorkloadRun,
-  { leaders, runtime, recorder, recording, isViolated, ...clients }: PacingContext,
+  { workloads, leaders, runtime, recorder, recording, isViolated, ...clients }: PacingContext,
 ): Pacing {
-  const { plan, workload } = test;
+  const { plan } = test;
   const isPaced = timingOf(plan.nemesis) === "paced";
 
   // Paced runs have keys that are written only once. So have runs whose consistency model allows stale reads, because
@@ -58,19 +70,10 @@ export function pacing(
   if (!isPaced) return { run, writtenOnce };
 
   const groups = leaders.groups();
-  const options = workloadOptionsOf(test, groups);
-  const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
-  const reads = (): readonly ClientRequest[] => {
-    const keys = workload.createsKeys === true ? run.keys.slice(-sweptGenerations * plan.keys) : run.keys;
-    // A read that changes the state, such as a dequeue, is left out. It must wait for the final reads.
-    return readsOf(keys, options).filter((request) => workload.reads?.includes(request.function) ?? true);
-  };
-
   const boundMs = plan.recovery_bound_ms;
   const load = new PacedLoad({
     load: run.load,
-    reads,
-    readFunctions: workload.reads,
+    workloads: workloads.map(sweptWorkloadOf),
     serving: servingIn(test),
     runtime,
     boundMs,

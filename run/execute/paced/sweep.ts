@@ -48,14 +48,18 @@ export class Sweep {
       .map(([node]) => node);
   }
 
-  /** The next read for this server, or null if it shall get none now. Call `completed` for each read. */
-  take(node: NodeName, nowMs: number): ClientRequest | null {
+  /**
+   * The next read for this server among those that `fits` accepts, or null if it shall get none now. Call `completed`
+   * for each read.
+   */
+  take(node: NodeName, nowMs: number, fits: (read: ClientRequest) => boolean = () => true): ClientRequest | null {
     const server = this.#servers.get(node);
     if (server === undefined) return null;
     if (!server.isAnswering && (server.openCount > 0 || nowMs < server.restsUntilMs)) return null;
 
     for (;;) {
-      const read = server.unasked.pop();
+      const index = server.unasked.findLastIndex(fits);
+      const [read] = index < 0 ? [] : server.unasked.splice(index, 1);
       if (read === undefined) return null;
       if (this.#unanswered.has(read) || this.requiredNodes.includes(node)) {
         server.openCount += 1;

@@ -4,6 +4,7 @@
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type Driver, type InvocationEvents, type Plan } from "../../../cluster/index.js";
 import { operationsOf, Recorder } from "../../../history/index.js";
+import { builtInWorkloads } from "../../../workloads/index.js";
 import { runBackgroundReaders } from "./background-readers.js";
 
 const answer: ClientReply = { outcome: "ok", output: 1, error: null, attempts: 1, systemIndex: null };
@@ -66,8 +67,14 @@ async function played(silent: readonly [fromMs: number, toMs: number], endMs: nu
   at(endMs * 1e6, () => over.abort());
   const run = { ended: false };
   const nodes = nodeNames(2);
+  const registers = {
+    workload: builtInWorkloads.register,
+    keys: () => ["a", "b"],
+    setup: undefined,
+    ownsKey: () => true,
+  };
   const running = runBackgroundReaders(
-    { plan: plan as unknown as Plan, driver, recorder, nodes, run: { keys: ["a", "b"] } },
+    { plan: plan as unknown as Plan, driver, recorder, nodes, workloads: [registers] },
     over.signal,
   ).then(() => {
     run.ended = true;

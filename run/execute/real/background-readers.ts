@@ -8,8 +8,9 @@ import { isRefusedCas } from "../../../checker/index.js";
 import type { ClientRequest, Driver, NodeName, Plan } from "../../../cluster/index.js";
 import type { JsonValue, Recorder } from "../../../history/index.js";
 import { timingOf } from "../../../nemesis/index.js";
-import { getsOf, type Generator, type WorkloadRun } from "../../../workloads/index.js";
+import { getsOf, partsOf, type Generator, type Workload } from "../../../workloads/index.js";
 import { servingIn } from "../../prepare/prepare.js";
+import type { RunningWorkload } from "../../prepare/sharing.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../../prepare/test.js";
 
@@ -28,6 +29,8 @@ const steadyShare = 0.25;
 const steadyPerNode = (plan: Plan, clientsRoute: boolean): number =>
   timingOf(plan.nemesis) === "paced" && !clientsRoute ? 2 : 0;
 
+const hasReads = ({ functions, reads = ["get"] }: Workload): boolean => reads.some((name) => functions.includes(name));
+
 /**
  * The number of background readers of a test. It is 0 if the workload has no reads. It is also 0 for a simulation, for
  * a system that wraps the driver (as a canary does), and for a workload that follows a script (it has `requirements`),
@@ -35,7 +38,7 @@ const steadyPerNode = (plan: Plan, clientsRoute: boolean): number =>
  */
 export function backgroundReaderCount(test: PreparedTest): number {
   const { system, on, workload } = test;
-  if (!(workload.reads ?? ["get"]).some((name) => workload.functions.includes(name))) return 0;
+  if (!partsOf(workload).some(hasReads)) return 0;
   if (on.isVirtual === true || system.wrapDriver !== undefined || workload.requirements !== undefined) return 0;
 
   const { servers, clientsRoute } = servingIn(test);
@@ -117,15 +120,26 @@ export interface BackgroundReaderOptions {
   readonly recorder: Recorder;
   readonly nodes: readonly NodeName[];
   readonly clientsRoute?: boolean;
-  readonly run: Pick<WorkloadRun, "keys" | "setup">;
+  readonly workloads: readonly Pick<RunningWorkload, "workload" | "keys" | "setup" | "ownsKey">[];
+}
+
+/** The requests that read all keys of a workload now, and change nothing. */
+function readsOf({ keys, setup }: BackgroundReaderOptions["workloads"][number]): readonly ClientRequest[] {
+  const { declared } = setup ?? {};
+  return declared?.finalReads.filter((request) => declared.reads.includes(request.function)) ?? getsOf(keys());
 }
 
 /** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
 export async function runBackgroundReaders(options: BackgroundReaderOptions, signal: AbortSignal): Promise<void> {
-  const { plan, driver, recorder, nodes, clientsRoute = false, run } = options;
-  const { declared } = run.setup ?? {};
-  const reads = () =>
-    declared?.finalReads.filter((request) => declared.reads.includes(request.function)) ?? getsOf(run.keys);
+  const { plan, driver, recorder, nodes, clientsRoute = false, workloads } = options;
+  // A stale answer lasts only moments, so the readers do not spread over several workloads, but stay with the first.
+  const served = workloads.find(
+    (part) => hasReads(part.workload) && (part.setup?.declared === undefined || readsOf(part).length > 0),
+  );
+  if (served === undefined) return;
+
+  const { declared } = served.setup ?? {};
+  const reads = () => readsOf(served);
   const { concurrency, operation_timeout_ms: limitMs, recovery_bound_ms: boundMs, rate_per_s: rate } = plan;
   const longestFaultMs = Math.max(0, ...plan.nemesis.faults.map((fault) => fault.for_ms));
   const steadyCount = steadyPerNode(plan, clientsRoute);
@@ -148,8 +162,8 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
     // Only a read of a key that has just changed can show that its node is behind.
     let lastWrittenKey: JsonValue | undefined;
     const unsubscribe = recorder.subscribe((event) => {
-      if (event.type === "ok" && !(declared?.reads ?? ["get"]).includes(event.function) && !isRefusedCas(event))
-        lastWrittenKey = event.key;
+      if (event.type !== "ok" || !served.ownsKey(event.key)) return;
+      if (!(declared?.reads ?? ["get"]).includes(event.function) && !isRefusedCas(event)) lastWrittenKey = event.key;
     });
 
     const nextRead = () => reads().find(({ key }) => key === lastWrittenKey) ?? reads()[0];

@@ -132,8 +132,8 @@ export const optionTable = {
     help: "let the system live so many times as fast, by shorter time-outs or a faster clock; a find that depends on time is then unknown (docs/speed.md)",
   },
   workload: {
-    type: text("name", namePattern, "a workload's name"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
-    help: "what the clients do; docs/workloads.md lists the workloads",
+    type: text("names", /^[a-z][a-z0-9,-]{0,511}$/, "the names of workloads, separated by commas"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
+    help: 'what the clients do; several workloads, such as "register,set", run at the same time (docs/workloads.md)',
   },
   consistency: {
     type: {
