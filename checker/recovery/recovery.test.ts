@@ -127,6 +127,19 @@ describe("writes", () => {
     expect(findingsIn({ errorOf, write: "acquire" })).toEqual(["unknown: stopped-working"]);
   });
 
+  test.for([
+    ["takes no write again is unavailable, however often its followers refuse", "timed out", "violation: writes"],
+    ["refuses as it did before any fault is only suspicious", "the lock is taken", "unknown: stopped-working"],
+  ] as const)("a leader that serves alone and %s", ([, errorOfLeader, finding]) => {
+    const errorOf = (request: MadeRequest): string | null => {
+      if (request.node !== "n1") return "standby";
+      if (!isWrite(request)) return null;
+      if (request.age < -2) return "the lock is taken";
+      return request.age >= 0 ? errorOfLeader : null;
+    };
+    expect(findingsIn({ errorOf, onlyLeaderServes: true })).toEqual([finding]);
+  });
+
   test("a stall that began before any fault, as at a quota, is only suspicious", () => {
     const errorOf = (request: MadeRequest) => (isWrite(request) && request.age > -2 ? "quota exceeded" : null);
     expect(findingsIn({ errorOf, outcome: "info" })).toEqual(["unknown: stopped-working"]);

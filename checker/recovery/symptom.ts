@@ -102,8 +102,26 @@ export function symptomOfStreaks(problem: string, streaks: readonly Streak<unkno
     seen: `${problem} from ${seconds(beganNs)} on (${effort})`,
     tries,
     deadlineNs: Math.min(untilNs, fromNs + boundMs * 1e6),
-    doubt: beganNs < firstFaultNs(run) ? "no fault came before it" : whyRefusalsMayBeUsual(tries, run),
+    doubt:
+      beganNs < firstFaultNs(run) ? "no fault came before it" : whyRefusalsMayBeUsual(triesAtLeaders(tries, run), run),
   };
+}
+
+/** The tries at a leader say more than those at its followers only if there are at least this many. */
+const minTriesAtLeaders = 5;
+
+/**
+ * If only the leader serves, its followers refuse all the time, and so quickly that their refusals outnumber whatever
+ * the leader does. So only the tries at the nodes that have served something since the first try are kept then.
+ */
+function triesAtLeaders(tries: readonly number[], { history, onlyLeaderServes }: RecoveringRun): readonly number[] {
+  const [firstTry] = tries;
+  if (onlyLeaderServes !== true || firstTry === undefined) return tries;
+
+  const served = history.where((index) => index > firstTry && history.outcome(index) === "ok");
+  const leaders = new Set(Array.from(served, ({ node }) => node));
+  const atLeaders = tries.filter((index) => leaders.has(history.at(index)?.node ?? null));
+  return atLeaders.length >= minTriesAtLeaders ? atLeaders : tries;
 }
 
 /** For example: `212 tries in 5.1 s without a fault; 212 ended with "the segment is full"`. */
