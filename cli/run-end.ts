@@ -91,6 +91,7 @@ function violationLines(end: EndOfRun, label: string): readonly string[] {
 
   lines.push(
     ...stillHolding(verdict).flatMap((message) => folded("", message)),
+    ...trialLines(verdict),
     ...documentedLines(verdict),
     ...describeKnown(verdict.violations).flatMap((message) => folded("known", message)),
     ...folded("stats", statsText(verdict, faults)),
@@ -101,6 +102,12 @@ function violationLines(end: EndOfRun, label: string): readonly string[] {
   if (shrink !== undefined && !isSimulated && hadFaults) lines.push(labelled("shrink", shrink));
   if (control !== undefined) lines.push(labelled("control", control));
   return lines;
+}
+
+/** Names the trial in which the first violation showed. */
+function trialLines({ violations }: Verdict): readonly string[] {
+  const mark = violations[0]?.trial;
+  return mark === undefined ? [] : [labelled("seen", `in trial ${mark.trial}, ${mark.family}`)];
 }
 
 /** Describes the first violation, and counts the others. */

@@ -301,6 +301,11 @@ export interface Durability {
    * Default: the preset `damage` learns the files by watching which ones a node writes.
    */
   readonly dataFiles?: readonly string[] | undefined;
+  /**
+   * The system promises that damaged files on a minority of its nodes lose no acknowledged write, and give no client
+   * wrong data. A hunt damages files only if this is true. Default: false.
+   */
+  readonly toleratesDamage?: boolean;
   /** What the system's documentation says about damaged files. The verdict of a run with such faults quotes it. */
   readonly damagePromise?: Pick<DocumentedWeakness, "message" | "source">;
 }

@@ -1,6 +1,7 @@
 // Turns events and status samples into the records that a report draws on its time axis: one record for each fault and
 // each phase, the marks (small events such as the exit of a node), and the role of each node over time.
 import {
+  trialsOf,
   filter,
   type FaultEvent,
   type HistoryEvent,
@@ -64,9 +65,14 @@ export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultReco
   return records.sort((a, b) => a.requestedNs - b.requestedNs || a.fault - b.fault);
 }
 
-/** Each phase lasts until the next one begins. The phase `end` only marks the end of the run. */
+/** The phases of the run. Each trial takes the place of the phase `load` for its time. */
 export function gatherPhases(events: readonly HistoryEvent[], endNs: TimeNs): readonly PhaseRecord[] {
-  const starts = events.filter((event) => event.type === "phase");
+  const phases = events.filter((event) => event.type === "phase");
+  const trials = trialsOf(events).map(({ trial, family, beginNs }) => ({
+    phase: `trial ${trial}: ${family}`,
+    time: beginNs,
+  }));
+  const starts = [...phases, ...trials].toSorted((one, other) => one.time - other.time);
   return starts
     .map(({ phase, time }, index) => ({ phase, fromNs: time, toNs: starts[index + 1]?.time ?? endNs }))
     .filter(({ phase }) => phase !== "end");
@@ -83,6 +89,8 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
     if (event.type !== "node" && event.type !== "runner") continue;
     if (event.what === "assertion" && event.expected) continue;
     if (event.what === "broken-connection" || event.what === "resumed-session") continue;
+    // Trials are drawn among the phases.
+    if (event.what === "trial-begin" || event.what === "trial-end") continue;
 
     if (marks.length === maxMarks) {
       const detail = `more than ${maxMarks} marks: the rest are in history.jsonl`;

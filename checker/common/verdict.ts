@@ -135,6 +135,8 @@ export interface Violation {
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a crash: the line of the node's log that most likely says why. Absent if the node gave no reason. */
   readonly logLine?: string;
+  /** The trial in which the violation became certain (docs/faults.md#trials). Its cause may lie in an earlier one. */
+  readonly trial?: { readonly trial: number; readonly family: string };
   /** When the violation became certain. The report jumps to this time. */
   readonly timeNs: number | null;
   /** `class/checker/shape`, such as "unavailable/catch-up/replica". Repeats of one bug have equal fingerprints. */

@@ -171,12 +171,15 @@ export function fewestCalled({ faults, history, outages = noOutages }: MeasuredR
   return minOfBest(counts);
 }
 
-/** The fewest successful reads between the end of a fault and the start of the next one. */
+/**
+ * The fewest successful reads between the end of a fault and the start of the next one. A background fault needs no
+ * reads of its own, because it may end just to make way for the next fault of its trial.
+ */
 export function fewestReadsAfter({ faults, history, setup }: MeasuredRun): number {
   const startsNs = faults.map(startOf);
   const counts: number[] = [];
-  for (const { confirmedOn, confirmedOff } of faults) {
-    if (confirmedOn === null || confirmedOff === null) continue;
+  for (const { confirmedOn, confirmedOff, isBackground } of faults) {
+    if (confirmedOn === null || confirmedOff === null || isBackground === true) continue;
 
     const untilNs = Math.min(history.endNs, ...startsNs.filter((startNs) => startNs >= confirmedOff));
     const end = history.calledBy(untilNs);

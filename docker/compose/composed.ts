@@ -240,6 +240,7 @@ function adaptToProject(system: System, project: Project, settings: Settings): S
     services: tiersOf(project.model, [...nodes, ...servers], project.roles.tiers),
     // The compose file decides how the system is configured, so only its `x-minos` can claim that writes are durable.
     ...(claimsDurability === undefined ? {} : { claimsDurability }),
+    ...(project.roles.toleratesDamage === true ? { toleratesDamage: true } : {}),
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),
     clockTolerance: project.roles.clockTolerance ?? system.clockTolerance,
     // Only the unused `launch` could shorten time-outs. The file may add services and settings that rely on time, so only

@@ -25,6 +25,7 @@ export const diskLimitFaults = [
     excludes: {
       "disk-slow": "disk-full keeps disks in memory, so the same run cannot slow them",
       "wipe-disk": "a run with disk-full cannot wipe disks",
+      "member-replace": "a run with disk-full cannot give a member an empty disk",
     },
     plan: planOnNodes((nodes) => fillDisk(nodes)),
     draw: ({ target }) => ({ target: target(singleNodeRoles) }),

@@ -1,7 +1,7 @@
 // Adds to a verdict what helps a person to understand its violations: possible causes, advice, and whether a violation
 // is documented or known. An annotation never changes whether a run is valid, and never removes a violation.
 import { hasSessions, withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
-import type { History } from "../../history/index.js";
+import { trialAt, trialsOf, type History } from "../../history/index.js";
 import { canaryOf } from "../canary/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
@@ -65,6 +65,8 @@ const annotations: readonly Annotation[] = [
       return withDocumentation(verdict, weaknesses ?? [], faults);
     },
   },
+  // The trial in which the violation showed.
+  { apply: (verdict, { history }) => withTrials(verdict, history) },
   // An entry in a list of known bugs.
   { apply: (verdict, { test, history }) => withKnownBugs(verdict, test.bugs ?? [], history) },
 ];
@@ -81,6 +83,15 @@ export function annotate(verdict: Verdict, run: AnnotatedRun): Verdict {
 }
 
 const hasClientCommand = ({ system }: PreparedTest): boolean => system.clientCommand !== undefined;
+
+function withTrials(verdict: Verdict, history: History): Verdict {
+  const trials = trialsOf(history.others);
+  const violations = verdict.violations.map((violation) => {
+    const found = violation.timeNs === null ? null : trialAt(trials, violation.timeNs);
+    return found === null ? violation : { ...violation, trial: { trial: found.trial, family: found.family } };
+  });
+  return { ...verdict, violations };
+}
 
 function withClockWarning(verdict: Verdict, faults: readonly FaultSpan[]): Verdict {
   const isBeyondTolerance = faults.some(isBeyondClockTolerance);

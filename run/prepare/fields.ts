@@ -62,6 +62,7 @@ const systemSchemas = {
   ...optional(method, "deterministic", "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
   ...optional(v.array(quotation, "expected an array"), "documentedWeaknesses"),
+  ...optional(flag, "toleratesDamage"),
   ...optional(quotation, "damagePromise"),
   ...optional(number, "maxValueBytes"),
   ...optional(optionTable.speed.type.schema, "maxSpeed"),

@@ -55,6 +55,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
       "*/_js_/_meta_/snapshots/*",
       "*/_js_/S-*/snapshots/*",
     ],
+    toleratesDamage: true,
     damagePromise: {
       message:
         "JetStream aims to heal itself. Three replicas tolerate the loss of one server, and five the loss of two.",

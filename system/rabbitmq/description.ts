@@ -44,6 +44,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       operation_timeout_ms: 2_000,
       recovery_bound_ms: 90_000,
     },
+    toleratesDamage: true,
     damagePromise: {
       message: "A quorum queue should keep each confirmed message unless a majority of its nodes is lost for good.",
       source: "https://www.rabbitmq.com/docs/quorum-queues#data-safety",

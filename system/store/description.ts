@@ -67,6 +67,7 @@ export async function storeSystem(
     filesToCollect: ["node.json"],
     rejectsWipedNodes: true,
     dataFiles: ["*.wal", "*.snapshot", "*durable", "node.json"],
+    toleratesDamage: true,
     damagePromise: {
       message: "A node with a damaged file loses nothing, or refuses to start.",
       source: "docs/store.md#on-the-disk",

@@ -46,6 +46,7 @@ const entries = {
   consistency: v.optional(v.string("expected a model, such as regular")),
   convergence: v.optional(v.picklist(["on", "off"], 'expected "on" or "off"')),
   claims_durability: flag,
+  tolerates_damage: flag,
   needs_survivor: flag,
   data_files: names,
   // `names.wrapped` is Valibot's way to get the schema of the list itself, which is not optional.

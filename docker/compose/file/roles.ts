@@ -56,6 +56,8 @@ export interface Roles {
   readonly maxSpeed: number | undefined;
   /** `x-minos.claims_durability`. See `System.claimsDurability`. */
   readonly claimsDurability: boolean | undefined;
+  /** `x-minos.tolerates_damage`. See `System.toleratesDamage`. */
+  readonly toleratesDamage?: boolean | undefined;
   /** `x-minos.needs_survivor`. See `System.needsSurvivor`. */
   readonly needsSurvivor: boolean | undefined;
   /** `x-minos.data_files`. See `System.dataFiles`. */
@@ -210,6 +212,7 @@ function settingsOf(
     maxSpeed: extension.max_speed,
     promise: { ...(consistency && { consistency }), ...(convergence && { convergence }) },
     claimsDurability: extension.claims_durability,
+    toleratesDamage: extension.tolerates_damage,
     needsSurvivor: extension.needs_survivor,
     dataFiles: extension.data_files,
     tiers,

@@ -70,7 +70,11 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
 }
 
 /** Draws the largest minority of a group. At least one of the nodes that get clients is not in it. */
-function drawMinority({ members }: GroupLayout, { system }: ScheduleLimits, random: Random): readonly NodeName[] {
+export function drawMinority(
+  { members }: GroupLayout,
+  { system }: ScheduleLimits,
+  random: Random,
+): readonly NodeName[] {
   const { servers = members } = system;
   const minoritySize = members.length - majoritySize(members.length);
 
@@ -80,7 +84,12 @@ function drawMinority({ members }: GroupLayout, { system }: ScheduleLimits, rand
 }
 
 /** Draws the fault that stops a node, damages one of its files, and starts it again. */
-function drawFileDamage(node: NodeName, variant: DamageVariant, limits: ScheduleLimits, random: Random): BuiltInFault {
+export function drawFileDamage(
+  node: NodeName,
+  variant: DamageVariant,
+  limits: ScheduleLimits,
+  random: Random,
+): BuiltInFault {
   // If the system does not say which files hold its data, the files that it was seen to change are taken. The pattern
   // "* *" below selects those: any call on any file.
   const usesObservedFiles = limits.system.dataFiles === undefined && limits.capabilities["crash-points"].able;

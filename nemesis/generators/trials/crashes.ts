@@ -7,11 +7,12 @@
 // The field `how` of such a fault says what happens to the call before the kill: it hangs, is held, is released just
 // before, or fails with an error. `any` takes the least tried of these (docs/deep.md#crash-points).
 import { needsLeader } from "../../../cluster/index.js";
+import { itemAt } from "../../../history/index.js";
 import { hasWatchers } from "../../../workloads/index.js";
 import type { BuiltInFault, Fault, Target } from "../../faults/index.js";
 import { maxUpMs } from "../../faults/kill-again.js";
 import { pacedFor } from "../paced/common.js";
-import { hasMinority, inTurn, type TrialContext } from "./family.js";
+import { hasMinority, inTurn, newSequence, type TrialContext } from "./family.js";
 
 type CrashPointFault = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
 
@@ -122,7 +123,8 @@ export function leaderOutage(context: TrialContext): readonly Fault[] {
   const { limits, group, random } = context;
   if (!hasMinority(context)) return [];
 
-  const outageMs = 2 * Math.max(limits.system.timing.leaseMs ?? 0, limits.electionTimeoutMs);
+  const { leaseMs } = limits.system.timing;
+  const outageMs = 2 * Math.max(leaseMs ?? 0, limits.electionTimeoutMs);
   const timing = { ...timingForLeaderChange(context), for_ms: outageMs };
   const mode = random.pick(["stall", "drop"] as const);
   const outages: readonly Fault[] = [
@@ -130,8 +132,36 @@ export function leaderOutage(context: TrialContext): readonly Fault[] {
     { kind: "partition", ...timing, shape: "isolate-leader", mode, group: group.group, scope: "group" },
     { kind: "late-answers", ...timing, for_ms: 100, target: leaderOf(context) },
   ];
-  const outage = inTurn(outages, context);
-  return outage === undefined ? [] : [outage];
+  const variants = outages.map((outage) => [outage]);
+  if (leaseMs === undefined) return inTurn(variants, context) ?? [];
+
+  // Where safety rests on a lease, every other turn goes to the outage that is most likely to make a leader misjudge it.
+  const isLateReturn = context.turn % 2 === 0;
+  return isLateReturn
+    ? pauseWithLateReturn(context, outageMs, leaseMs)
+    : (inTurn(variants, { turn: Math.floor(context.turn / 2) }) ?? []);
+}
+
+/**
+ * Pauses the leader beyond its lease, and lets its links return a little later than its process.
+ *
+ *   process   |-------- paused --------|
+ *   links     |---------- held ------------|
+ *
+ * After a plain pause, the news of its successor reaches the old leader about as soon as it wakes up, and chance decides
+ * which comes first. Here it always takes its next step on what it knew before, such as a renewal of its lease.
+ */
+function pauseWithLateReturn(context: TrialContext, pauseMs: number, leaseMs: number): readonly Fault[] {
+  const { series, random } = context;
+  const sequence = newSequence(context);
+  const leader = itemAt(sequence.roles, 0);
+  const lateMs = Math.ceil((leaseMs * random.integer(10, 25)) / 100);
+
+  const step = { ...instant, series, start_ms: 0 };
+  return [
+    { ...sequence.outageStep("pause", leader), ...timingForLeaderChange(context), ...step, for_ms: pauseMs },
+    { ...sequence.outageStep("stall", leader), ...step, for_ms: pauseMs + lateMs },
+  ];
 }
 
 /**

@@ -62,3 +62,13 @@ test("only a load with watchers gets a snapshot and then compactions before its 
     JSON.stringify(deep({ adminActions: [], workload: workloads.get("watch"), capabilities: unable("lose-majority") })),
   ).not.toMatch(/left-behind|kill-after/);
 });
+
+test("a leader with a lease is first paused, and its links return later than its process", () => {
+  const [pause, cut] = deep({ system: systemWith({ timing: { ...limits.system.timing, leaseMs: 6_000 } }) });
+
+  expect([pause, cut]).toMatchObject([
+    { kind: "pause", start_ms: 0, for_ms: 12_000 },
+    { kind: "partition", start_ms: 0, mode: "stall" },
+  ]);
+  expect(cut?.for_ms).toBeGreaterThan(12_000);
+});

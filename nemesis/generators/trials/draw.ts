@@ -182,7 +182,8 @@ class TrialDrawer {
     // The fault `late-answers` needs a real leader, which the other members can replace.
     const possible = faults.filter((fault) => !hasNoLeader || !needsOf(fault, limits.kinds).includes("replace-leader"));
     const targeted = hasNoLeader ? withoutLeader(possible, group, random) : possible;
-    return targeted.filter((fault) => isAllowed(fault, this.limits, group) && this.#kinds.admit(fault));
+    const allowed = targeted.filter((fault) => isAllowed(fault, this.limits, group));
+    return this.#kinds.admit(allowed) ? allowed : [];
   }
 
   /** Returns how often the row has drawn before, and counts one more draw. */

@@ -1,12 +1,27 @@
 import { expect, test } from "vitest";
+import { nodeNames } from "../../../cluster/index.js";
 import { workloads } from "../../../workloads/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
+import { kindsWith, type Fault } from "../../faults/index.js";
 import { namesOf } from "../../faults/roles.js";
+import { defineFault } from "../../faults/user-defined.js";
 import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith, unable } from "../../testing/schedule-limits.js";
 import { familyNames } from "./families.js";
 import { exploredFamilies } from "./presets.js";
 
 const limits = limitsOf(5, 5, 20_000);
+const ownKind = defineFault({ kind: "freeze", start: () => ({ seenOn: () => true, heal() {}, seenOff: () => true }) });
+/** A test that can take every kind of fault. */
+const takingAll: ScheduleLimits = {
+  ...limitsOf(4, 4, 120_000),
+  groups: [{ group: 0, members: nodeNames(3), spares: nodeNames(4).slice(3) }],
+  kinds: kindsWith([ownKind]),
+  workload: workloads.get("watch"),
+  system: systemWith({ claimsDurability: true, toleratesDamage: true }),
+};
+const familiesOfTrials = (faults: readonly Fault[]) => [
+  ...new Map(faults.map(({ trial, family }) => [trial, family])).values(),
+];
 const namesFor = (other: ScheduleLimits) => exploredFamilies(other).map(({ name }) => name);
 const all = (other: ScheduleLimits, seed = 1) =>
   drawn({ ...other, seed, nemesis: ["explore", ...namesFor(other)].join(",") });
@@ -26,7 +41,7 @@ test.for([
 
 test("a family that the test cannot take is refused, with those that it can", () => {
   expect(namesFor(limits)).not.toContain("compactions");
-  expect(namesFor({ ...limits, workload: workloads.get("watch") })).toEqual(familyNames);
+  expect(namesFor(takingAll)).toEqual(familyNames);
   expect(() => drawn({ ...limitsOf(1, 1), seed: 1, nemesis: "explore,churn" })).toThrow(
     "cannot take churn; it can take crash-points",
   );
@@ -42,7 +57,9 @@ test("sequences consist of all kinds of steps, and some wait for an event", () =
 });
 
 test("if a system needs survivors, the same majority stays untouched through a whole sequence", () => {
-  const steps = all({ ...limits, system: systemWith({ needsSurvivor: true }) }).filter(({ series }) => series);
+  const steps = all({ ...limits, system: systemWith({ needsSurvivor: true }) }).filter(
+    ({ start_ms, family = "" }) => start_ms !== undefined && ["absence", "churn", "member-changes"].includes(family),
+  );
   for (const series of new Set(steps.map((step) => step.series))) {
     const victims = steps
       .filter((step) => step.series === series && step.kind !== "link-latency")
@@ -56,10 +73,88 @@ test("if a system needs survivors, the same majority stays untouched through a w
   }
 });
 
-test("the first faults of short runs differ as the rounds of deep do, and some are at log lines", () => {
+test("the first faults of short runs differ, and some are at log lines", () => {
   const firstOf = (seed: number) => drawn({ ...limits, seed, nemesis: "explore,recovery" }).slice(0, 3);
   const faults = Array.from({ length: 20 }, (_, seed) => firstOf(seed)).flat();
   expect(faults.some((one) => "point" in one && one.point === "log *")).toBe(true);
-  // Only each third round keeps a node away for so long that it may need a snapshot.
+  // Only one variant keeps a node away for so long that it may need a snapshot.
   expect(faults.some((one) => "behind_ms" in one && (one.behind_ms ?? 0) >= 2_000)).toBe(true);
+});
+
+/** The kinds that no hunt draws, each with the reason. */
+const neverDrawn = {
+  "upgrade-node": "it needs a second version, which only the preset `upgrade` gets",
+  "fail-fsync": "only a simulated disk has it",
+  "fill-disk": "only a simulated disk has it",
+  "slow-disk": "only a simulated disk has it",
+};
+
+test("the families together draw every kind of fault, also the user's", () => {
+  const kindsDrawn = new Set<string>();
+  for (const name of familyNames) {
+    // A run has only one of the kinds that exclude each other or end it, so these families get several short runs.
+    const seeds = ["damage", "disk-limits"].includes(name) ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];
+    const faults = seeds.flatMap((seed) =>
+      drawn({ ...takingAll, timeLimitMs: 20_000, seed, nemesis: `explore,${name}` }),
+    );
+    for (const { kind } of faults) kindsDrawn.add(kind);
+  }
+
+  const missing = [...takingAll.kinds.keys()].filter((kind) => !kindsDrawn.has(kind));
+  expect(missing.toSorted()).toEqual(Object.keys(neverDrawn).toSorted());
+});
+
+test("the named families have their first trials in that order, and no family has two trials in a row", () => {
+  const names = ["links", "orderly-stops", "absence"];
+
+  const order = familiesOfTrials(drawn({ ...limits, seed: 1, nemesis: `explore,${names.join(",")}` }));
+
+  expect(order.slice(0, 3)).toEqual(names);
+  expect(order.length).toBeGreaterThan(10);
+  expect(order.filter((family, index) => family === order[index - 1])).toEqual([]);
+});
+
+test("a system whose nodes start slowly gets fewer trials with restarts, but still some", () => {
+  const shareOfStops = (bootTimeoutMs: number): number => {
+    const system = systemWith({ timing: { ...limits.system.timing, bootTimeoutMs } });
+    const nemesis = "explore,orderly-stops,links,partitions";
+    const order = familiesOfTrials(drawn({ ...limits, timeLimitMs: 60_000, system, seed: 1, nemesis }));
+    return order.filter((family) => family === "orderly-stops").length / order.length;
+  };
+
+  expect(shareOfStops(180_000)).toBeLessThan(shareOfStops(10_000) / 2);
+  expect(shareOfStops(180_000)).toBeGreaterThan(0.03);
+});
+
+test("lasting damage is the last trial of its run, and the time limit cannot drop it", () => {
+  const faults = drawn({ ...takingAll, timeLimitMs: 20_000, seed: 1, nemesis: "explore,damage,links,churn" });
+
+  const order = familiesOfTrials(faults);
+  expect(order.indexOf("damage")).toBe(order.length - 1);
+  expect(faults.filter(({ family, droppable }) => family === "damage" && droppable)).toEqual([]);
+});
+
+test.for([
+  ["power-cuts", "disk-limits"],
+  ["disk-limits", "power-cuts"],
+])("of two families that exclude each other, %s gets the run if it is named before %s", (names) => {
+  const faults = drawn({ ...takingAll, timeLimitMs: 20_000, seed: 1, nemesis: `explore,${names.join(",")}` });
+
+  expect(new Set(familiesOfTrials(faults))).toEqual(new Set([names[0]]));
+});
+
+test("a system gets no power cut, damaged file or wrong clock unless it promises to survive that", () => {
+  const faults = all({ ...limits, system: systemWith({ clockTolerance: undefined }) });
+
+  expect(JSON.stringify(faults)).not.toMatch(/power.cut|unsynced|damage-file|"clock-/);
+});
+
+test("a system that needs survivors never has a majority of its nodes stopped by one fault", () => {
+  const system = systemWith({ needsSurvivor: true, claimsDurability: true });
+  const stops = all({ ...limits, timeLimitMs: 60_000, system }).filter(({ kind }) =>
+    ["terminate", "kill", "kill-again", "power-cut", "unsynced-names"].includes(kind),
+  );
+
+  expect(stops.length).toBeGreaterThan(0);
+  expect(stops.filter((fault) => namesOf(fault).length > 2 || "behind_ms" in fault)).toEqual([]);
 });

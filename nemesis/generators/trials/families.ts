@@ -14,6 +14,18 @@ import {
   leaderOutage,
 } from "./crashes.js";
 import { hasMinority, inTurn, newSequence, type Family, type TrialContext } from "./family.js";
+import {
+  faultOfClients,
+  faultOfLinks,
+  faultOfProcesses,
+  faultOfUser,
+  fullOrSlowDisk,
+  lastingDamage,
+  orderlyStop,
+  partitionOfAnyShape,
+  powerCut,
+  resizedGroup,
+} from "./kinds.js";
 
 /** Draws a sequence that takes nodes out of their group. Two members serve only together, so they get none. */
 const outagesOf =
@@ -21,8 +33,14 @@ const outagesOf =
   (context) =>
     hasMinority(context) ? drawSteps(newSequence(context)) : [];
 
-const changeOfMembers: Family["draw"] = (context) =>
-  context.limits.capabilities["change-members"].able ? outagesOf(memberChangeDuringOutage)(context) : [];
+/** Mostly a member leaves while another one is out. Now and then the group shrinks to one member, or gets a spare. */
+function changeOfMembers(context: TrialContext): readonly Fault[] {
+  if (!context.limits.capabilities["change-members"].able) return [];
+
+  const variant = inTurn(["during-outage", "member-shrink", "during-outage", "member-add"] as const, context);
+  if (variant === "member-shrink" || variant === "member-add") return resizedGroup(context, variant);
+  return outagesOf(memberChangeDuringOutage)(context);
+}
 
 function brokenConnections(context: TrialContext): readonly Fault[] {
   const kind = inTurn(connectionFaults, context);
@@ -40,16 +58,25 @@ function wrongClocks(context: TrialContext): readonly Fault[] {
 }
 
 export const families: readonly Family[] = [
-  { name: "absence", weight: 8, draw: outagesOf(staleLeader) },
-  { name: "churn", weight: 6, draw: outagesOf(churn) },
+  { name: "absence", weight: 16, draw: outagesOf(staleLeader) },
+  { name: "churn", weight: 8, draw: outagesOf(churn) },
   { name: "crash-points", weight: 2, restarts: true, drawsPerTrial: 4, draw: crashWhileServing },
   { name: "recovery", weight: 2, restarts: true, drawsPerTrial: 2, draw: crashDuringRecovery },
   { name: "admin-actions", weight: 2, restarts: true, draw: crashesDuringAdminAction },
   { name: "compactions", weight: 4, restarts: true, drawsPerTrial: 6, draw: crashUnderWatchers },
   { name: "failovers", weight: 1, draw: leaderOutage },
   { name: "member-changes", weight: 1.5, restarts: true, draw: changeOfMembers },
+  { name: "orderly-stops", weight: 2.5, restarts: true, drawsPerTrial: 2, draw: orderlyStop },
+  { name: "processes", weight: 1, restarts: true, drawsPerTrial: 2, draw: faultOfProcesses },
+  { name: "partitions", weight: 1.5, draw: partitionOfAnyShape },
+  { name: "links", weight: 1.5, drawsPerTrial: 2, draw: faultOfLinks },
+  { name: "power-cuts", weight: 1.5, restarts: true, slowsRun: true, draw: powerCut },
+  { name: "disk-limits", weight: 1, slowsRun: true, draw: fullOrSlowDisk },
+  { name: "clients", weight: 0.3, draw: faultOfClients },
   { name: "connections", weight: 1, slowsRun: true, drawsPerTrial: 2, draw: brokenConnections },
   { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
+  { name: "own-faults", weight: 3, draw: faultOfUser },
+  { name: "damage", weight: 1, restarts: true, endsRun: true, draw: lastingDamage },
 ];
 
 export const familyNames: readonly string[] = families.map(({ name }) => name);

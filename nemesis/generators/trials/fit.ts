@@ -7,6 +7,7 @@ import type { GroupLayout } from "../../../cluster/index.js";
 import { checkSchedule, conflictsAmong, type ScheduleLimits } from "../../check-schedule.js";
 import { toleratedKinds } from "../../faults/clocks.js";
 import { definitionOf, needsOf, type Fault } from "../../faults/index.js";
+import { majoritySize } from "../../faults/view.js";
 
 /**
  * Whether no member of the group may be taken out. A system that declares `needsSurvivor` must keep a majority alive,
@@ -28,8 +29,19 @@ function isPromised(fault: Fault, limits: ScheduleLimits, group: GroupLayout): b
   if (cannotLoseMember(limits, group)) return false;
   if (needsOf(fault, kinds).includes("power-cut") && system.claimsDurability !== true) return false;
 
-  const killsWholeGroup = fault.kind === "kill-again" || "behind_ms" in fault;
-  return system.needsSurvivor !== true || !killsWholeGroup;
+  return system.needsSurvivor !== true || !takesMajority(fault, group);
+}
+
+/** Whether the fault may take out so many members at once that the rest are no majority. */
+function takesMajority(fault: Fault, { members }: GroupLayout): boolean {
+  if (fault.kind === "kill-again" || "behind_ms" in fault) return true;
+  if (!("target" in fault)) return false;
+
+  const { target } = fault;
+  const minoritySize = members.length - majoritySize(members.length);
+  if (target.by === "name") return target.nodes.length > minoritySize;
+  if (target.by === "random") return target.count > minoritySize;
+  return !["leader", "follower", "minority", "spare"].includes(target.by);
 }
 
 /**
@@ -42,13 +54,14 @@ export class KindsOfRun {
 
   constructor(private readonly limits: ScheduleLimits) {}
 
-  /** Adds the fault to the run, unless it conflicts with one that the run has. Returns whether it was added. */
-  admit(fault: Fault): boolean {
-    const key = [fault.kind, ...needsOf(fault, this.limits.kinds)].join(" ");
-    if (this.#samples.has(key)) return true;
-    if (conflictsAmong([...this.#samples.values(), fault], this.limits).length > 0) return false;
+  /** Adds the faults to the run, unless one of them conflicts with one that the run has. Returns whether it did. */
+  admit(faults: readonly Fault[]): boolean {
+    const keyOf = (fault: Fault): string => [fault.kind, ...needsOf(fault, this.limits.kinds)].join(" ");
+    const unseen = faults.filter((fault) => !this.#samples.has(keyOf(fault)));
+    if (unseen.length === 0) return true;
+    if (conflictsAmong([...this.#samples.values(), ...unseen], this.limits).length > 0) return false;
 
-    this.#samples.set(key, fault);
+    for (const fault of unseen) this.#samples.set(keyOf(fault), fault);
     return true;
   }
 }
