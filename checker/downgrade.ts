@@ -5,12 +5,13 @@
 // violation is *downgraded*: it becomes a reason for an unknown verdict, which names the circumstance.
 import { canonical, type JsonValue } from "../history/index.js";
 import { outsideCauseIn } from "./checkers/crash.js";
-import { nodesNotBack } from "./checkers/not-back.js";
+import { nodesBehindOutage } from "./checkers/not-back.js";
 import { unknownReason, type Cause } from "./common/causes.js";
 import type { PackedRun } from "./common/packed-run.js";
 import type { CheckerResult, UnknownReason, Violation } from "./common/verdict.js";
 import { oldStateBefore } from "./not-reset.js";
 import { answerForAbsentKey } from "./observation/first-reads.js";
+import { replicasStuckAt } from "./recovery/lagging-replicas.js";
 import { starvedBefore } from "./strength/diagnosis.js";
 import type { Measure } from "./strength/measure.js";
 import { isStarved } from "./strength/test-strength.js";
@@ -23,7 +24,7 @@ interface Circumstances {
   readonly isClientBroken: boolean;
 }
 
-/** The violation of a node that hangs while it starts names that node, so `withNodesThatStayedDown` adds nothing. */
+/** The violation of a node that hangs while it starts names that node, so only stuck replicas are added to it. */
 const hungStartFingerprint = "unavailable/availability/start";
 
 /** The classes of violations that a client could cause by garbling a value. */
@@ -58,7 +59,7 @@ export function downgradeIfExcused(original: CheckerResult, circumstances: Circu
     return downgrade(result, "nodes-starved", firstStarvation);
 
   if (isClientBroken) return downgrade(result, "no-observation", "a broken client shows nothing of a group");
-  return withNodesThatStayedDown(result, run);
+  return withNodesBehindOutage(result, run);
 }
 
 /** Downgrades the violations that follow an incomplete reboot (not-reset.ts). Earlier violations stay. */
@@ -104,13 +105,19 @@ function downgradeForInitialValue(result: CheckerResult, absentAnswer: JsonValue
 }
 
 /**
- * A node that did not come back after a restart often explains a missed time bound, so the first violation names it.
+ * A replica that is stuck, or a node that did not come back after a restart, often explains a missed time bound. So the
+ * first violation names such nodes.
  */
-function withNodesThatStayedDown(result: CheckerResult, run: PackedRun): CheckerResult {
+function withNodesBehindOutage(result: CheckerResult, run: PackedRun): CheckerResult {
   const [first, ...rest] = result.violations;
-  if (first === undefined || first.fingerprint === hungStartFingerprint) return result;
+  if (first === undefined) return result;
 
-  const description = nodesNotBack(run);
+  // Only an outage is explained by a stuck replica. The other results that depend on time name their replicas themselves.
+  const outageNs = first.checker === "availability" ? first.timeNs : null;
+  const isHungStart = first.fingerprint === hungStartFingerprint;
+  const description = isHungStart
+    ? replicasStuckAt(outageNs ?? 0, run)
+    : (nodesBehindOutage(run, outageNs)?.description ?? null);
   if (description === null) return result;
   return { ...result, violations: [{ ...first, message: `${first.message} Node ${description}.` }, ...rest] };
 }

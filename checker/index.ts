@@ -41,6 +41,7 @@ export { decide, type Decision } from "./decide.js";
 export { Agreement } from "./checkers/agreement.js";
 export { endsUnsettled } from "./checkers/not-settled.js";
 export { bootsPerRestart } from "./recovery/hung-start.js";
+export { violationOfLaggingReplica } from "./recovery/lagging-replicas.js";
 export { WriteStalls } from "./recovery/write-stalls.js";
 export { checkCounter } from "./checkers/counter.js";
 export { validateDeliveryOperation } from "./checkers/delivery.js";

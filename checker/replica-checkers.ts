@@ -3,6 +3,7 @@
 // Each of these checkers needs data that only some systems give: a bound for recovery, samples of each node's status,
 // or the nodes' *decided logs*, which are the committed entries of a replicated log. A run gets every checker for which
 // it has the data. The checkers themselves are in checkers/.
+import { runnerEvents } from "../history/index.js";
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
 import { checkAvailability } from "./checkers/availability.js";
@@ -15,6 +16,7 @@ import type { PackedRun } from "./common/packed-run.js";
 import type { CheckerResult } from "./common/verdict.js";
 import { downgrade } from "./downgrade.js";
 import { interruptionsOf, reachedEnd } from "./interruptions.js";
+import { checkLaggingReplicas } from "./recovery/lagging-replicas.js";
 
 /** The log on which each replication group agrees. Null if the system does not show its logs. */
 export function decidedLogsOf({ decisions, groups, groupOfKey }: PackedRun): DecidedLogs | null {
@@ -26,6 +28,9 @@ export function replicaCheckers(run: PackedRun, logs: DecidedLogs | null): reado
   const { decisions, statuses } = run;
   const checkers = recoveryCheckers(run);
 
+  // A replica that lagged between two trials is judged even if the run was cut short afterwards.
+  if (run.recoveryBoundMs !== undefined && runnerEvents(run.history.others, "lagging-replica").length > 0)
+    checkers.push(timeBoundChecker("catch-up", () => checkLaggingReplicas(run)));
   if (decisions !== undefined || statuses !== undefined)
     checkers.push({ name: "agreement", check: () => checkAgreement(decisions ?? [], statuses ?? []) });
   if (statuses !== undefined) checkers.push({ name: "ballots", check: () => checkBallots(statuses) });

@@ -378,7 +378,7 @@ export interface Guarantees {
   readonly checker?: Checker;
   /**
    * Returns a summary of a node's own copy of the data, or null if it holds none. A run on real nodes compares the
-   * summaries of all replicas at its end.
+   * summaries of all replicas at its end, and between its trials (docs/looks.md).
    */
   digest?(site: DigestSite): Promise<Digest | null>;
   /**

@@ -155,6 +155,15 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     error: orNull(isString),
   }),
   convergence: object<RunnerDetails["convergence"]>({ outcome: oneOf(["missed", "off"]) }),
+  "lagging-replica": object<RunnerDetails["lagging-replica"]>({
+    node: isString,
+    group: isInteger,
+    position: isNumber,
+    target: isNumber,
+    group_position: isNumber,
+    waited_ms: isNumber,
+    is_stuck: isBoolean,
+  }),
   "replicas-compared": object<RunnerDetails["replicas-compared"]>({
     nodes: listOf(isString),
     incomplete: optional(isString),

@@ -154,7 +154,23 @@ export interface RunnerDetails {
    * or the plan did not require it (`off`).
    */
   readonly convergence: { readonly outcome: "missed" | "off" };
-  /** After the final reads, Minos compared hashes of the data of these nodes. */
+  /**
+   * After a trial, a replica did not reach the position that its group had then, although the load ran and no fault was
+   * on. A position is the `decidedIndex` of a status.
+   */
+  readonly "lagging-replica": {
+    readonly node: string;
+    readonly group: number;
+    /** The highest position of the replica. */
+    readonly position: number;
+    /** The highest position of any member when the wait began, and when it ended. */
+    readonly target: number;
+    readonly group_position: number;
+    readonly waited_ms: number;
+    /** Whether the replica has stayed at `position` for the recovery bound. Otherwise it moved, but too slowly. */
+    readonly is_stuck: boolean;
+  };
+  /** Between two trials, or after the final reads, Minos compared the digests of these nodes. */
   readonly "replicas-compared": {
     readonly nodes: readonly string[];
     /** Why some replicas were not compared. The field is absent if all were. */

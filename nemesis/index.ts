@@ -17,6 +17,8 @@ export { toleratedKinds } from "./faults/clocks.js";
 export { ampleTimeLimitMs, drawSchedule, whyNoFaults, type HuntNemesis, type Nemesis } from "./generators/nemesis.js";
 export { familyNames } from "./generators/trials/families.js";
 export type { FaultFamily } from "./generators/trials/family.js";
+export { nodesRestartedBy } from "./generators/trials/restarts.js";
+export { tiersOf } from "./faults/view.js";
 export { exploredFamilies } from "./generators/trials/presets.js";
 export { whyUnable } from "./generators/timetable/nemesis.js";
 export { outlineOfHunt, type HuntShape } from "./generators/hunt/nemesis.js";

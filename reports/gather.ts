@@ -113,6 +113,7 @@ const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
   "dropped-arrivals",
   "not-settled",
   "unreadable-keys",
+  "lagging-replica",
 ]);
 
 function markOf(event: NodeEvent | RunnerEvent): MarkRecord {

@@ -1,16 +1,39 @@
-// Finds the nodes that never served again after a restart. Clients see only errors from such a node, so without this
-// diagnosis a verdict would blame the client or the set-up.
+// Finds the nodes behind an outage: those that never served again after a restart, and the replicas that were stuck.
+// Clients see only errors, so without this diagnosis a verdict would blame the client, the set-up or the wrong node.
 import { plural } from "../../common/index.js";
-import type { NodeEvent } from "../../history/index.js";
+import type { NodeEvent, TimeNs } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { groupBy } from "../common/values.js";
 import { seconds } from "../explain/moments.js";
+import { replicasStuckAt } from "../recovery/lagging-replicas.js";
+
+/** The nodes that explain an outage. */
+export interface NodesBehindOutage {
+  /** One sentence, without a capital letter and a full stop, that begins with the name of a node. */
+  readonly description: string;
+  /** Whether some node did not come back after a restart. Otherwise only stuck replicas are named. */
+  readonly isAnyNotBack: boolean;
+}
+
+/**
+ * Names the replicas that were stuck at `atNs`, and the nodes that did not come back. Null if there are none. While a
+ * replica is stuck, a node that is ready may only lack a majority, so such a node is not blamed then.
+ */
+export function nodesBehindOutage(run: PackedRun, atNs: TimeNs | null): NodesBehindOutage | null {
+  const stuck = atNs === null ? null : replicasStuckAt(atNs, run);
+  const isReady = (node: string): boolean => run.statuses?.findLast((sample) => sample.node === node)?.isReady === true;
+  const notBack = nodesNotBack(run, (node) => stuck === null || !isReady(node));
+
+  const descriptions = [stuck, notBack].filter((description) => description !== null);
+  return descriptions.length === 0 ? null : { description: descriptions.join("; "), isAnyNotBack: notBack !== null };
+}
 
 /** Names each node that was started again and has not served since, in one sentence. Null if there is none. */
-export function nodesNotBack(run: PackedRun): string | null {
+function nodesNotBack(run: PackedRun, mayBeBlamed: (node: string) => boolean): string | null {
   const events = run.history.others.filter((event): event is NodeEvent => event.type === "node");
   const descriptions = [...groupBy(events, ({ node }) => node)]
+    .filter(([node]) => mayBeBlamed(node))
     .map(([node, eventsOfNode]) => describeIfNotBack(node, eventsOfNode, run))
     .filter((description) => description !== null);
   return descriptions.length === 0 ? null : descriptions.join("; ");

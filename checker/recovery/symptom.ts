@@ -50,6 +50,21 @@ export const maxListedOperations = 20;
 
 export function judgeSymptom(symptom: Symptom, run: RecoveringRun): Violation | UnknownReason {
   const { shape, seen, key, tries, deadlineNs } = symptom;
+  const reason = whyNoViolation(symptom, run);
+  if (reason !== null) return reason;
+
+  const sentence = seen.charAt(0).toUpperCase() + seen.slice(1);
+  const message = `${sentence}. All faults were healed, and it must recover within ${run.boundMs / 1000} s.`;
+  const violation = systemViolation("unavailable", "availability", shape, deadlineNs, message);
+  return { ...violation, key, operations: tries.slice(0, maxListedOperations) };
+}
+
+/** The reason why a symptom makes the run only unknown. Null if the symptom is a violation. */
+export function whyNoViolation(
+  symptom: Pick<Symptom, "seen" | "doubt"> & Partial<Pick<Symptom, "shape">>,
+  run: PackedRun,
+): UnknownReason | null {
+  const { shape, seen } = symptom;
   const { needsOperator, needsRestart, doubt: doubtOfRun } = run.exemptions ?? {};
 
   // A node that hangs while it starts has had its restart.
@@ -58,12 +73,7 @@ export function judgeSymptom(symptom: Symptom, run: RecoveringRun): Violation | 
 
   const doubt = symptom.doubt ?? doubtOfRun ?? whyNodeIsMissing(run);
   const cause: Cause = shape === "start" ? "node-not-back" : "stopped-working";
-  if (doubt !== null) return unknownReason(cause, `${seen}, which is no certain violation, because ${doubt}`);
-
-  const sentence = seen.charAt(0).toUpperCase() + seen.slice(1);
-  const message = `${sentence}. All faults were healed, and it must recover within ${run.boundMs / 1000} s.`;
-  const violation = systemViolation("unavailable", "availability", shape, deadlineNs, message);
-  return { ...violation, key, operations: tries.slice(0, maxListedOperations) };
+  return doubt === null ? null : unknownReason(cause, `${seen}, which is no certain violation, because ${doubt}`);
 }
 
 /** The latest start or exit of each node that has had one. */
@@ -74,7 +84,7 @@ export function latestStartsAndExits({ others }: History): ReadonlyMap<string, N
 }
 
 /** Names a node that is down at the end of the run, because it crashed or could not be started. Others may need it. */
-function whyNodeIsMissing({ history, faults }: RecoveringRun): string | null {
+function whyNodeIsMissing({ history, faults }: PackedRun): string | null {
   const unended = faults.filter(({ requested, confirmedOff }) => requested !== null && confirmedOff === null);
   const isMissing = ({ node, what, expected }: NodeEvent): boolean =>
     what === "exited" && (!expected || unended.some(({ targets }) => targets.includes(node)));

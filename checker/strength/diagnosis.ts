@@ -19,7 +19,7 @@ import {
   type Operation,
   type TimeNs,
 } from "../../history/index.js";
-import { nodesNotBack } from "../checkers/not-back.js";
+import { nodesBehindOutage } from "../checkers/not-back.js";
 import { keysWritten } from "../common/access.js";
 import { adviceOf, causeOf, causesFirst, ownerOf, ranksAbove, unknownReason, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
@@ -188,8 +188,10 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun, outages
   if (!isStarved && (causes.has("node-not-back") || causes.has("recovery-not-promised"))) return [];
 
   const maySuspectSystem = !isStarved && brokenClient(history) === null;
-  const notBack = maySuspectSystem && hasWaitedForNodes(history) ? nodesNotBack(run) : null;
-  if (notBack !== null) return [unknownReason("node-not-back", notBack)];
+  const outageNs = runnerEvents(history.others, "not-settled")[0]?.time ?? null;
+  const nodes = maySuspectSystem && hasWaitedForNodes(history) ? nodesBehindOutage(run, outageNs) : null;
+  if (nodes !== null)
+    return [unknownReason(nodes.isAnyNotBack ? "node-not-back" : "stopped-working", nodes.description)];
 
   const stoppedWorking = maySuspectSystem && !hasSuspicion ? whatStoppedWorking(run) : null;
   if (stoppedWorking !== null) return [unknownReason("stopped-working", stoppedWorking)];

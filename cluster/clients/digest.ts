@@ -1,5 +1,5 @@
-// A replica can hold wrong data that no client happens to read. So at the end of a run, Minos asks each node for a
-// digest of its own copy, and compares the replicas of each group.
+// A replica can hold wrong data that no client happens to read. So at the end of a run, and between its trials, Minos
+// asks each node for a digest of its own copy, and compares the replicas of each group.
 import * as v from "valibot";
 import type { JsonValue } from "../../history/index.js";
 import type { AdminActionSite } from "../admin-actions.js";
@@ -13,7 +13,8 @@ export interface Digest {
   readonly data: Readonly<Record<string, JsonValue>>;
   /**
    * How far the replica has applied the changes, such as a log index. Replicas at the same position must have the same
-   * data. Without positions, all replicas must have the same data within the plan's recovery bound.
+   * data, also before and after a restart. Without positions, replicas are compared only at the end of a run, and must
+   * then have the same data within the plan's recovery bound.
    */
   readonly position?: number | string | null | undefined;
   /** Only replicas of the same shard are compared. Default: all members of the group hold the same data. */

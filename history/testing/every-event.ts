@@ -38,6 +38,15 @@ const runnerDetails: RunnerDetails = {
   "not-settled": { nodes: ["n2"], groups: [0], waited_ms: 5_000 },
   "unreadable-keys": { node: "n2", keys: ["once7"], tries: 50, tried_ms: 5_000, error: "checksum mismatch" },
   convergence: { outcome: "missed" },
+  "lagging-replica": {
+    node: "n1",
+    group: 0,
+    position: 7,
+    target: 9,
+    group_position: 80,
+    waited_ms: 5_000,
+    is_stuck: true,
+  },
   "replicas-compared": { nodes: ["n1", "n2"], incomplete: "n3 gave no digest" },
   transition: {
     kind: "catch-up",

@@ -25,6 +25,10 @@ export interface Pace {
   untilServed(signal: AbortSignal): Promise<boolean>;
   /** Keeps the load from starting operations for this long. */
   holdLoad?(forMs: number): void;
+  /** Called when the clients have rested before a fault (`idle_ms`). The run may look at the idle system. */
+  beforeIdleFault?(fault: Fault, signal: AbortSignal): Promise<void>;
+  /** Calls `inject`, which begins or ends an error of a disk. The run may choose the writes that follow. */
+  aroundDiskError?<T>(inject: () => Promise<T>): Promise<T>;
   /** Called before the first fault of a trial. */
   beginTrial?(trial: TrialMark): void;
   /**
@@ -116,6 +120,7 @@ async function runTrial(entries: readonly Entry[], options: PacedOptions): Promi
     if (first.idle_ms !== undefined) {
       pace.holdLoad?.(first.idle_ms + timeToBeginMs);
       await sleepUntil(nowMs() + first.idle_ms);
+      await pace.beforeIdleFault?.(first, stopped);
     }
     if (isStep(first)) await options.sequences.carryOut(disturbance, firstIndex, isDropped);
     else await options.carryOut(first, firstIndex);

@@ -44,11 +44,12 @@ export const diskLimitFaults = [
 ] as const;
 
 const fillDisk = (nodes: readonly NodeName[]): Action => ({
-  begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, true))),
+  begin: (cluster, control) =>
+    control.aroundDiskError(() => Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, true)))),
   end: (cluster, control) =>
     Promise.all(
       nodes.map(async (node) => {
-        await partOf(cluster, "resources").fillDisk(node, false);
+        await control.aroundDiskError(() => partOf(cluster, "resources").fillDisk(node, false));
         await control.startIfDown(node);
       }),
     ),

@@ -10,6 +10,7 @@ import { messageOf } from "../../common/index.js";
 import type { ClientControl } from "./client-control.js";
 import { confirm, type Polling } from "./confirm.js";
 import type { ExecutorLimits } from "../executors/contract.js";
+import type { Pace } from "../executors/pace.js";
 import { Damager } from "./damage/damager.js";
 import type { DiskDamage } from "./disk-damage.js";
 import { MemberChanges, type IsPastDeadline } from "./member-changes.js";
@@ -36,6 +37,8 @@ export interface NodeControlOptions
   readonly pointMemory?: PointMemory | undefined;
   /** The clients of the load. With null, no fault that needs them can be carried out. */
   readonly clients: ClientControl | null;
+  /** Set if the faults are paced. */
+  readonly pace?: Pick<Pace, "aroundDiskError"> | undefined;
   /**
    * Called when work on a membership change begins. Returns the function that tells whether its time is up. By
    * default, a change may take most of the time limit of an action's `begin` or `end`.
@@ -82,6 +85,11 @@ export class NodeControl {
     const { clients } = this.options;
     if (clients === null) throw new Error("there are no clients that a fault could target");
     return clients;
+  }
+
+  /** Calls `inject`, which begins or ends an error of a disk. The run may then choose the writes that follow. */
+  aroundDiskError<T>(inject: () => Promise<T>): Promise<T> {
+    return this.options.pace?.aroundDiskError?.(inject) ?? inject();
   }
 
   /** Sends SIGKILL, or the system's own stop signal. */

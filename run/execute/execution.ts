@@ -32,6 +32,7 @@ import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { Collectors } from "./collectors/index.js";
 import { createLoad } from "./listed-load.js";
+import type { Looks } from "./looks/looks.js";
 import { isLoadedModule, ModuleError, onModuleError } from "../module-errors.js";
 import { untilFirstWrite, waitsForWrite } from "./first-write.js";
 import { pacing } from "./paced/pacing.js";
@@ -94,6 +95,8 @@ export class Execution {
   #seenLive: Violation | null = null;
   /** The clients of the keys that are written only once (written-once.ts), if the run has such keys. */
   #writtenOnce: WrittenOnce | undefined;
+  /** What looks at the system between the trials (looks/), if the run has trials. */
+  #looks: Looks | undefined;
 
   constructor(
     private readonly input: ExecutionInput,
@@ -183,7 +186,13 @@ export class Execution {
       // The number of faults that must be confirmed. Skipped faults do not count, but a plan with faults needs one.
       faults: Math.max(executor?.tally?.faults ?? plannedFaults, Math.min(1, plannedFaults)),
       skippedFaults: executor?.tally?.skipped ?? 0,
-      checkers: [this.cluster.checker, this.cluster.versions?.checker, executor?.checker, ...collected.checkers],
+      checkers: [
+        this.cluster.checker,
+        this.cluster.versions?.checker,
+        executor?.checker,
+        this.#looks?.checker,
+        ...collected.checkers,
+      ],
       capabilities: capabilitiesOf(this.cluster, this.input.system),
       untriedPoints: executor?.checker?.untriedPoints?.() ?? [],
       observedPoints: executor?.checker?.observedPoints?.() ?? [],
@@ -270,9 +279,11 @@ export class Execution {
     this.#workload = createLoad(this.input, groups, recording.note);
     const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
     const workload = withReadsBeforeWrites(this.input, this.#workload, workloads, recorder);
-    const { run, pace, writtenOnce } = pacing(this.input, workload, {
+    const { run, pace, writtenOnce, looks } = pacing(this.input, workload, {
       workloads,
       leaders: this.#watch,
+      cluster: this.cluster,
+      bootMs: this.#bootMs,
       runtime: freeze ?? runtime,
       recorder,
       recording,
@@ -285,6 +296,7 @@ export class Execution {
       },
     });
     this.#writtenOnce = writtenOnce;
+    this.#looks = looks;
 
     const loop = new RunLoop({
       driver: system.wrapDriver?.(driver, plan) ?? driver,

@@ -17,6 +17,8 @@ export interface Written {
   readonly key: string;
   readonly value: number | string;
   readonly acknowledgedNs: TimeNs;
+  /** Whether this is one of the first writes after an error of a disk. */
+  readonly followsDiskError: boolean;
 }
 
 /** An answered read. */

@@ -254,3 +254,30 @@ test("a key that has failed since a fault is still tried, although no sweep wait
 
   expect(await unreadable).toMatchObject([{ node: "n1", keys: ["once1"] }]);
 });
+
+test("after a disk error, new keys are written until several are acknowledged, and marked as such", async () => {
+  const world = begin();
+  world.outcomeOf = ({ node }) => (node === "n2" ? "ok" : "fail");
+
+  const writing = world.keys?.writeAfterDiskError();
+  await vi.advanceTimersByTimeAsync(100);
+  await writing;
+  await world.load(1);
+
+  const marks = world.keys?.keys.map(({ followsDiskError }) => followsDiskError) ?? [];
+  expect(marks.filter((mark) => mark).length).toBeGreaterThanOrEqual(8);
+  expect(marks.at(-1)).toBe(false);
+});
+
+test("the writes after a disk error are given up if the system takes none", async () => {
+  const world = begin();
+  world.outcomeOf = () => "fail";
+
+  const writing = world.keys?.writeAfterDiskError();
+  await vi.advanceTimersByTimeAsync(1_100);
+  await writing;
+  world.sent.length = 0;
+  await vi.advanceTimersByTimeAsync(100);
+
+  expect(world.sent).toEqual([]);
+});

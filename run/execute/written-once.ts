@@ -5,6 +5,9 @@
 // the runs whose consistency model allows stale reads. A sweep reads some of these keys through each server: after each
 // paced fault, and at the end. Two more clients of each server do all this outside of the history, so that neither the
 // workload's checker nor the measures of test strength depend on these keys. written-once-checker.ts judges the reads.
+//
+// Some stores lose exactly the write that follows an error of their disk. In a run of trials, the load therefore rests
+// after such an error, and these clients make the next few writes.
 import { setMaxListeners } from "node:events";
 import { allowsStaleReads, judgesRegisters, type Violation } from "../../checker/index.js";
 import type { ClientReply, Driver, NodeName, Runtime } from "../../cluster/index.js";
@@ -54,6 +57,18 @@ interface FailingReads {
   readonly error: string | null;
 }
 
+/** A sweep reads the keys that were written since the last sweep, and some of the earlier ones. */
+interface SweepSize {
+  /** How many of the newest earlier keys are read again, which a restart may lose. */
+  readonly newest: number;
+  /** The size of a random sample of the older keys, which a snapshot may lose. */
+  readonly older: number;
+  /** The longest wait for the reads. */
+  readonly waitMs: number;
+  /** Whether `waitMs` counts from the latest answer. The sweep then takes at most the recovery bound. */
+  readonly waitsWhileAnswered?: true;
+}
+
 /**
  * A new key is written after every so many writes of the load. The value is small enough that a replica which skips 50
  * entries of its log skips such a key, even if the log has entries for reads too.
@@ -63,13 +78,11 @@ const pollMs = 10;
 const retryMs = 100;
 /** In a linearizable system, a value that is still missing this long after the final reads began is lost, not stale. */
 const staleMs = 1_000;
-/**
- * A sweep reads the keys that were written since the last sweep. Of the earlier keys, it reads the `newest` again,
- * which a restart may lose, and a random sample of `older` ones, which a snapshot may lose. It waits for at most
- * `waitMs`.
- */
-const sweepAfterFault = { newest: 8, older: 16, waitMs: 1_000 };
-const sweepAtEnd = { newest: 32, older: 224, waitMs: 5_000 };
+export const sweepAfterFault: SweepSize = { newest: 8, older: 16, waitMs: 1_000 };
+export const sweepAfterGroupRestart: SweepSize = { newest: 8, older: 224, waitMs: 1_000, waitsWhileAnswered: true };
+const sweepAtEnd: SweepSize = { newest: 32, older: 224, waitMs: 5_000 };
+/** After a disk error, the load rests until so many new keys are acknowledged, a node has ended, or the time is up. */
+const afterDiskError = { keys: 8, maxMs: 1_000 };
 /** Damage to a node's files may have hit any key, so that node gets a read of each older key, up to this many. */
 const maxAfterDamage = 2_000;
 /** A node that alternates between answers and errors gets at most this many recovery bounds for its final reads. */
@@ -126,6 +139,10 @@ export class WrittenOnce {
   readonly #damaged = new Set<string>();
   /** The numbers of the load's writes, of the puts of these clients, and of the keys that the last sweep knew. */
   readonly #counts = { writes: 0, puts: 0, swept: 0 };
+  /** When a read was last answered. */
+  #answeredNs = 0;
+  /** How many keys have yet to be written after the latest disk error. */
+  #keysDueAfterError = 0;
   /** Once this is aborted, the clients send nothing more. */
   readonly over = new AbortController();
 
@@ -154,6 +171,7 @@ export class WrittenOnce {
    */
   see(event: HistoryEvent): void {
     if (isDamage(event, "confirmed-on")) for (const node of event.targets) this.#damaged.add(node);
+    if (event.type === "node" && event.what === "exited") this.#keysDueAfterError = 0;
     if (event.type === "invoke") this.#calls.set(event.process, event);
 
     if (event.type !== "ok") return;
@@ -168,9 +186,33 @@ export class WrittenOnce {
     if (client !== undefined) client.isWriteDue = true;
   }
 
-  /** Begins to read keys through each server, and waits up to `waitMs` for them. Slower reads go on afterwards. */
-  async sweep(signal: AbortSignal, { newest, older, waitMs } = sweepAfterFault): Promise<void> {
+  /** The keys whose write was acknowledged, in that order. */
+  get keys(): readonly Written[] {
+    return this.#keys;
+  }
+
+  /** Call this just after an error of a disk. Writes several new keys, and resolves when the load may go on. */
+  async writeAfterDiskError(): Promise<void> {
     const { driver, runtime } = this.options;
+    const { signal } = this.over;
+    const giveUpNs = driver.now() + afterDiskError.maxMs * 1e6;
+
+    this.#keysDueAfterError = afterDiskError.keys;
+    while (this.#keysDueAfterError > 0 && driver.now() < giveUpNs && !signal.aborted)
+      await runtime.delay(pollMs, signal);
+    this.#keysDueAfterError = 0;
+  }
+
+  /**
+   * Begins to read keys through each server, and waits for them as `size` says. Slower reads go on afterwards.
+   * `furtherKeys` gives the keys that a server must read in addition.
+   */
+  async sweep(
+    signal: AbortSignal,
+    size = sweepAfterFault,
+    furtherKeys: (server: NodeName) => readonly Written[] = () => [],
+  ): Promise<void> {
+    const { newest, older } = size;
     const firstUnswept = Math.max(0, this.#counts.swept - newest);
     const olderKeys = createRandom(this.test.plan.seed, `sweep ${firstUnswept}`).shuffle(
       this.#keys.slice(0, firstUnswept),
@@ -180,14 +222,25 @@ export class WrittenOnce {
     this.#counts.swept = this.#keys.length;
     const wantedAfterDamage = [...wanted, ...olderKeys.slice(older, maxAfterDamage)];
     for (const { node, thread, unread } of this.#clients) {
-      const keys = this.#damaged.has(node) ? wantedAfterDamage : wanted;
+      const keys = new Set([...(this.#damaged.has(node) ? wantedAfterDamage : wanted), ...furtherKeys(node)]);
       // The two clients of a server share its keys.
-      for (const [index, key] of keys.entries()) if (index % 2 === thread % 2) unread.add(key);
+      for (const [index, key] of [...keys].entries()) if (index % 2 === thread % 2) unread.add(key);
     }
 
     this.#damaged.clear();
-    const giveUpNs = driver.now() + waitMs * 1e6;
-    while (this.#clientsWithUnread().some(({ isAwaited }) => isAwaited) && driver.now() < giveUpNs && !signal.aborted)
+    await this.#untilRead(size, signal);
+  }
+
+  async #untilRead({ waitMs, waitsWhileAnswered }: SweepSize, signal: AbortSignal): Promise<void> {
+    const { driver, runtime } = this.options;
+    const beganNs = driver.now();
+    const lastAnswerNs = beganNs + this.test.plan.recovery_bound_ms * 1e6;
+    const hasTime = (): boolean => {
+      const sinceNs = waitsWhileAnswered ? Math.min(lastAnswerNs, Math.max(beganNs, this.#answeredNs)) : beganNs;
+      return driver.now() < sinceNs + waitMs * 1e6;
+    };
+
+    while (this.#clientsWithUnread().some(({ isAwaited }) => isAwaited) && hasTime() && !signal.aborted)
       await runtime.delay(pollMs, signal);
     for (const client of this.#clientsWithUnread()) client.isAwaited = false;
   }
@@ -256,14 +309,22 @@ export class WrittenOnce {
     const { signal } = this.over;
     while (!signal.aborted) {
       const [written] = client.unread;
-      if (client.isWriteDue === true && !writesRest()) await this.#write(client);
-      else if (written === undefined) await runtime.delay(pollMs, signal);
-      else if (!(await this.#read(client, written))) await runtime.delay(retryMs, signal);
+      const mayWrite = client.isWriteDue === true && !writesRest();
+      if (mayWrite || this.#keysDueAfterError > 0) {
+        if (!(await this.#write(client))) await runtime.delay(pollMs, signal);
+      } else if (written === undefined) {
+        await runtime.delay(pollMs, signal);
+      } else if (!(await this.#read(client, written))) {
+        await runtime.delay(retryMs, signal);
+      }
     }
   }
 
-  /** Writes a new key. It is read later only if the write was acknowledged, since otherwise it may or may not exist. */
-  async #write(client: Client): Promise<void> {
+  /**
+   * Writes a new key, and returns whether that was acknowledged. Only then is the key read later, since otherwise it may
+   * or may not exist.
+   */
+  async #write(client: Client): Promise<boolean> {
     const serial = ++this.#counts.puts;
     const { system, plan } = this.test;
     const key = `once${serial}`;
@@ -273,8 +334,13 @@ export class WrittenOnce {
     const value = system.maxValueBytes === undefined ? serial : `v${serial}`.padEnd(bytes, `-${serial}`);
 
     client.isWriteDue = false;
+    const followsDiskError = this.#keysDueAfterError > 0;
     const { outcome } = await this.#send(client, "put", key, value);
-    if (outcome === "ok") this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now() });
+    if (outcome !== "ok") return false;
+
+    this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now(), followsDiskError });
+    if (followsDiskError) this.#keysDueAfterError -= 1;
+    return true;
   }
 
   /** Reads a key and has the checker judge the answer. Returns false if there was no answer. */
@@ -301,6 +367,7 @@ export class WrittenOnce {
       return false;
     }
 
+    this.#answeredNs = driver.now();
     client.failed.delete(written);
     client.failing = undefined;
     const isRight = this.checker.take({ written, reader, callNs, output });

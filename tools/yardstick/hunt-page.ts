@@ -94,9 +94,10 @@ that it was built for, but only 1 of these 8, for which it was not built (etcd-1
     `Each hunt has a fresh results folder and no hint, and lasts up to ten minutes. The yardstick ends it when a run shows the
 bug's symptom. Times count from the start of the command; † marks one that shared the machine with another measurement. We keep no seeds of hunts.`,
     ...ofBugs("hunted", results),
-    "## A stale read in Apache Ratis",
-    `We have found no public report of this bug of Ratis 3.3.0. It was first found by reading Ratis' source, and not by Minos, and we knew it
-when we built the search. [Our node](../test/ratis) keeps registers in Ratis, and reads them with the option \`LINEARIZABLE\`; \`sh test/ratis/install.sh\` builds it.`,
+    "## Bugs in two libraries for Raft",
+    `We have found no public report of these bugs, and we knew both when we built the search. The stale read of Apache Ratis 3.3.0 was first found by reading
+its source, and not by Minos. [Our node](../test/ratis) keeps registers in Ratis, and reads them with the option \`LINEARIZABLE\`; \`sh test/ratis/install.sh\` builds it.
+In jgroups-raft 1.1.4, a read at a leader that is cut off makes it acknowledge writes that no other node has. \`sh test/jgroups-raft/install.sh\` builds [that node](../test/jgroups-raft).`,
     ...ofBugs("unreported", results),
     ...ofSystems(results),
   ].join("\n\n");

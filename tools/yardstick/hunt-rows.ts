@@ -69,6 +69,13 @@ export const huntRows: readonly HuntRow[] = [
     hunts: 3,
     bug: { report: null, symptom: symptoms.readAtCutOffLeader },
   },
+  {
+    name: "jgroups-raft",
+    table: "unreported",
+    options: "--system ./test/jgroups-raft/system.mjs",
+    hunts: 1,
+    bug: { report: null, symptom: symptoms.writeAtCutOffLeader },
+  },
   ...newest.map(([system, version, settings]): HuntRow => {
     const options = `--system ${system} --system-version ${version}${settings === undefined ? "" : ` --set ${settings}`}`;
     return { name: `${system}-hunt`, table: "newest", options, hunts: 1 };

@@ -57,6 +57,10 @@ const runs = {
     },
   ),
   ratis: runWith(staleAt(0), [], { replaced, faults: [fault("partition", "n1>n2")] }),
+  "jgroups-raft": runWith(violation("lost write", { operations: [0, 1] }), [], {
+    replaced,
+    faults: [fault("partition", "n1>n2")],
+  }),
 };
 
 const bugsIn = (run: Evidence): readonly string[] =>

@@ -215,6 +215,21 @@ export const readAtCutOffLeader: Symptom = {
     ),
 };
 
+export const writeAtCutOffLeader: Symptom = {
+  description:
+    "a write is lost, and one of the operations that show it went to a leader with faulty links that has just been replaced",
+  isReproduced: (seen) =>
+    seen.verdict.violations.some(
+      (violation) =>
+        ["lost write", "forked CAS"].includes(violation.class) &&
+        replacedBefore(seen, violation).some(
+          (node) =>
+            violation.operations.some((index) => seen.askedNodes[index] === node) &&
+            hadFault(seen, /partition|latency|late-answers/, node, violation),
+        ),
+    ),
+};
+
 const hasDamage = (seen: Evidence): boolean =>
   has(seen, loss) || has(seen, /^(?:replica divergence|duplicate id|duplicate offset)$/);
 

@@ -200,7 +200,7 @@ export class PointWait {
     const interceptors = partOf(this.cluster, "interceptors");
 
     // A failed sync drops the unsynced data only if a power cut follows. A plain kill must not lose any data.
-    this.files = await interceptors.fail(node, error, cutsPower);
+    this.files = await control.aroundDiskError(() => interceptors.fail(node, error, cutsPower));
     if (liveMs === undefined) {
       // A later sync would save the data that the power cut is to drop, so all further syncs are held.
       if (cutsPower) await interceptors.arm(node, { point: "sync *", skip: 0, act: "hold" });

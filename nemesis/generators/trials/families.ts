@@ -26,6 +26,7 @@ import {
   powerCut,
   resizedGroup,
 } from "./kinds.js";
+import { restartOfAll, writesAfterDiskError } from "./restarts.js";
 
 /** Draws a sequence that takes nodes out of their group. Two members serve only together, so they get none. */
 const outagesOf =
@@ -62,6 +63,8 @@ export const families: readonly Family[] = [
   { name: "churn", weight: 8, draw: outagesOf(churn) },
   { name: "crash-points", weight: 2, restarts: true, drawsPerTrial: 4, draw: crashWhileServing },
   { name: "recovery", weight: 2, restarts: true, drawsPerTrial: 2, draw: crashDuringRecovery },
+  { name: "restarts", weight: 3, restarts: true, draw: restartOfAll },
+  { name: "disk-errors", weight: 1, restarts: true, draw: writesAfterDiskError },
   { name: "admin-actions", weight: 2, restarts: true, draw: crashesDuringAdminAction },
   { name: "compactions", weight: 4, restarts: true, drawsPerTrial: 6, draw: crashUnderWatchers },
   { name: "failovers", weight: 1, draw: leaderOutage },

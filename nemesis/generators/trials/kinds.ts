@@ -103,10 +103,10 @@ function targetsOf({ group: { group, members } }: TrialContext): readonly Target
 
 /**
  * Stops nodes with the system's own signal. A node then runs code that no kill reaches: it hands its leadership over,
- * answers its last requests, and often writes a snapshot.
+ * answers its last requests, and often writes a snapshot. The family `restarts` stops all nodes in this way.
  */
 export function orderlyStop(context: TrialContext): readonly Fault[] {
-  const target = itemAt(targetsOf(context), context.turn % 3);
+  const target = itemAt(targetsOf(context), context.turn % 2);
   // Half of the nodes start again at once, while the others still take over from them.
   const forMs = context.random.chance(0.5) ? 1 : drawLengthMs(context);
   return [{ kind: "terminate", ...pacedFor(forMs), target }];

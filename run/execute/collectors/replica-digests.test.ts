@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { CheckerResult } from "../../../checker/index.js";
 import { nodeNames, type DigestSite } from "../../../cluster/index.js";
 import { History, type HistoryEvent } from "../../../history/index.js";
-import { compareReplicas, type ComparisonInput } from "./replica-digests.js";
+import { compareAtEnd, type ComparisonInput } from "./replica-digests.js";
 
 const nodes = nodeNames(3);
 const whole = { healed: true, problems: [], linksHealed: true, refused: [] };
@@ -14,7 +14,7 @@ const wrong = { data: { k10: 3 } };
 async function compare(digest?: (node: string, atS: number) => unknown, more: object = {}) {
   let nowMs = 0;
   const notes: unknown[] = [];
-  const checker = await compareReplicas({
+  const checker = await compareAtEnd({
     plan: { recovery_bound_ms: 20_000 },
     system: { digest: digest && (async ({ node }: DigestSite) => digest(node, nowMs / 1000)) },
     cluster: { clientAddress: () => null, adminAddress: () => null },

@@ -24,6 +24,8 @@ export interface SweptWorkload {
 export interface PacedLoadOptions {
   readonly load: Generator;
   readonly workloads: readonly SweptWorkload[];
+  /** Whether the reads of a sweep must wait too. Default: they never do. */
+  readonly isSweepHeld?: () => boolean;
   readonly serving: Serving;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   /** How long the system may take to serve again after a fault. */
@@ -49,6 +51,8 @@ export class PacedLoad implements Generator {
   #idleUntilMs = 0;
   /** The time at the last call of `next`, which comes at least every `pollEveryMs` while a thread is free. */
   #nowMs = 0;
+  /** How many pauses are on. */
+  #pauses = 0;
   /** Set once the final heal has begun. Later restarts cause no sweep. */
   #areFaultsOver = false;
   /** The nodes that have started since the last wait for service. Each of them must answer all reads of a sweep. */
@@ -141,6 +145,14 @@ export class PacedLoad implements Generator {
     this.#idleUntilMs = this.#nowMs + forMs;
   }
 
+  /** Starts no operation of the workload until the returned function is called. */
+  pause(): () => void {
+    this.#pauses += 1;
+    return () => {
+      this.#pauses -= 1;
+    };
+  }
+
   next(context: GeneratorContext): GeneratorStep {
     // `keepGoing` turns false once the faults are over and the system has settled. The load ends then, even before its
     // time limit, because the remaining time would show nothing.
@@ -152,7 +164,7 @@ export class PacedLoad implements Generator {
 
     this.#isHeld &&= this.#sweep?.hasReadAll === false;
     const soonMs = context.nowMs + pollEveryMs;
-    if (this.#isHeld || context.nowMs < this.#idleUntilMs) return { type: "wait", untilMs: soonMs };
+    if (this.#isHeld || this.#pauses > 0 || context.nowMs < this.#idleUntilMs) return { type: "wait", untilMs: soonMs };
 
     const step = this.options.load.next(context);
     if (step.type === "operation") this.#sinceFault.threads.add(step.operation.thread);
@@ -163,7 +175,7 @@ export class PacedLoad implements Generator {
   #nextRead({ nowMs, freeThreads }: GeneratorContext): GeneratorStep | null {
     const sweep = this.#sweep;
     const { servers } = this.options.serving;
-    if (sweep === null) return null;
+    if (sweep === null || this.options.isSweepHeld?.() === true) return null;
 
     for (const thread of freeThreads) {
       const node = servers[thread % servers.length];

@@ -1,12 +1,13 @@
 // Connects the nemesis and the load of a run with paced faults, in which each fault begins as soon as the system serves
 // again. The nemesis gets a `Pace`, by which it waits for that. The load gets a sweep after each fault, which is one
-// read of each key (paced-load.ts).
+// read of each key (paced-load.ts). A run of trials also gets its looks (../looks/looks.ts).
 import { allowsStaleReads, isCrash } from "../../../checker/index.js";
 import type { ClientRequest, Runtime } from "../../../cluster/index.js";
 import type { Recorder } from "../../../history/index.js";
 import { timingOf, type Pace } from "../../../nemesis/index.js";
 import { getsOf, type WorkloadRun } from "../../../workloads/index.js";
 import { withLoad } from "../listed-load.js";
+import { Looks, type LooksOptions } from "../looks/looks.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
 import type { Recording } from "../recording.js";
@@ -18,6 +19,9 @@ import { PacedLoad, type SweptWorkload } from "./paced-load.js";
 interface PacingContext extends WrittenOnceOptions {
   readonly workloads: readonly RunningWorkload[];
   readonly leaders: Leaders;
+  readonly cluster: LooksOptions["cluster"];
+  /** How long the first boot of the cluster took. */
+  readonly bootMs: number;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly recorder: Pick<Recorder, "subscribe">;
   readonly recording: Recording;
@@ -48,6 +52,8 @@ interface Pacing {
   readonly pace?: Pace;
   /** The clients of the keys that are written only once, if the run has such keys. */
   readonly writtenOnce?: WrittenOnce | undefined;
+  /** Absent unless the faults are trials on real nodes. */
+  readonly looks?: Looks | undefined;
 }
 
 /**
@@ -57,9 +63,9 @@ interface Pacing {
 export function pacing(
   test: PreparedTest,
   run: WorkloadRun,
-  { workloads, leaders, runtime, recorder, recording, isViolated, ...clients }: PacingContext,
+  { workloads, leaders, runtime, recorder, recording, isViolated, cluster, bootMs, ...clients }: PacingContext,
 ): Pacing {
-  const { plan } = test;
+  const { plan, system, on } = test;
   const isPaced = timingOf(plan.nemesis) === "paced";
 
   // Paced runs have keys that are written only once. So have runs whose consistency model allows stale reads, because
@@ -74,6 +80,7 @@ export function pacing(
   const load = new PacedLoad({
     load: run.load,
     workloads: workloads.map(sweptWorkloadOf),
+    isSweepHeld: (): boolean => looks?.holdsSweep === true,
     serving: servingIn(test),
     runtime,
     boundMs,
@@ -84,9 +91,28 @@ export function pacing(
     },
   });
 
+  const hasLooks = on.isVirtual !== true && plan.nemesis.faults.some(({ trial }) => trial !== undefined);
+  const { onViolation } = clients;
+  const pauseLoad: LooksOptions["pauseLoad"] = () => load.pause();
+  const looks = hasLooks
+    ? new Looks({
+        plan,
+        system,
+        cluster,
+        runtime,
+        recording,
+        watch: leaders,
+        bootMs,
+        writtenOnce,
+        pauseLoad,
+        onViolation,
+      })
+    : undefined;
+
   const endsAtViolation = plan.on_violation !== "continue";
   recorder.subscribe((event) => {
     load.see(event);
+    looks?.see(event);
     // Nothing restarts a node that has crashed, so all further waits would only run out. The run ends at once instead.
     if (endsAtViolation && event.type === "node" && event.what === "exited" && isCrash(event))
       queueMicrotask(() => recording.decide(`${event.node} has ended`));
@@ -98,18 +124,22 @@ export function pacing(
     timeLimitMs: plan.time_limit_ms,
     holdLoad: (forMs) => load.hold(forMs),
     async untilServed(signal) {
+      await looks?.afterFault(signal);
       if (!(await load.untilServed(signal))) return false;
-      if (writtenOnce !== undefined) await writtenOnce.sweep(signal);
+      await (looks ?? writtenOnce)?.sweep(signal);
       await untilLeadersAreFresh(leaders, runtime, signal);
       return goesOn();
     },
+    beforeIdleFault: async (fault, signal) => looks?.beforeIdleFault(fault, signal),
+    aroundDiskError: (inject) => looks?.aroundDiskError(inject) ?? inject(),
     beginTrial: (detail) => recording.record({ type: "runner", what: "trial-begin", detail }),
     async endTrial(detail, signal) {
+      await looks?.afterTrial(signal);
       if (!signal.aborted) recording.record({ type: "runner", what: "trial-end", detail });
       return goesOn();
     },
   };
-  return { run: withLoad(run, load), pace, writtenOnce };
+  return { run: withLoad(run, load), pace, writtenOnce, looks };
 }
 
 export type Leaders = Pick<StatusWatch, "groups" | "leaderOf" | "statusOf">;

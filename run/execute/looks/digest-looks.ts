@@ -1,0 +1,149 @@
+// Compares the replicas between two trials, before a later snapshot, catch-up or write repairs one that is wrong.
+//
+// Under load, two replicas are hardly ever asked at the same position, so the load rests during a comparison. That takes
+// milliseconds on some systems and seconds on others. The time that a comparison has taken therefore decides when the
+// next one is due.
+//
+// Replicas that agree may all be wrong, and a single node has no peer. So if all nodes restart while the clients rest,
+// each replica is also compared with what it was before. That shows a disk which does not hold what the memory held:
+//
+//   load         ─────|                      rests                      |─────
+//   nodes                        stop ─ start
+//   comparisons       | 1 | 2 |               | 3: with each other and with 2 |
+//
+// Only digests with a position are compared. Without one, a correct replica may differ until a client has read each key
+// through it, which only the final reads do.
+import { canonical, resultOf, type Checker, type Violation } from "../../../checker/index.js";
+import type { GroupLayout } from "../../../cluster/index.js";
+import type { Recording } from "../recording.js";
+import {
+  compareReplicas,
+  confirmMs,
+  digestCheckerName,
+  mustConverge,
+  setIdOf,
+  violationOfDifference,
+  type ComparedRun,
+  type Comparison,
+  type ComparisonOptions,
+  type Replica,
+} from "../replica-comparison.js";
+
+export interface DigestLooksOptions extends ComparedRun {
+  readonly recording: Pick<Recording, "record" | "nowNs">;
+  /** The groups, without the nodes whose data need not be right. */
+  readonly groups: () => readonly GroupLayout[];
+  /** Lets the load rest, until the returned function is called. */
+  readonly pauseLoad: () => () => void;
+  readonly onViolation: (violation: Violation) => void;
+}
+
+/** Routine comparisons take at most this share of a run's time. */
+const maxShareOfTime = 0.1;
+/** How long a comparison waits for a replica that lags. A follower may learn of the last commit only by a heartbeat. */
+const patienceMs = 1_200;
+/** After a restart of all nodes, a replica may answer only once there is a leader, so it gets this many elections more. */
+const electionsAfterRestart = 2;
+
+const textOf = (replica: Replica): string => canonical([replica.node, setIdOf(replica), replica.data]);
+
+export class DigestLooks {
+  /** Turns false once further comparisons would show nothing: the digests have no positions, or replicas have differed. */
+  #isUseful: boolean;
+  #nextDueMs = 0;
+  /** Set while the load rests across a restart. */
+  #restart: { readonly before: readonly Replica[]; readonly resumeLoad: () => void } | null = null;
+  readonly #violations: Violation[] = [];
+  readonly #counts = { comparisons: 0, acrossRestart: 0 };
+
+  constructor(private readonly options: DigestLooksOptions) {
+    this.#isUseful = mustConverge(options);
+  }
+
+  /** Whether the replicas have yet to be compared with what they were before a restart. */
+  get awaitsRestart(): boolean {
+    return this.#restart !== null;
+  }
+
+  /** Reports the differences, and how often the replicas were compared. Undefined if they never were. */
+  get checker(): Checker | undefined {
+    const { comparisons, acrossRestart } = this.#counts;
+    if (comparisons === 0) return undefined;
+
+    const figures = [{ name: "comparisons of replicas between trials", value: comparisons }];
+    if (acrossRestart > 0) figures.push({ name: "comparisons across a restart", value: acrossRestart });
+    return { name: digestCheckerName, check: () => ({ ...resultOf(digestCheckerName, this.#violations), figures }) };
+  }
+
+  /** Compares the replicas with each other, if that is due or `isUrgent`. */
+  async compareIfDue(isUrgent: boolean, signal: AbortSignal): Promise<void> {
+    const { runtime } = this.options;
+    const groups = this.options.groups().filter(({ members }) => members.length > 1);
+    const beganMs = runtime.nowMs();
+    if (groups.length === 0 || (!isUrgent && beganMs < this.#nextDueMs)) return;
+
+    await this.#compare({ groups }, signal);
+    this.#nextDueMs = beganMs + (runtime.nowMs() - beganMs) / maxShareOfTime;
+  }
+
+  /** Takes the digests with which `afterRestart` compares. The load rests until then. */
+  async beforeRestart(signal: AbortSignal): Promise<void> {
+    const groups = this.options.groups();
+    const resumeLoad = this.options.pauseLoad();
+
+    // A write that lands while a digest is read may be in its position and not in its data. Such a digest can never be
+    // read again after the restart. So it is read twice now, and counts only if it has not changed.
+    const first = await this.#compare({ groups }, signal);
+    const second = await this.#compare({ groups, patienceMs: 0 }, signal);
+    const firstDigests = new Set(first?.replicas.map(textOf));
+    const before = second?.replicas.filter((replica) => firstDigests.has(textOf(replica))) ?? [];
+    if (before.length === 0) resumeLoad();
+    else this.#restart = { before, resumeLoad };
+  }
+
+  /** Compares the replicas with what they were before the restart, and lets the load go on. */
+  async afterRestart(signal: AbortSignal): Promise<void> {
+    const beforeRestart = this.#restart?.before;
+    if (beforeRestart === undefined) return;
+
+    const { groups, system } = this.options;
+    const longerPatienceMs = patienceMs + electionsAfterRestart * system.timing.electionTimeoutMs;
+    await this.#compare({ groups: groups(), beforeRestart, patienceMs: longerPatienceMs }, signal);
+    this.forgetRestart();
+  }
+
+  /** Lets the load go on without a comparison, as it must if the faults end in the middle of a restart. */
+  forgetRestart(): void {
+    this.#restart?.resumeLoad();
+    this.#restart = null;
+  }
+
+  async #compare(
+    options: Pick<ComparisonOptions, "groups"> & Partial<ComparisonOptions>,
+    signal: AbortSignal,
+  ): Promise<Comparison | null> {
+    if (!this.#isUseful) return null;
+    const { recording, pauseLoad, onViolation } = this.options;
+    const beganNs = recording.nowNs();
+
+    const resumeLoad = pauseLoad();
+    const defaults = { patienceMs, extensionMs: 2 * confirmMs, needsPositions: true };
+    const comparison = await compareReplicas(this.options, { ...defaults, ...options }, signal).finally(resumeLoad);
+    if (comparison === null) return null;
+
+    const { replicas, differences, coverage, spansRestart } = comparison;
+    const hasNoPositions = replicas.length === 0 && coverage === null;
+    this.#isUseful = !hasNoPositions && differences.length === 0;
+
+    if (coverage !== null && coverage.nodes.length > 0) {
+      recording.record({ type: "runner", what: "replicas-compared", detail: coverage });
+      this.#counts.comparisons += 1;
+      if (spansRestart) this.#counts.acrossRestart += 1;
+    }
+
+    const violations = differences.map((difference) => violationOfDifference(difference, beganNs));
+    this.#violations.push(...violations);
+    if (violations[0] !== undefined) onViolation(violations[0]);
+    return comparison;
+  }
+}
