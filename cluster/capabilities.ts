@@ -48,10 +48,11 @@ const partFor = {
   "cpu-quota": "resources",
   "memory-limit": "resources",
   "packet-loss": "packets",
-  // The run injects the next three faults into its own clients, so they need no part of the cluster.
+  // The run injects the next four faults into its own clients, so they need no part of the cluster.
   "client-death": null,
   "break-connections": null,
   "repeat-requests": null,
+  "large-values": null,
   /** The system elects a new leader when the old one is cut off from the other nodes. */
   "replace-leader": null,
   /** A group recovers without an operator after a time in which no member could reach a majority. */
@@ -98,6 +99,7 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
         ? `${name} makes its clients by itself, so no relay can stand in front of them`
         : null,
     "repeat-requests": unlessDeclared(repeatsRequests, "its clients can send a request again, byte for byte"),
+    "large-values": unlessDeclared(system.maxValueBytes !== undefined, "it stores texts of many sizes (maxValueBytes)"),
     "lose-majority":
       system.needsSurvivor === true ? `${name} may need an operator once a majority was down (needsSurvivor)` : null,
     "change-members": whyMembersAreFixed,

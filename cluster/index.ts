@@ -66,6 +66,7 @@ export * from "./trace.js";
 export { transactionFunction, type JsonValue, type MicroOperation } from "../history/index.js";
 export * from "./upgrades/contract.js";
 export { RealVersions } from "./real/real-versions.js";
+export * from "./clients/large-values.js";
 export * from "./clients/signature.js";
 export * from "./clients/stored-value.js";
 export * from "./clients/watching.js";

@@ -233,7 +233,10 @@ export interface ClientBehaviour {
    * all clients prescribes (docs/clients.md).
    */
   readonly initialValue?: JsonValue;
-  /** `put` stores any text of up to this many bytes, so runs may write values of many sizes. Default: only integers. */
+  /**
+   * The functions `put`, `cas`, `put-entry`, `send` and `enqueue` store any text of up to this many bytes, so runs may
+   * write values of many sizes. Default: only small values.
+   */
   readonly maxValueBytes?: number | undefined;
   /** The client chooses a node by itself, so the history names no node. Default: false. */
   readonly clientsRoute?: boolean;

@@ -35,6 +35,9 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "disk-slow": { rate_kb_per_s: 64 },
   "member-add": { target: { by: "name", nodes: ["n3"] } },
   "link-latency": { links: ["n1>n2"], latency_ms: 100 },
+  "slow-clients": { bytes_per_s: 1_000 },
+  "large-values": { bytes: 1_024, target: { by: "all" } },
+  "load-pause": { of: "writes", target: { by: "all" } },
   "slow-close": { delay_ms: 1_000 },
 };
 const clusters = capabilitiesByCluster();

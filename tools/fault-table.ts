@@ -16,6 +16,7 @@ const system = {
   wipedNodeMayRejoin: false,
   rejectsWipedNodes: true,
   repeatsRequests: true,
+  maxValueBytes: 2 ** 15,
   membership: { spares: 1, removedNode: "serves" as const, change: async () => undefined },
 };
 

@@ -10,6 +10,42 @@ import { merged, table } from "./table.js";
 
 const code = (text: string): string => `\`${text}\``;
 
+const changesOfLoad = `### Changes of the load
+
+A steady load of small writes from quick clients keeps a system on its main path, and repairs many mistakes before anyone sees them.
+Three faults change the load of any workload, and harm no node. A [hunt](hunt.md) draws them as backgrounds of its [trials](#trials), and
+also lets clients hang up in the middle of their writes, by \`client-death\` with \`within_ms\`.
+
+\`\`\`yaml
+faults:
+  - { kind: large-values, bytes: 4096, target: { by: all }, at_ms: 1000, for_ms: 8000 }
+  - { kind: slow-clients, bytes_per_s: 4000, target: { by: all }, at_ms: 1000, for_ms: 8000 }
+  - { kind: load-pause, of: writes, target: { by: all }, at_ms: 15000, for_ms: 5000 }
+\`\`\`
+
+**Slow clients** connect anew, through the [relays](client-libraries.md#the-faults) of the faults of connections, so any client can be one.
+
+- With HTTP/2 and gRPC, the relay holds back the flow-control window. With other protocols, and inside TLS, it reads slowly from
+  the socket. A server without acknowledgements of its own notices that only after a few megabytes.
+- A slow client waits 30 s longer for an answer, so its transaction can stay open across another fault. If your library keeps a
+  time-out of its own, the client stops being slow after its first indeterminate operation.
+- The workload \`watch\` writes more meanwhile, and keeps its watchers open. After the fault, they get all that has piled up.
+- The fault's last event counts how often a relay has held bytes back, as \`times_held_back\`.
+
+**Large values** are written by the workloads of registers, and by \`log\`, \`queue\` and \`watch\`. The system must state \`maxValueBytes\`, or
+[the client](clients.md#describe) \`max_value_bytes\`.
+
+- Sizes lie between an eighth of \`bytes\` and \`bytes\`. All large values together get 4 MiB at once, and then 128 KiB a second.
+- The history has a label, such as \`"17 in 4096 bytes"\`, and the system gets a text of that size. Minos compares each byte that comes
+  back. A wrong text appears as \`"17 in 4096 bytes, damaged from byte 512 on"\`, which no client has written.
+
+**A pause** holds back what the workload would send, and sends it afterwards.
+
+- Between two [paced](deep.md#the-pace) faults, Minos still reads each key. During a pause, it does not also wait for a write.
+- Operations that were due during a pause do not count as dropped, and no fault waits for them.
+- The field \`idle_ms\` and the fault \`kill-after\` pause the load in the same way.
+`;
+
 /** Builds the page. `clusters` is the section on which cluster supports which fault; `example` a module. */
 export function faultsDocument(clusters: string, example: string): string {
   const { confirmMs, resolveMs, unusedMs } = defaultExecutorLimits;
@@ -48,6 +84,7 @@ ${table(
 )}
 
 ${clusters}
+${changesOfLoad}
 ### Faults that need something of your system
 
 ${table(

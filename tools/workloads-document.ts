@@ -133,6 +133,8 @@ How clients behave:
   the answers of the store, and the objects that result from them.
 - After an indeterminate operation, a thread continues as a new process with a new
   connection.
+- Faults can [change the load](faults.md#changes-of-the-load) of any workload: they pause it, let it only read, or let clients
+  read slowly. Registers, logs, queues and watches can also write large values.
 - After the faults, when the system has settled, Minos reads every key through every node.
 
 Unless its section says otherwise, a workload calls \`get\`, \`put\` and \`cas\`, and is judged by

@@ -287,16 +287,12 @@ function sideBySide(lanes: readonly Lane[]): Generator {
   const unfinished = new Set(lanes);
   const owns = ({ firstThread, options }: Lane, thread: number): boolean =>
     thread >= firstThread && thread < firstThread + options.concurrency;
-  const hasWatchLane = lanes.some(({ workload }) => hasWatchers(workload));
 
   return {
     next(context): GeneratorStep {
       let untilMs = Infinity;
       for (const lane of unfinished) {
         const { workload, firstThread, generator, options } = lane;
-        // When a fault asks the writes to rest, `watch` ends them with a delete, which must stay the newest revision.
-        if (context.writesRest === true && hasWatchLane && !hasWatchers(workload)) continue;
-
         const ownThreads = context.freeThreads.filter((thread) => owns(lane, thread));
         if (ownThreads.length === 0) continue;
 

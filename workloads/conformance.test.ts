@@ -26,6 +26,8 @@ function play(
   return { run, ...played, judge: () => ownResult(workload, run, played) };
 }
 
+const modelOf = ({ checker }: Workload): string => checker.model ?? "cas-register";
+
 /** All workloads but the scenarios, the queue and transactions, which have their own tests. */
 const generated = [...workloads.values()].filter(
   ({ functions, ownFaults }) => ownFaults === null && functions.includes("get"),
@@ -61,7 +63,7 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
         lostReplies: 0.03,
         stall: { fromMs: 3_000, toMs: 4_000 },
       });
-      const linearizability = checkLinearizability(operations, "cas-register", { initial: null });
+      const linearizability = checkLinearizability(operations, modelOf(workload), { initial: null });
       expect(linearizability).toMatchObject({ valid: true, violations: [], unknown: [] });
       const own = judge();
       if (own !== null) expect(own).toMatchObject({ valid: true, violations: [], unknown: [] });
@@ -101,7 +103,7 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
     const { judge, operations } = play(workload, 6, store);
     const own = judge();
     // Those without a judge of their own leave it to the model.
-    const valid = own === null ? decide(operations, "cas-register", { initial: null }).valid : own.valid;
+    const valid = own === null ? decide(operations, modelOf(workload), { initial: null }).valid : own.valid;
     expect(valid).toBe(false);
   });
 });

@@ -14,8 +14,15 @@ export interface GeneratorContext {
    * continues until this is false, so that no fault hits an idle system.
    */
   readonly keepGoing?: boolean;
-  /** True while a fault asks for a moment without writes. A load may ignore this. */
+  /** True while a fault pauses the writes. A load should choose reads then, because the run holds each write back. */
   readonly writesRest?: boolean;
+  /**
+   * Takes a value that the load writes only once, and returns the value to write in its place. During the fault
+   * `large-values`, that is the label of a long text, such as "17 in 4096 bytes". Default: the value stays as it is.
+   */
+  readonly sized?: (value: number | string) => JsonValue;
+  /** True while some clients read slowly. A load should keep its streams open then, so that they fall far behind. */
+  readonly hasSlowClients?: boolean;
 }
 
 /** An operation that a thread is to start now. */
@@ -26,6 +33,8 @@ export interface PlannedOperation extends ClientRequest {
   readonly phase: Phase;
   /** The node to which the thread reconnects for this operation. Only loads whose clients change nodes set it. */
   readonly node?: NodeName;
+  /** Marks one of the last few writes with which a load prepares a pause of its writes. The run lets it pass. */
+  readonly precedesPause?: true;
 }
 
 export type GeneratorStep =
@@ -58,3 +67,7 @@ export interface Generator {
 
 /** The request that reads a key. */
 export const getOf = (key: JsonValue): ClientRequest => ({ function: "get", key, input: null });
+
+/** The unique value at the size that the load has now (see `GeneratorContext.sized`). */
+export const sizedValue = (value: number | string, context?: Pick<GeneratorContext, "sized">): JsonValue =>
+  context?.sized?.(value) ?? value;

@@ -81,6 +81,7 @@ export function* swap(key: string, change: Change, known: Answer | null = null):
 export function answerOf({ outcome, output }: ClientReply, step: ClientRequest, atMs: number): Answer | null {
   if (outcome !== "ok") return null;
   if (step.function === "get") return { seen: output, swapped: false, atMs };
+  if (step.function === "delete") return { seen: null, swapped: true, atMs };
   if (step.function === "put") return { seen: step.input, swapped: true, atMs };
   return fieldOf(output, "status") === "ok"
     ? { seen: fieldOf(step.input, "new") ?? null, swapped: true, atMs }

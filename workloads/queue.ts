@@ -10,7 +10,13 @@ import { share } from "./options.js";
 import { answersValue, declareFunctions, plainWrite } from "./signatures.js";
 import { once, TaskLoad, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
-import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "./generator.js";
+import {
+  sizedValue,
+  type Generator,
+  type GeneratorContext,
+  type GeneratorStep,
+  type GeneratorUpdate,
+} from "./generator.js";
 
 // `is-empty` only reads. Even so, the workload takes no list of `reads` from this declaration, because the load never
 // calls `is-empty`: only the final drain does. During the load, dequeues take the place of reads.
@@ -50,9 +56,9 @@ export const queue: Workload = generatedWorkload(
     let lastMessage = 0;
     const source = (random: Random): TaskSource => ({
       read: (key) => once("dequeue", null, key ?? pick(random, keys)),
-      write() {
+      write(context) {
         lastMessage += 1;
-        return once("enqueue", lastMessage, pick(random, keys));
+        return once("enqueue", sizedValue(lastMessage, context), pick(random, keys));
       },
     });
     return {

@@ -14,6 +14,11 @@ export const keysChanged = (
   { reads }: Functions,
 ) => (isRefusedCas(operation) ? [] : keysWritten(operation, reads));
 
+/** Whether a request may change anything. A dequeue does, although it brings no new value into its key. */
+export function mayWrite(request: ClientRequest, { reads = ["get"] }: Functions): boolean {
+  return request.function === transactionFunction ? !onlyReads(request) : !reads.includes(request.function);
+}
+
 /** Whether any function of the workload changes something. */
 export const hasWrites = ({ functions, reads = ["get"] }: Functions): boolean =>
   functions.some((name) => !reads.includes(name));
@@ -23,6 +28,8 @@ export const hasWrites = ({ functions, reads = ["get"] }: Functions): boolean =>
  * reads. The guess is good enough to time a fault, and no verdict depends on it.
  */
 export function onlyReads({ function: name, input }: ClientRequest): boolean {
+  // A delete has no input either.
+  if (name === "delete") return false;
   if (name !== transactionFunction || !Array.isArray(input))
     return input === null || builtInSignatures.get(name)?.reads !== undefined;
   return input.every((step) => Array.isArray(step) && step[0] === "r");

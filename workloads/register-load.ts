@@ -13,7 +13,8 @@ import { createRandom, type Random } from "../common/index.js";
 import { type JsonValue } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { nextStep, pickReader, isReadOnlyThread, type LoadContext, type NumberOption } from "./generated-workload.js";
-import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "./generator.js";
+import { sizedValue, type Generator, type GeneratorContext, type GeneratorStep } from "./generator.js";
+import type { GeneratorUpdate, PlannedOperation } from "./generator.js";
 import { keySuccessors } from "./keys.js";
 import { arrivalsOf, pickerOf, type Picker } from "./load-shape.js";
 import { answerOf } from "./objects.js";
@@ -36,6 +37,8 @@ export interface RegisterShape {
   readonly roam?: OptionDeclaration;
   /** The option with the number of operations after which a key retires. Without this option, no key does. */
   readonly retire?: OptionDeclaration;
+  /** The chance that a delete takes the place of a put. Default: 0. */
+  readonly deleteShare?: number;
 }
 
 /** How many recent values of a key are kept for cas to expect. */
@@ -142,9 +145,10 @@ export class RegisterLoad implements Generator {
   next(context: GeneratorContext): GeneratorStep {
     const { timeLimitMs } = this.#options;
     const secondSteps = this.#secondSteps;
-    if (secondSteps === null) return nextStep(this.#arrivals, timeLimitMs, context, (arrival) => this.#choose(arrival));
+    if (secondSteps === null)
+      return nextStep(this.#arrivals, timeLimitMs, context, (arrival) => this.#choose(arrival, context));
 
-    const firstStep = (arrival: Arrival): PlannedOperation => secondSteps.sent(this.#choose(arrival));
+    const firstStep = (arrival: Arrival): PlannedOperation => secondSteps.sent(this.#choose(arrival, context));
     const secondStep = (): PlannedOperation | null => {
       const operation = secondSteps.next(context);
       // A second put is a flag or an answer. It shows most if it is read the moment that it reaches another node, and
@@ -161,7 +165,7 @@ export class RegisterLoad implements Generator {
     if (this.#followUps.length > maxFollowUps) this.#followUps.shift();
   }
 
-  #choose({ intendedMs, threads: freeThreads }: Arrival): PlannedOperation {
+  #choose({ intendedMs, threads: freeThreads }: Arrival, context: GeneratorContext): PlannedOperation {
     const random = this.#random;
     // The key of the current burst, or null if this operation is the first at its time.
     const burstKey = this.#burst?.intendedMs === intendedMs ? this.#burst.state : null;
@@ -185,7 +189,7 @@ export class RegisterLoad implements Generator {
 
     // If only read-only threads are free, the operation becomes a read even if a write was drawn. The other threads
     // probably hang in writes then, which is just when a stale read is most likely.
-    const wantsRead = unwritten === undefined && draw < readShare;
+    const wantsRead = (unwritten === undefined && draw < readShare) || context.writesRest === true;
     if (writers.length === 0 || wantsRead) {
       const wantsFollowUp = burstKey === null && random.chance(this.#numberOption("follow_up_share"));
       const followUp = wantsFollowUp ? this.#followUps.pop() : undefined;
@@ -196,7 +200,7 @@ export class RegisterLoad implements Generator {
     const thread = random.pick(writers);
     if (unwritten !== undefined) {
       unwritten.written = true;
-      return plan(thread, unwritten, "put", this.#valueToPut(unwritten));
+      return plan(thread, unwritten, "put", this.#valueToPut(unwritten, context));
     }
 
     // A write stays on the key of its burst, unless that key has retired.
@@ -204,10 +208,15 @@ export class RegisterLoad implements Generator {
     const state = staysOnBurstKey ? burstKey : this.#pick(random, this.#activeKeys);
     const wantsCas = draw < readShare + this.#numberOption("cas_share");
     const expected = wantsCas ? this.#drawExpected(state) : null;
-    if (expected !== null) return plan(thread, state, "cas", { expected, new: this.#valueToSwapIn(state, expected) });
+    if (expected !== null)
+      return plan(thread, state, "cas", { expected, new: this.#valueToSwapIn(state, expected, context) });
+
+    // A key is deleted only after a write of it has succeeded, so that each key has had a value.
+    const { deleteShare = 0 } = this.shape;
+    if (deleteShare > 0 && state.acknowledged && random.chance(deleteShare)) return plan(thread, state, "delete", null);
 
     const writer = this.#secondSteps?.writerFor(state.key, writers) ?? thread;
-    return plan(writer, state, "put", this.#valueToPut(state));
+    return plan(writer, state, "put", this.#valueToPut(state, context));
   }
 
   #nodeOf(thread: number): number {
@@ -259,8 +268,8 @@ export class RegisterLoad implements Generator {
     return this.#random.pick(state.smallDomain ? this.shape.domain : state.recent);
   }
 
-  #valueToPut(state: KeyState): JsonValue {
-    return state.smallDomain ? this.#random.pick(this.shape.domain) : this.#uniqueValue();
+  #valueToPut(state: KeyState, context: GeneratorContext): JsonValue {
+    return state.smallDomain ? this.#random.pick(this.shape.domain) : sizedValue(this.#uniqueValue(), context);
   }
 
   #uniqueValue(): number {
@@ -269,8 +278,8 @@ export class RegisterLoad implements Generator {
   }
 
   /** The new value of a cas. In a small domain, that is the next value of the cycle. */
-  #valueToSwapIn(state: KeyState, expected: JsonValue): JsonValue {
-    if (!state.smallDomain) return this.#uniqueValue();
+  #valueToSwapIn(state: KeyState, expected: JsonValue, context: GeneratorContext): JsonValue {
+    if (!state.smallDomain) return sizedValue(this.#uniqueValue(), context);
 
     const { domain } = this.shape;
     const index = domain.findIndex((value) => value === expected);

@@ -13,7 +13,7 @@
 //
 // `register` does all of this. The other workloads add or stress one aspect.
 import { allowsStaleReads, linearizable } from "../checker/index.js";
-import { generatedWorkload, type NumberOption } from "./generated-workload.js";
+import { generatedWorkload, withoutStaleReads, type NumberOption } from "./generated-workload.js";
 import { burstOption, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber, type OptionDeclaration } from "./options.js";
 import { RegisterLoad, type RegisterShape } from "./register-load.js";
@@ -30,6 +30,14 @@ interface RegisterSpecification extends RegisterShape, Pick<Workload, "descripti
   /** The default share of keys whose values come from `domain`. */
   readonly smallDomainShare: number;
 }
+
+/** What differs in a register workload that also deletes its keys. */
+const traitsWithDeletes = {
+  checker: linearizable("kv"),
+  functions: ["get", "put", "cas", "delete"],
+  overwrites: ["put", "delete"],
+  requirementsBeyond: withoutStaleReads(),
+};
 
 function registerWorkload(specification: RegisterSpecification): Workload {
   const { name, description, prefers, roam, retire, casShare } = specification;
@@ -56,6 +64,7 @@ function registerWorkload(specification: RegisterSpecification): Workload {
       description,
       checker: linearizable("cas-register"),
       functions: casShare === null ? ["get", "put"] : ["get", "put", "cas"],
+      ...(specification.deleteShare === undefined ? {} : traitsWithDeletes),
       ...(retire === undefined ? {} : { createsKeys: true }),
       ...(prefers === undefined ? {} : { prefers }),
       ...(specification.smallDomainShare === 1 ? { repeatsValues: true } : {}),
@@ -135,4 +144,14 @@ export const mixed = registerWorkload({
     "Like `register`, but keys come and go. After a number of operations, a new key of the same group replaces an old one, also during faults. Clients still read old keys now and then, and at the end through every node.",
   ...standardMix,
   retire: wholeNumber("retire_after", 150, [1, 1_000_000], "number of operations after which a new key replaces a key"),
+});
+
+export const deletes = registerWorkload({
+  name: "deletes",
+  description:
+    "Like `register`, but clients also delete keys, and create them again. A `delete` has no input, and answers null whether or not the key existed. No value is written twice, so a read shows a deleted value that has come back, as after a restart or a catch-up.",
+  ...standardMix,
+  casShare: 0.15,
+  smallDomainShare: 0,
+  deleteShare: 0.4,
 });

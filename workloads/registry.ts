@@ -8,7 +8,7 @@ import { mutex } from "./mutex.js";
 import { bank } from "./native/bank.js";
 import { formOf } from "./native/form.js";
 import { queue } from "./queue.js";
-import { casContention, failover, mixed, readWrite, register, registerSmall } from "./register.js";
+import { casContention, deletes, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { set } from "./set.js";
 import { sharedSignatures } from "./signatures.js";
@@ -37,6 +37,7 @@ export const builtInWorkloads = {
   rwRegister,
   bank,
   readWrite,
+  deletes,
   scenario1,
   scenario2,
   scenario3,

@@ -43,6 +43,7 @@ export const sharedSignatures = declareFunctions({
   [transactionFunction]: { effect: commitsWrite },
   get: { reads: true, effect: returns("a value"), answer: answersValue },
   put: plainWrite("put"),
+  delete: { effect: anyAnswer, stores: () => [] },
   cas: {
     effect: swaps,
     stores: (input) => [fieldOf(input, "new") ?? null],

@@ -26,9 +26,9 @@ export interface TaskSource {
   /**
    * Creates a read-only task for `thread`. For a follow-up, `key` is the key to read. With null, the source chooses.
    */
-  read(key: JsonValue | null, thread: number): Task;
+  read(key: JsonValue | null, thread: number, context?: GeneratorContext): Task;
   /** Creates a task that changes something. */
-  write(): Task;
+  write(context?: GeneratorContext): Task;
 }
 
 /** A task of one request. */
@@ -83,7 +83,7 @@ export class TaskLoad implements Generator {
       this.#arrivals,
       this.#options.timeLimitMs,
       { ...context, freeThreads: threadsWithoutTask },
-      ({ threads, intendedMs }) => this.#chooseTask(threads, intendedMs),
+      ({ threads, intendedMs }) => this.#chooseTask(threads, intendedMs, context),
       () => this.#continueTask(freeThreads),
     );
   }
@@ -101,22 +101,22 @@ export class TaskLoad implements Generator {
     return null;
   }
 
-  #chooseTask(threads: readonly number[], intendedMs: number): PlannedOperation {
+  #chooseTask(threads: readonly number[], intendedMs: number, context: GeneratorContext): PlannedOperation {
     const random = this.#random;
     const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
-    const wantsRead = random.chance(this.readShare);
+    const wantsRead = random.chance(this.readShare) || (context.writesRest === true && this.readShare > 0);
 
     // If only read-only threads are free, the task becomes a read even if a write was drawn. The other threads probably
     // hang in writes then, which is just when a stale read is most likely.
     if (writers.length > 0 && !wantsRead) {
       const thread = random.pick(writers);
-      return this.#start(thread, this.#source.write(), intendedMs);
+      return this.#start(thread, this.#source.write(context), intendedMs);
     }
 
     const followUp = random.chance(followUpShare) ? this.#followUps.pop() : undefined;
     const nodeOf = (thread: number): number => thread % this.#options.nodes.length;
     const thread = pickReader(threads, followUp?.node, nodeOf, random, this.#options);
-    return this.#start(thread, this.#source.read(followUp?.key ?? null, thread), intendedMs);
+    return this.#start(thread, this.#source.read(followUp?.key ?? null, thread, context), intendedMs);
   }
 
   #start(thread: number, task: Task, intendedMs: number): PlannedOperation {

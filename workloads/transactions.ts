@@ -14,7 +14,7 @@ import { generatedWorkload, withoutStaleReads, type LoadContext } from "./genera
 import { chainsOf, keySuccessors } from "./keys.js";
 import { burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber } from "./options.js";
-import { TaskLoad, type Task } from "./task-load.js";
+import { TaskLoad, type Task, type TaskSource } from "./task-load.js";
 import type { MissedBugs, Workload, WorkloadOptions } from "./workload.js";
 
 const maxSteps = 64;
@@ -109,9 +109,9 @@ export class Transactions {
   }
 
   /** Creates the `TaskSource` of the load. */
-  readonly source = (random: Random) => ({
-    read: () => this.#draw(random, true),
-    write: () => this.#draw(random, false),
+  readonly source = (random: Random): TaskSource => ({
+    read: (_key, _thread, context) => this.#draw(random, true, context?.hasSlowClients),
+    write: (context) => this.#draw(random, false, context?.hasSlowClients),
   });
 
   /** Creates a transaction of fixed steps. Each step names its key by an index into the first group's keys in use. */
@@ -129,7 +129,7 @@ export class Transactions {
     return this.#task(group, input, written);
   }
 
-  #draw(random: Random, isReadOnly: boolean): Task {
+  #draw(random: Random, isReadOnly: boolean, mayStayOpen = false): Task {
     const { numberOption, options } = this.loadContext;
     const pick = pickerOf(options);
     const group = random.pick(this.#groups);
@@ -147,6 +147,9 @@ export class Transactions {
       return this.#step(state, isRead);
     });
 
+    // The transaction of a slow client may span a whole fault. A second read shows whether its snapshot has survived.
+    const [firstRead] = keysRead;
+    if (mayStayOpen && firstRead !== undefined && length < maxSteps) steps.push(this.#step(firstRead, true));
     return this.#task(group, steps, written);
   }
 

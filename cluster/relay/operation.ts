@@ -47,10 +47,14 @@ export interface LateArrival {
   deliver(onDone: () => void): void;
 }
 
-/**
- * During a fault that breaks connections, the run creates one of these for each operation, and the client's relay fills
- * it in.
- */
+/** How slowly a client reads from each of its connections (throttle.ts). */
+export interface ReadLimit {
+  readonly bytesPerS: number;
+  /** The relay calls this each time that the limit has kept bytes of the server waiting. */
+  readonly onHeldBack: () => void;
+}
+
+/** While a client is behind a relay, the run creates one of these for each operation, and the relay fills it in. */
 export class RelayedOperation {
   /** The first bytes of each request. */
   readonly requests: Buffer[] = [];
@@ -69,6 +73,8 @@ export class RelayedOperation {
   held: HeldRequest | null = null;
   /** The run sets this if a held request is to arrive in the middle of this operation. */
   lateArrival: LateArrival | null = null;
+  /** The run sets this if the client is to read slowly, until its next operation or until the fault ends. */
+  readLimit: ReadLimit | null = null;
   /**
    * Whether the client may have had to connect first, so that some requests may be a greeting, such as a login.
    * The relay does not break such an operation.

@@ -1,4 +1,4 @@
-// A TCP relay between a single client and its servers. All faults that break a client's connections work through it.
+// A TCP relay between a single client and its servers. All faults that break or slow its connections work through it.
 //
 // The run tells the relay which operation is under way, and where to break it (operation.ts). For example, to lose an
 // answer, the relay forwards the request, discards the server's answer, and closes the connection. The operation has
@@ -10,7 +10,8 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Client } from "../client.js";
 import type { Address } from "../names.js";
-import type { Breakage, HeldRequest, LateArrival, RelayedOperation } from "./operation.js";
+import type { Breakage, HeldRequest, LateArrival, ReadLimit, RelayedOperation } from "./operation.js";
+import { Throttle } from "./throttle.js";
 
 /**
  * To lose an answer, the relay waits this long after the answer's first bytes before it closes the connection. Those
@@ -25,6 +26,8 @@ const lateAnswerMs = 1_000;
 interface Connection {
   readonly client: Socket;
   readonly server: Socket;
+  /** All bytes pass this on their way, so that it can slow down those of the server. */
+  readonly throttle: Throttle;
   /** The request that waits for its answer, as its operation and its number in that operation. */
   pending: { readonly operation: RelayedOperation; readonly request: number } | null;
   /**
@@ -48,6 +51,8 @@ export class Relay {
   readonly #connections = new Set<Connection>();
   /** The operation that the client is carrying out, or null. */
   #operation: RelayedOperation | null = null;
+  /** The client's latest operation, which may have ended. Its limit also applies to streams between operations. */
+  #latestOperation: RelayedOperation | null = null;
   /**
    * The relay is "silent" while it passes nothing on, but keeps the connections open. During a silence, this has the
    * writes and closes that the relay will carry out when it resumes. Otherwise it is null.
@@ -74,6 +79,7 @@ export class Relay {
   /** Attributes all requests to this operation, until its `end` is called. */
   carry(operation: RelayedOperation): void {
     this.#operation = operation;
+    this.#latestOperation = operation;
     if (this.#wasClosedIdle) operation.broken = { how: "closed-while-idle", request: 0 };
     this.#wasClosedIdle = false;
     operation.mayGreet = this.#mayStillConnect;
@@ -108,7 +114,13 @@ export class Relay {
 
   #accept(client: Socket, target: Address): void {
     const server = connect({ ...target, noDelay: true });
-    const connection: Connection = { client, server, pending: null, kept: null, isHeld: false };
+    const throttle = new Throttle({
+      server,
+      writeToServer: (bytes) => void (server.writable && server.write(bytes)),
+      passToClient: (bytes) => this.#onServerBytes(connection, bytes),
+      limit: () => this.#readLimit(),
+    });
+    const connection: Connection = { client, server, throttle, pending: null, kept: null, isHeld: false };
     this.#connections.add(connection);
     this.problem = null;
     if (this.#operation !== null) this.#operation.connections += 1;
@@ -117,17 +129,25 @@ export class Relay {
     // Errors are ignored, because each is followed by the event `close`, which is handled below.
     for (const socket of [client, server]) socket.on("error", () => undefined);
     client.on("data", (bytes) => this.#onClientBytes(connection, bytes));
-    server.on("data", (bytes) => this.#onServerBytes(connection, bytes));
+    server.on("data", (bytes) => throttle.onServerBytes(bytes));
     client.on("end", () => {
       if (connection.kept === null) this.#passOrWithhold(() => server.end());
     });
     server.on("close", () => {
+      throttle.end();
       if (connection.kept === null) this.#passOrWithhold(() => client.end());
     });
     client.on("close", () => {
       this.#connections.delete(connection);
+      throttle.end();
       if (!connection.isHeld) this.#passOrWithhold(() => server.destroySoon());
     });
+  }
+
+  /** How slowly the client reads now. A login is not slowed down, so that even a very slow client gets to work. */
+  #readLimit(): ReadLimit | null {
+    const operation = this.#latestOperation;
+    return operation === null || operation.faultOver.aborted || this.#mayStillConnect ? null : operation.readLimit;
   }
 
   #onClientBytes(connection: Connection, bytes: Buffer): void {
@@ -151,7 +171,7 @@ export class Relay {
       if (breaksBy("request-withheld")) this.#silence(connection, operation);
       if (operation.lateArrival?.beforeRequest === request) this.#letArriveFirst(operation.lateArrival);
     }
-    this.#passOrWithhold(() => connection.server.write(bytes));
+    this.#passOrWithhold(() => connection.throttle.onClientBytes(bytes));
   }
 
   #onServerBytes(connection: Connection, bytes: Buffer): void {
@@ -277,7 +297,7 @@ function hold(connection: Connection, firstBytes: Buffer): HeldRequest {
         onDone(isAnswered);
       });
 
-      server.write(Buffer.concat(kept));
+      connection.throttle.onClientBytes(Buffer.concat(kept));
       if (client.readableEnded) server.end();
     },
     discard: () => void server.destroy(),

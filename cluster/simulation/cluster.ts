@@ -41,6 +41,7 @@ const unsupportedFaults: UnsupportedReasons = {
   "shape-reset": "a simulated connection ends in one way only; use a partition by reset",
   "shape-slow-close": "a simulated connection ends on both sides at once, so its close cannot be delayed",
   "break-connections": "a simulated client has no socket to relay; use client-death or retry-storm",
+  "large-values": "a simulated message takes the same time at any size; use --on local",
   "packet-loss": "a simulated connection has no packets; use latency or stalls",
   "memory-limit": "a simulated node has no memory of its own to run out of; use kills",
   "cpu-quota": "a simulated node takes no CPU time; use pauses",

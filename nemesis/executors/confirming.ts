@@ -399,7 +399,7 @@ class ConfirmingExecutor implements Executor {
   /** Waits until the load has reached some state, but no longer than `forMs`. */
   async #waitForLoad(isReached: (load: LoadWatch) => boolean, forMs: number, signal: AbortSignal): Promise<void> {
     const { load } = this.#options;
-    if (load === undefined) return;
+    if (load === undefined || load.isPaused?.() === true) return;
 
     const giveUpMs = this.#nowMs() + forMs;
     while (!isReached(load) && this.#nowMs() < giveUpMs && !signal.aborted) await this.#delay(loadPollMs, signal);

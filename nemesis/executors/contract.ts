@@ -108,6 +108,8 @@ export interface LoadWatch {
   readonly called: () => number;
   /** A fault is prolonged, by at most `prolongMs`, until this many operations were called during it. */
   readonly minCalled: number;
+  /** Whether the load is paused. No fault waits for operations then. Default: it never is. */
+  readonly isPaused?: () => boolean;
 }
 
 /** A fault that was requested and is not over. */

@@ -48,16 +48,52 @@ export const isConnectionFault = (kind: string): boolean => connectionFaults.som
 
 /** What a fault does to clients. `ClientControl.trouble` describes the cases. */
 export type ClientTrouble =
-  | { readonly how: "die" }
+  | { readonly how: "die"; readonly withinMs?: number | undefined }
   | { readonly how: "break"; readonly fault: ConnectionFault }
   | { readonly how: "repeat"; readonly repeat: RequestRepeat };
 
+/**
+ * What a pause of the load stops.
+ * - `writes`: all that changes the system. The reads go on.
+ * - `workload`: all operations of the workload. The further readers at each node go on.
+ * - `all`: those readers too.
+ */
+export type Paused = "writes" | "workload" | "all";
+
+/** What has come of a change of the load so far. */
+export interface LoadChangeCounts {
+  /** The values that were made large, or the operations of slow clients that succeeded through their relays. */
+  readonly affected: number;
+  /** The operations of slow clients that succeeded without their relays, or could not use them. */
+  readonly unaffected: number;
+  /** The operations of slow clients that began during the fault, and have not ended. */
+  readonly open: number;
+  /** How often a relay has kept bytes of a server waiting. */
+  readonly heldBack: number;
+}
+
+/** A change of the load, which lasts until `end` is called. */
+export interface LoadChange {
+  readonly counts: LoadChangeCounts;
+  readonly end: () => void;
+}
+
+/** Changes what the clients send, and how they read. `load.ts` has the faults that do this. */
+export interface LoadControl {
+  /** Starts no more of these operations. Pauses may overlap. */
+  pause(of: Paused): LoadChange;
+  /** Lets the workload write values of up to this size. */
+  enlargeValues(maxBytes: number): LoadChange;
+  /** Lets every second client of these nodes read at this speed. */
+  slowDown(nodes: readonly NodeName[], bytesPerS: number): LoadChange;
+}
+
 export interface ClientControl {
-  /** A fault sets this to ask the workload to pause its writes. Not every workload obeys it. */
-  writesRest: boolean;
+  readonly load: LoadControl;
   /**
    * Disturbs the clients of these nodes; `null` ends this.
-   * - `die`: each client dies once, just after it sent a request, and is replaced at once.
+   * - `die`: each client dies once, just after it sent a request, and is replaced at once. With `withinMs`, it dies
+   *   at a drawn moment of a write.
    * - `break`: each client gets a relay, which breaks its connections.
    * - `repeat`: each request is sent more than once.
    */

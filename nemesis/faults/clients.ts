@@ -13,7 +13,7 @@ import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
-import { whole } from "./fields.js";
+import { optional, whole } from "./fields.js";
 
 /** The most copies of one request that a plan may ask for. Further copies would only fill buffers. */
 const maxCopies = 20;
@@ -31,13 +31,19 @@ const sharedByRepeats = {
 
 export const clientFaults = [
   defineKind("client-death", {
+    fields: {
+      within_ms: optional(
+        whole(1),
+        "The clients die one after another, each at a drawn moment of a write, at most this long after it was sent.",
+      ),
+    },
     description:
-      "Each client that is connected to the target dies once, soon after it sent a request. A new client takes its place, and the outcome of the request is unknown. If the clients route, or the target gets none, all clients count as connected to it.",
+      "Each client that is connected to the target dies once, soon after it sent a request. With `within_ms`, they die one after another, each at a drawn moment of a write. A new client takes its place, and the outcome of the request is unknown. If the clients route, or the target gets none, all clients count as connected to it.",
     confirmedOn: "at least one client of each target died during an operation",
-    confirmedOff: "each new client has got an answer",
+    confirmedOff: "each new client has got an answer; with `within_ms`, at once",
     layer: "clients",
     needs: ["client-death"],
-    plan: planOnNodes((nodes) => troubleClients(nodes, { how: "die" })),
+    plan: planOnNodes((nodes, { within_ms }) => troubleClients(nodes, { how: "die", withinMs: within_ms })),
     draw: ({ target }) => ({ target: target(singleNodeRoles) }),
   }),
   defineKind("duplicate-requests", {
@@ -82,8 +88,12 @@ const troubleClients = (nodes: readonly NodeName[], trouble: Trouble): Action =>
   endsWithLoad: true,
   probesBefore: { clients: nodes },
   confirmOn: ({ last }) => confirmClientTrouble(trouble, nodes, last),
-  confirmOff: ({ observationMs }, beforeHeal) =>
-    trouble.how === "die" ? confirmAnswered(nodes) : confirmQuiet("copies", nodes, beforeHeal, observationMs),
+  confirmOff({ observationMs }, beforeHeal) {
+    if (trouble.how === "repeat") return confirmQuiet("copies", nodes, beforeHeal, observationMs);
+    // Deaths at drawn moments accompany other faults, after which the target may rightly answer nobody.
+    if (trouble.withinMs !== undefined) return confirmNodes(nodes, {}, () => seenAtNode(true, {}));
+    return confirmAnswered(nodes);
+  },
 });
 
 /** How much a counter of a node's clients has grown from the sample `before` to `sample`. */

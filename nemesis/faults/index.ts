@@ -14,6 +14,7 @@ import { killAfter } from "./kill-after.js";
 import { leftBehind } from "./left-behind.js";
 import { killAgain } from "./kill-again.js";
 import { latency, linkLatency } from "./latency.js";
+import { loadFaults } from "./load.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
 import { adminAction } from "./admin-action.js";
@@ -58,6 +59,7 @@ const definitions = [
   linkLatency,
   ...partialPauseFaults,
   unsyncedNames,
+  ...loadFaults,
 ] as const;
 
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;

@@ -3,17 +3,22 @@ import type { ClientControl } from "./client-control.js";
 import { fourStages, n1, n2, never, setUp, timed } from "../testing/fake-executor.js";
 
 async function inject(result: () => Promise<number>) {
-  const clients = { writesRest: false, writesThrough: () => 0 } as unknown as ClientControl;
+  const pauses: string[] = [];
+  const pause = (of: string) => {
+    pauses.push(of);
+    return { end: () => pauses.pop() };
+  };
+  const clients = { load: { pause }, writesThrough: () => 0 } as unknown as ClientControl;
   const fault = { kind: "kill-after", operation: "compact", target: { by: "name", nodes: [n2] }, ...timed } as const;
   const { cluster, nemesis, time, stages } = setUp([fault], { clients });
   const asked: unknown[] = [];
   const perform = async (_: string, node: string): Promise<number> => {
-    asked.push(node, clients.writesRest, (await cluster.processes.observe(n2)).state);
+    asked.push(node, pauses.includes("writes"), (await cluster.processes.observe(n2)).state);
     return result();
   };
   Object.assign(cluster, { adminActions: { offered: [{ name: "compact", on: "any" }], perform } });
   await time.drive(nemesis.run(never));
-  return { asked, stages: stages(), writesRest: clients.writesRest };
+  return { asked, stages: stages(), writesRest: pauses.includes("writes") };
 }
 
 test("the leader operates while the writes rest and the target still runs", async () => {

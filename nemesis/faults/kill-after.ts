@@ -5,7 +5,7 @@
 //   target                                            x killed        | starts again
 //
 // A follower may then be in the last steps of the same action, so the fault finds actions that leave a node's disk
-// inconsistent for a moment. The workload is asked to pause its writes, because a later write could repair that
+// inconsistent for a moment. The writes of the load are paused, because a later write could repair that
 // inconsistency before the kill. The fault is confirmed when the action has succeeded and the process has exited.
 import { allOrFirstError } from "../../common/index.js";
 import { partOf, type NodeName } from "../../cluster/index.js";
@@ -20,14 +20,14 @@ import { killAll } from "./peers.js";
 
 /** The writes count as paused if none was acknowledged for this long. */
 const quietMs = 80;
-/** The longest wait for the writes to pause. The wait needs a limit, because not every workload pauses its writes. */
+/** The longest wait for the writes to pause. Writes that were sent before the pause may be answered late. */
 const maxWaitMs = 1_000;
 
 export const killAfter = defineKind("kill-after", {
   fields: { operation: name },
   ...endsWithRestart,
   description:
-    "Asks the target's leader for an admin action of the system, and kills the target as soon as that has ended. Without a leader, it asks the target. The workload `watch` writes nothing meanwhile. Afterwards the target starts again.",
+    "Asks the target's leader for an admin action of the system, and kills the target as soon as that has ended. Without a leader, it asks the target. The load writes nothing meanwhile. Afterwards the target starts again.",
   confirmedOn: "the admin action has succeeded, and the old process has exited",
   title: ({ operation }) => `kill after ${operation}`,
   begins: ({ operation }, targets) => `Killed just after the admin action ${operation}: ${listTargets(targets)}`,
@@ -64,13 +64,13 @@ function performAndKill(operation: string, performer: NodeName, nodes: readonly 
   const faultEnded = new AbortController();
   return {
     async begin(cluster, control) {
-      control.clients().writesRest = true;
+      const pause = control.clients().load.pause("writes");
       try {
         await waitUntilWritesStop(control, cluster.nodes);
         await partOf(cluster, "adminActions").perform(operation, performer, faultEnded.signal);
         await killAll(cluster, nodes);
       } finally {
-        control.clients().writesRest = false;
+        pause.end();
       }
     },
     async end(_, control) {

@@ -2,7 +2,7 @@
 // outcome indeterminate, and repeated requests expose a store without deduplication.
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName } from "../../cluster/index.js";
-import type { Fault } from "../../nemesis/index.js";
+import type { Fault, LoadControl } from "../../nemesis/index.js";
 import { ClientFaults } from "./client-faults.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
@@ -14,7 +14,7 @@ if (n1 === undefined || n2 === undefined) throw new Error("two nodes");
 
 function faults() {
   const asked: number[] = [];
-  const clients = new ClientFaults((thread) => void asked.push(thread));
+  const clients = new ClientFaults({} as LoadControl, (thread) => void asked.push(thread));
   return { clients, asked };
 }
 
@@ -51,7 +51,7 @@ test("an operation that was answered before its client died is not lost, nor is 
 });
 
 test("reads, mismatches and indeterminate outcomes do not count as acknowledged writes", () => {
-  const clients = new ClientFaults(() => undefined);
+  const clients = new ClientFaults({} as LoadControl, () => undefined);
   const cas = { function: "cas", key: "k", input: { expected: 1, new: 2 } };
   clients.answered(n1, { function: "get", key: "k", input: null }, { outcome: "ok", output: 1 });
   clients.answered(n1, cas, { outcome: "ok", output: { status: "mismatch" } });

@@ -5,13 +5,25 @@
 import { type ClientReply, type ClientRequest, type NodeName, type RequestRepeat } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
 import { fieldOf, type Mutable } from "../../history/index.js";
-import { cannotUseRelays, type ClientControl, type ClientCounts, type ClientTrouble } from "../../nemesis/index.js";
+import {
+  cannotUseRelays,
+  type ClientControl,
+  type ClientCounts,
+  type ClientTrouble,
+  type LoadControl,
+} from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 
 /** In a simulation, a client dies this long after its request. The time is short so that few answers come first. */
 export const deathAfterNs = 1e6;
+
+/**
+ * If clients die at drawn moments, only this share of the writes is hit after the first death. Each client dies only
+ * once, so all would otherwise be gone before the faults that this one accompanies have begun.
+ */
+const shareOfWritesHit = 0.1;
 
 /** The state of the clients of one server. `ClientCounts` explains the counts. */
 interface NodeClients extends Mutable<Omit<ClientCounts, "unanswered">> {
@@ -45,8 +57,6 @@ const newClients = (): NodeClients => ({
 });
 
 export class ClientFaults implements ClientControl {
-  /** A fault sets this to ask the load for no writes. */
-  writesRest = false;
   readonly #nodes = new Map<NodeName, NodeClients>();
   /** The node of each thread's open operation. */
   readonly #underWay = new Map<number, NodeName>();
@@ -61,12 +71,13 @@ export class ClientFaults implements ClientControl {
   #hasBreakers = false;
 
   /**
-   * `kill` is called when a thread's client shall die. That callback must call the method `dies` a moment later, and
-   * close the client if `dies` returns true. `serversOf` maps the target of a fault to the servers whose clients the
-   * fault hits.
+   * `kill` is called when a thread's client shall die. That callback must call the method `dies` a moment later, or
+   * after `afterMs` if the same operation is still open, and close the client if `dies` returns true. `serversOf` maps
+   * the target of a fault to the servers whose clients the fault hits.
    */
   constructor(
-    private readonly kill: (thread: number) => void,
+    readonly load: LoadControl,
+    private readonly kill: (thread: number, afterMs?: number) => void,
     private readonly serversOf: (node: NodeName) => readonly NodeName[] = (node) => [node],
   ) {}
 
@@ -80,7 +91,7 @@ export class ClientFaults implements ClientControl {
       clients.breaker?.end();
       clients.breaker = trouble?.how === "break" ? new Breaker(trouble.fault, this.#memory, clients) : null;
 
-      if (trouble?.how !== "die") continue;
+      if (trouble?.how !== "die" || trouble.withinMs !== undefined) continue;
       for (const [thread, nodeOfOperation] of this.#underWay) if (nodeOfOperation === node) this.kill(thread);
     }
   }
@@ -137,7 +148,16 @@ export class ClientFaults implements ClientControl {
     if (isRead) clients.readsCalled += 1;
     else this.#memory.hasWrites = true;
     this.#underWay.set(thread, node);
-    if (clients.trouble?.how === "die" && !clients.died.has(thread)) this.kill(thread);
+
+    const { trouble, died } = clients;
+    if (trouble?.how !== "die" || died.has(thread)) return;
+    if (trouble.withinMs === undefined) return this.kill(thread);
+
+    const { random } = this.#memory;
+    if (isRead || (died.size > 0 && !random.chance(shareOfWritesHit))) return;
+    // The moment is drawn on a logarithmic scale, because a write takes a millisecond on a healthy cluster, and a
+    // second during an election.
+    this.kill(thread, Math.floor((trouble.withinMs + 1) ** random.unit()) - 1);
   }
 
   /** Counts the copy of a repeated request, or the answer to that copy. */

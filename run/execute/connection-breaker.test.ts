@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { nodeName, type HeldRequest, type RelayedOperation } from "../../cluster/index.js";
 import type { Outcome } from "../../history/index.js";
-import type { ConnectionFault } from "../../nemesis/index.js";
+import type { ConnectionFault, LoadControl } from "../../nemesis/index.js";
 import { ClientFaults } from "./client-faults.js";
 
 const n1 = nodeName("n1");
 const n2 = nodeName("n2");
 
 function under(fault: ConnectionFault) {
-  const clients = new ClientFaults(() => undefined);
+  const clients = new ClientFaults({} as LoadControl, () => undefined);
   clients.trouble([n1], { how: "break", fault });
   /** Plays the relay for one put. Returns whether it was hit. */
   function put(

@@ -27,11 +27,12 @@ import {
   type ExecutorRun,
   type HealReport,
 } from "../../nemesis/index.js";
-import { signaturesOf, type WorkloadRun } from "../../workloads/index.js";
+import { mayWrite, signaturesOf, type WorkloadRun } from "../../workloads/index.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { Collectors } from "./collectors/index.js";
-import { createLoad } from "./listed-load.js";
+import { createLoad, withLoad } from "./listed-load.js";
+import { ChangedLoad } from "./load/changed-load.js";
 import type { Looks } from "./looks/looks.js";
 import { isLoadedModule, ModuleError, onModuleError } from "../module-errors.js";
 import { untilFirstWrite, waitsForWrite } from "./first-write.js";
@@ -276,9 +277,26 @@ export class Execution {
     const groups = this.#watch.groups();
 
     const threadCount = plan.concurrency + this.#readerCount;
+    const loop = new RunLoop({
+      driver: system.wrapDriver?.(driver, plan) ?? driver,
+      recorder,
+      nodes,
+      clientsRoute,
+      concurrency: plan.concurrency,
+      among: { firstThread: 0, threads: threadCount },
+      seed: plan.seed,
+      operationTimeoutMs: plan.operation_timeout_ms,
+      // A replay file holds the hash of a simulated history, which therefore has only what its model needs.
+      recordsSessions: !this.#isVirtual || hasSessions(plan.consistency),
+    });
+    const { changes } = loop;
+
     this.#workload = createLoad(this.input, groups, recording.note);
     const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
-    const workload = withReadsBeforeWrites(this.input, this.#workload, workloads, recorder);
+    const changedLoad = new ChangedLoad(this.#workload.load, changes, (request) =>
+      mayWrite(request, this.input.workload),
+    );
+    const workload = withReadsBeforeWrites(this.input, withLoad(this.#workload, changedLoad), workloads, recorder);
     const { run, pace, writtenOnce, looks } = pacing(this.input, workload, {
       workloads,
       leaders: this.#watch,
@@ -290,7 +308,7 @@ export class Execution {
       isViolated: () => this.#seenLive !== null,
       driver,
       firstThread: threadCount,
-      writesRest: (): boolean => loop.clients.writesRest,
+      changes,
       onViolation: (violation) => {
         if (this.input.live !== false) this.#onViolation(violation, driver);
       },
@@ -298,23 +316,12 @@ export class Execution {
     this.#writtenOnce = writtenOnce;
     this.#looks = looks;
 
-    const loop = new RunLoop({
-      driver: system.wrapDriver?.(driver, plan) ?? driver,
-      recorder,
-      nodes,
-      clientsRoute,
-      concurrency: plan.concurrency,
-      among: { firstThread: 0, threads: threadCount },
-      operationTimeoutMs: plan.operation_timeout_ms,
-      // A replay file holds the hash of a simulated history, which therefore has only what its model needs.
-      recordsSessions: !this.#isVirtual || hasSessions(plan.consistency),
-    });
     const nemesis = this.#createExecutor(loop, recorder, pace);
     this.#executor = nemesis;
 
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run, workloads);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
-    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, workloads };
+    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, workloads, changes };
     const readInBackground = (signal: AbortSignal) => runBackgroundReaders(readerOptions, signal);
     const waitForFirstWrite = () => untilFirstWrite(this.input, recorder, recording, runtime);
     this.#collectors.beforeLoad();
@@ -459,7 +466,12 @@ export class Execution {
     // A paced fault (paced/pacing.ts) may last only a millisecond, so by default it is prolonged until one operation
     // was called.
     const minCalled = plan.requirements.called_during_fault ?? (pace === undefined ? 0 : 1);
-    const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, minCalled };
+    const load = {
+      underWay: () => loop.operationsUnderWay,
+      called: () => loop.counts.called,
+      minCalled,
+      isPaused: () => loop.changes.paused !== null,
+    };
 
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
     const options: ExecutorRun = {

@@ -12,6 +12,7 @@ import { countWhile } from "../../common/index.js";
 import type { CallRecord, Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
 import { type Generator, type PlannedOperation, onlyReads } from "../../workloads/index.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
+import { LoadChanges } from "./load/load-changes.js";
 import { ThreadSession } from "./thread-session.js";
 
 export interface RunLoopOptions {
@@ -34,6 +35,8 @@ export interface RunLoopOptions {
   readonly operationTimeoutMs: number;
   /** Whether the history tells the sessions. Otherwise each process counts as one. Default: true. */
   readonly recordsSessions?: boolean;
+  /** The run's seed, from which the sizes of large values are drawn. Default: 0. */
+  readonly seed?: number;
 }
 
 interface Thread {
@@ -44,7 +47,7 @@ interface Thread {
   process: number;
   /** The node of the thread's client. It is the pinned one, unless an operation has named another. Null if it needs a new client. */
   connected: NodeName | null;
-  /** Whether that client is behind a relay, as it is during a fault of connections. */
+  /** Whether that client is behind a relay, as it is during a fault of connections, or while it is slow. */
   isRelayed: boolean;
   readonly session: ThreadSession;
   /** The operation that the thread has started and not completed. */
@@ -60,23 +63,33 @@ export class RunLoop {
   #failure: Error | null = null;
   /** What a nemesis does to the clients. */
   readonly clients: ClientFaults;
+  /** What a nemesis does to the load. */
+  readonly changes: LoadChanges;
 
   constructor(private readonly options: RunLoopOptions) {
-    const { nodes, concurrency, driver, clientsRoute = false } = options;
+    const { nodes, concurrency, driver, operationTimeoutMs, clientsRoute = false, seed = 0 } = options;
     const { firstThread = 0, threads: step = concurrency } = options.among ?? {};
     // A fault of a node's clients hits the clients of all servers if that node is no server and so has no clients, or
     // if the clients choose their nodes themselves.
     const serversOf = (node: NodeName) => (clientsRoute || !nodes.includes(node) ? nodes : [node]);
-    const killClientSoon = (thread: number): void => {
+    const killClientSoon = (thread: number, afterMs = 0): void => {
+      const state = this.#threads[thread - firstThread];
       const die = (): void => {
         if (!this.clients.dies(thread)) return;
-        this.#threads[thread - firstThread]?.session.disconnect();
+        state?.session.disconnect();
         driver.retire(thread);
       };
-      if (driver.soon === undefined) driver.at(driver.now() + deathAfterNs, die);
+      const operation = state?.open;
+      const dieIfStillOpen = (): void => {
+        if (state?.open === operation) die();
+      };
+
+      if (afterMs > 0) driver.at(driver.now() + afterMs * 1e6, dieIfStillOpen);
+      else if (driver.soon === undefined) driver.at(driver.now() + deathAfterNs, die);
       else driver.soon(die);
     };
-    this.clients = new ClientFaults(killClientSoon, serversOf);
+    this.changes = new LoadChanges({ clock: driver, seed, operationTimeoutMs, serversOf });
+    this.clients = new ClientFaults(this.changes, killClientSoon, serversOf);
 
     if (nodes.length === 0) throw new Error("a run loop needs at least one node");
     this.#threads = Array.from({ length: concurrency }, (_, index) => {
@@ -130,7 +143,8 @@ export class RunLoop {
         if (this.#failure === null) resolve();
         else reject(this.#failure);
       };
-      const loopState = { ...this.options, threads: this.#threads, clients: this.clients, counts: this.counts };
+      const { clients, changes, counts } = this;
+      const loopState = { ...this.options, threads: this.#threads, clients, changes, counts };
       new Drive(loopState, generator, signal, keepGoing, ended).pump();
     });
   }
@@ -140,6 +154,7 @@ export class RunLoop {
 interface LoopState extends RunLoopOptions {
   readonly threads: readonly Thread[];
   readonly clients: ClientFaults;
+  readonly changes: LoadChanges;
   readonly counts: { called: number; ok: number; fail: number; info: number };
 }
 
@@ -183,8 +198,7 @@ class Drive {
     // `pump` anyway.
     while (!this.#isExhausted && this.#freeThreads.length > 0) {
       const keepGoing = this.keepGoing();
-      const { writesRest } = this.loop.clients;
-      const step = this.generator.next({ nowMs: this.#nowMs(), freeThreads: this.#freeThreads, keepGoing, writesRest });
+      const step = this.generator.next({ nowMs: this.#nowMs(), freeThreads: this.#freeThreads, keepGoing });
       if (step.type === "operation") {
         this.#start(step.operation);
         continue;
@@ -253,9 +267,16 @@ class Drive {
     const plannedBreak = clients
       .breakerFor(node)
       ?.begin({ ...operation, timeoutMs: operationTimeoutMs }, onlyReads(operation));
-    const isRelayed = plannedBreak !== undefined;
+    const hangUp = (): void => {
+      session.disconnect();
+      driver.retire(thread.thread);
+    };
+    // A fault that breaks connections must see each answer in time, so it takes precedence over one that slows them.
+    const slow = plannedBreak === undefined ? this.loop.changes.beginSlowly(thread.thread, node, hangUp) : undefined;
+    const relayed = (plannedBreak ?? slow)?.relayed;
+    const isRelayed = relayed !== undefined;
     // If the relay breaks this operation's connection, the client's library may repeat it on a new one unnoticed.
-    const mayBreak = isRelayed && plannedBreak.relayed.planned !== null;
+    const mayBreak = isRelayed && relayed.planned !== null;
     if (mayBreak || isRelayed !== thread.isRelayed) session.disconnect();
     thread.isRelayed = isRelayed;
 
@@ -285,10 +306,10 @@ class Drive {
         function: name,
         key,
         input,
-        timeoutMs: operationTimeoutMs,
+        timeoutMs: slow?.timeoutMs ?? operationTimeoutMs,
         phase: operation.phase,
         repeat: clients.repeatFor(node),
-        relayed: plannedBreak?.relayed,
+        relayed,
         sessionToken: session.token,
       },
       {
@@ -339,6 +360,7 @@ class Drive {
           } catch (error) {
             this.#fail(error);
           }
+          slow?.completed(reply.outcome);
           session.completed(reply);
           if (mayBreak) session.disconnect();
           clients.answered(node, operation, reply);

@@ -83,6 +83,8 @@ test("a load is exempt only from the requirements that it names", () => {
         (requirement) => `${name}: ${requirement}`,
       ),
     ),
+    "deletes: exposing_read_share",
+    "deletes: exposing_reads_near_faults",
   ]);
 });
 

@@ -4,6 +4,7 @@ import { anyAnswer } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { generatedWorkload, withoutStaleReads, type LoadContext } from "../generated-workload.js";
+import { sizedValue, type GeneratorContext } from "../generator.js";
 import { pickerOf, shapeOptions } from "../load-shape.js";
 import { share } from "../options.js";
 import { TaskLoad, type Task, type TaskSource } from "../task-load.js";
@@ -19,12 +20,12 @@ function sourceOf(logs: readonly KnownLog[], { options }: LoadContext, random: R
   /** How many sends have been created so far. This also makes their values unique. */
   let sent = 0;
 
-  const write = (): Task => {
+  const write = (context?: GeneratorContext): Task => {
     // The first sends go to each log once.
     const known = logs[sent] ?? pick(random, logs);
     sent += 1;
     return {
-      first: { function: "send", key: known.key, input: `m${sent}` },
+      first: { function: "send", key: known.key, input: sizedValue(`m${sent}`, context) },
       after({ outcome, output }) {
         if (outcome === "ok" && isOffset(output)) noteOffset(known, output);
         return null;

@@ -101,6 +101,10 @@ export function simulate(
         behaviour.staleMs !== undefined && (node === undefined ? thread % behaviour.nodes === 0 : node === "n1");
       return stale ? readPast(key, nowMs - behaviour.staleMs) : before;
     }
+    if (name === "delete") {
+      write(key, absent);
+      return null;
+    }
     if (name === "put") {
       if (!random.chance(behaviour.lostPuts ?? 0)) write(key, input);
       return { previous: before };

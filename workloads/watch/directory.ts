@@ -2,6 +2,7 @@
 // It chooses the next change to its entries, and the revision at which a new watcher starts.
 import type { ClientReply, ClientRequest, EntryInput } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
+import { sizedValue, type GeneratorContext } from "../generator.js";
 
 /** The load changes this many entries of a directory at a time. */
 const entriesInUse = 8;
@@ -56,8 +57,8 @@ export class Directory {
     return { name: `e${this.#uniqueNumber()}`, changes: 0, exists: false };
   }
 
-  #put(name: string): ClientRequest {
-    return { function: "put-entry", key: this.key, input: { name, value: this.#uniqueNumber() } };
+  #put(name: string, context?: GeneratorContext): ClientRequest {
+    return { function: "put-entry", key: this.key, input: { name, value: sizedValue(this.#uniqueNumber(), context) } };
   }
 
   #delete(name: string): ClientRequest {
@@ -68,14 +69,14 @@ export class Directory {
    * Draws a put or a delete. An entry that does not exist is always put. But the change that reaches
    * `maxChangesOfEntry` is always a delete, and a new entry then takes the place of the old one.
    */
-  drawChange(random: Random): ClientRequest {
+  drawChange(random: Random, context?: GeneratorContext): ClientRequest {
     const entry = random.pick(this.#entries);
     const { name } = entry;
     entry.exists = !entry.exists || random.chance(0.4);
     entry.changes += 1;
     if (entry.changes === maxChangesOfEntry) Object.assign(entry, this.#newEntry());
 
-    return entry.exists ? this.#put(name) : this.#delete(name);
+    return entry.exists ? this.#put(name, context) : this.#delete(name);
   }
 
   /** A put of a new entry, and its delete. */

@@ -18,6 +18,11 @@ const maxWatchersOfNode = 3;
 const longLifeFactor = 30;
 /** The load remembers this many ended watchers, which a new one may resume. */
 const maxEnded = 8;
+/**
+ * While clients read slowly, a further write is sent this often. A server may queue hundreds of events for a watcher
+ * before it treats that watcher as slow, and a load that shares its rate with other workloads would not get that far.
+ */
+const furtherWriteEveryMs = 8;
 
 export class WatchLoad implements Generator {
   readonly #random: Random;
@@ -34,6 +39,9 @@ export class WatchLoad implements Generator {
    * delete, and no stored entry carries it. That tests whether the system remembers its revision in another way.
    */
   #lastWrites: ClientRequest[] | null = null;
+  /** While clients read slowly, no watcher ends of old age. A slow one needs seconds to fall behind. */
+  #watchersStayOpen = false;
+  #furtherWriteDueMs = 0;
 
   constructor(
     private readonly loadContext: LoadContext,
@@ -52,18 +60,27 @@ export class WatchLoad implements Generator {
   }
 
   next(context: GeneratorContext): GeneratorStep {
-    const { nowMs, writesRest = false } = context;
+    const { nowMs, writesRest = false, hasSlowClients = false } = context;
+    this.#watchersStayOpen = hasSlowClients;
     if (writesRest) this.#lastWrites ??= [...this.#drawDirectory().putAndDelete()];
     else this.#lastWrites = null;
 
     const mayWrite = this.#lastWrites === null || (this.#lastWrites.length > 0 && this.#openWrites === 0);
     const writersDueMs = mayWrite ? 0 : Infinity;
     const freeThreads = context.freeThreads.filter((thread) => (this.#dueMs[thread] ?? writersDueMs) <= nowMs);
+
+    const writer = hasSlowClients ? freeThreads.findLast((thread) => !this.#isWatchingThread(thread)) : undefined;
+    if (writer !== undefined && nowMs >= this.#furtherWriteDueMs && context.keepGoing === true) {
+      this.#furtherWriteDueMs = nowMs + furtherWriteEveryMs;
+      const operation = { ...this.#nextWrite(context), thread: writer, intendedMs: nowMs, phase: "load" as const };
+      return { type: "operation", operation };
+    }
+
     const step = nextStep(
       this.#arrivals,
       this.loadContext.options.timeLimitMs,
       { ...context, freeThreads },
-      (arrival) => this.#choose(arrival, nowMs),
+      (arrival) => this.#choose(arrival, context),
     );
     if (step.type !== "wait" || freeThreads.length === context.freeThreads.length) return step;
 
@@ -79,17 +96,21 @@ export class WatchLoad implements Generator {
     return pickerOf(this.loadContext.options)(this.#random, this.directories);
   }
 
-  #choose({ threads, intendedMs }: Arrival, nowMs: number): PlannedOperation {
+  #choose({ threads, intendedMs }: Arrival, context: GeneratorContext): PlannedOperation {
     const wantsToWatch = this.#random.chance(this.loadContext.numberOption("watch_share"));
     const fitting = threads.filter((thread) => this.#isWatchingThread(thread) === wantsToWatch);
     const thread = this.#random.pick(fitting.length > 0 ? fitting : threads);
-    const request = this.#isWatchingThread(thread) ? this.#nextWatchRequest(thread, nowMs) : this.#nextWrite();
+    const request = this.#isWatchingThread(thread)
+      ? this.#nextWatchRequest(thread, context.nowMs)
+      : this.#nextWrite(context);
     return { ...request, thread, intendedMs, phase: "load" };
   }
 
-  #nextWrite(): ClientRequest {
+  #nextWrite(context: GeneratorContext): ClientRequest & Pick<PlannedOperation, "precedesPause"> {
     this.#openWrites += 1;
-    return this.#lastWrites?.shift() ?? this.#drawDirectory().drawChange(this.#random);
+    const lastWrite = this.#lastWrites?.shift();
+    if (lastWrite !== undefined) return { ...lastWrite, precedesPause: true };
+    return this.#drawDirectory().drawChange(this.#random, context);
   }
 
   /** Fetches the events of the thread's watcher, or opens a watcher if the thread has none. */
@@ -127,7 +148,7 @@ export class WatchLoad implements Generator {
     }
 
     this.#dueMs[thread] = nowMs + askEveryMs;
-    const watcher = this.watchers.answered(update);
+    const watcher = this.watchers.answered(update, this.#watchersStayOpen);
     if (watcher === null || operation.function === "watch") return;
 
     this.#ended.push({ watcher, node: thread % this.loadContext.options.nodes.length });

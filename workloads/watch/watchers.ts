@@ -42,9 +42,9 @@ export class Watchers {
 
   /**
    * Takes an answer to `watch` or `events`. Returns the watcher if it has ended in such a way that a new watcher can go
-   * on where it stopped, and otherwise null.
+   * on where it stopped, and otherwise null. With `staysOpen`, the answer does not count towards the watcher's end.
    */
-  answered({ operation, reply, nowMs }: GeneratorUpdate): OpenWatcher | null {
+  answered({ operation, reply, nowMs }: GeneratorUpdate, staysOpen = false): OpenWatcher | null {
     const watcher = this.byThread.get(operation.thread);
     if (watcher === undefined) throw new Error(`thread ${operation.thread} answered without a watcher`);
 
@@ -54,7 +54,7 @@ export class Watchers {
     const [lastRevision] = events.at(-1) ?? [];
     if (lastRevision !== undefined) {
       watcher.nextRevision = lastRevision + 1;
-      watcher.answersLeft -= 1;
+      if (!staysOpen) watcher.answersLeft -= 1;
     }
 
     const isCompacted = oldest !== null;

@@ -40,6 +40,8 @@ export interface DescribedClient {
   readonly routes: boolean;
   /** The functions that the client may answer from a cache. */
   readonly buffered?: readonly string[] | undefined;
+  /** The longest text that the client can store as a value. */
+  readonly max_value_bytes?: number | undefined;
   /** The names of the environment variables that `--set` may give the client. */
   readonly settings: readonly string[];
   /** The workload that the client asks for, unless the plan names another. */
@@ -60,12 +62,13 @@ const answerSchema = v.nullable(
       functions: v.nullish(v.array(name), ["get", "put"]),
       routes: v.nullish(v.boolean(), false),
       buffered: v.optional(v.array(name)),
+      max_value_bytes: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1))),
       admin_actions: v.optional(v.record(name, adminAction, 'expected an object such as {"compact":{"on":"any"}}')),
       settings: v.nullish(v.array(name), []),
       workload: v.nullish(name),
       consistency: v.nullish(v.string()),
     },
-    "expected an object with some of functions, routes, buffered, admin_actions, settings, workload and consistency",
+    "expected an object with some of functions, routes, buffered, max_value_bytes, admin_actions, settings, workload and consistency",
   ),
   {},
 );

@@ -2,5 +2,6 @@
 // the trial's faults with what the rows before it have added. `family.ts` says what a row may return, and
 // `nemesis/executors/background.ts` how long a background fault lasts.
 import type { Background } from "./family.js";
+import { loadBackgrounds } from "./load.js";
 
-export const backgrounds: readonly Background[] = [];
+export const backgrounds: readonly Background[] = [...loadBackgrounds];

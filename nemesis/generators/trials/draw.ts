@@ -149,7 +149,9 @@ class TrialDrawer {
       const series = `${family.name} ${count + 1}`;
 
       const drawn = family.draw({ limits: scope.limits, group: scope.group, random, turn, series });
-      const faults = this.#fitted(disturbancesOf(drawn).filter(scope.takes).flat(), scope, random);
+      // A background fault accompanies the others, whichever tier those hit.
+      const taken = disturbancesOf(drawn).filter((steps) => steps[0]?.background === true || scope.takes(steps));
+      const faults = this.#fitted(taken.flat(), scope, random);
       if (faults.some(({ background }) => background !== true)) return faults;
     }
     return [];

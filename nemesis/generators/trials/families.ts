@@ -26,6 +26,7 @@ import {
   powerCut,
   resizedGroup,
 } from "./kinds.js";
+import { quietElections, slowReaders } from "./load.js";
 import { restartOfAll, writesAfterDiskError } from "./restarts.js";
 
 /** Draws a sequence that takes nodes out of their group. Two members serve only together, so they get none. */
@@ -68,6 +69,8 @@ export const families: readonly Family[] = [
   { name: "admin-actions", weight: 2, restarts: true, draw: crashesDuringAdminAction },
   { name: "compactions", weight: 4, restarts: true, drawsPerTrial: 6, draw: crashUnderWatchers },
   { name: "failovers", weight: 1, draw: leaderOutage },
+  { name: "slow-readers", weight: 2, draw: slowReaders },
+  { name: "quiet-elections", weight: 1.5, draw: quietElections },
   { name: "member-changes", weight: 1.5, restarts: true, draw: changeOfMembers },
   { name: "orderly-stops", weight: 2.5, restarts: true, drawsPerTrial: 2, draw: orderlyStop },
   { name: "processes", weight: 1, restarts: true, drawsPerTrial: 2, draw: faultOfProcesses },

@@ -17,8 +17,13 @@ export const cannotLoseMember = ({ system }: ScheduleLimits, { members }: GroupL
   system.needsSurvivor === true && members.length < 3;
 
 /** Whether the cluster can inject the fault into this group or tier, and the system must survive it. */
-export const isAllowed = (fault: Fault, limits: ScheduleLimits, group: GroupLayout): boolean =>
-  isPromised(fault, limits, group) && checkSchedule({ timing: "paced", faults: [fault] }, limits).length === 0;
+export const isAllowed = (fault: Fault, limits: ScheduleLimits, group: GroupLayout): boolean => {
+  // Trials get their numbers only when all are drawn, and a background fault is refused without one.
+  const numbered = { ...fault, trial: 1 };
+  return (
+    isPromised(fault, limits, group) && checkSchedule({ timing: "paced", faults: [numbered] }, limits).length === 0
+  );
+};
 
 function isPromised(fault: Fault, limits: ScheduleLimits, group: GroupLayout): boolean {
   const { system, kinds } = limits;

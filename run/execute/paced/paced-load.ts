@@ -8,7 +8,7 @@
 import { isRefusedCas, keysWritten } from "../../../checker/index.js";
 import type { ClientRequest, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
-import { isDamage } from "../../../nemesis/index.js";
+import { isDamage, type Paused } from "../../../nemesis/index.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/index.js";
 import { Sweep } from "./sweep.js";
 
@@ -30,6 +30,8 @@ export interface PacedLoadOptions {
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   /** How long the system may take to serve again after a fault. */
   readonly boundMs: number;
+  /** What a fault has paused of the load. Default: nothing. */
+  readonly paused?: () => Paused | null;
   /**
    * Called if the system has not served within `boundMs`. `pendingServers` have yet to answer. If that list is empty,
    * the sweep is complete, but no write, or no read, of the workload has succeeded.
@@ -47,12 +49,6 @@ export class PacedLoad implements Generator {
    * Set after a restart, until the sweep is done. The workload waits meanwhile, since a new put would hide a lost one.
    */
   #isHeld = false;
-  /** A fault has asked for no operations until this time. */
-  #idleUntilMs = 0;
-  /** The time at the last call of `next`, which comes at least every `pollEveryMs` while a thread is free. */
-  #nowMs = 0;
-  /** How many pauses are on. */
-  #pauses = 0;
   /** Set once the final heal has begun. Later restarts cause no sweep. */
   #areFaultsOver = false;
   /** The nodes that have started since the last wait for service. Each of them must answer all reads of a sweep. */
@@ -117,7 +113,8 @@ export class PacedLoad implements Generator {
     let servedMs = Infinity;
     while (!signal.aborted) {
       const pendingServers = sweep.pendingServers.filter((node) => !this.#damaged.has(node));
-      const hasServed = sweep.hasReadAll && pendingServers.length === 0 && since.hasWritten && since.unread.size === 0;
+      const hasWorkloadServed = this.#isPausedByFault() || (since.hasWritten && since.unread.size === 0);
+      const hasServed = sweep.hasReadAll && pendingServers.length === 0 && hasWorkloadServed;
       if (hasServed) {
         servedMs = Math.min(servedMs, runtime.nowMs());
         const waitsForDamaged = sweep.pendingServers.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs;
@@ -138,33 +135,25 @@ export class PacedLoad implements Generator {
   }
 
   /**
-   * Starts no operation of the workload for this long. An idle system takes short cuts that a busy one never takes,
-   * such as answering a read without asking the other nodes, and a fault may want to test those.
+   * Whether a fault keeps the workload from showing that the system serves. The sweep alone must show that then. The
+   * brief rest before a fault (`idle_ms`) does not count, because the workload goes on in a moment.
    */
-  hold(forMs: number): void {
-    this.#idleUntilMs = this.#nowMs + forMs;
-  }
-
-  /** Starts no operation of the workload until the returned function is called. */
-  pause(): () => void {
-    this.#pauses += 1;
-    return () => {
-      this.#pauses -= 1;
-    };
+  #isPausedByFault(): boolean {
+    const paused = this.options.paused?.();
+    return paused === "writes" || paused === "all";
   }
 
   next(context: GeneratorContext): GeneratorStep {
     // `keepGoing` turns false once the faults are over and the system has settled. The load ends then, even before its
     // time limit, because the remaining time would show nothing.
     if (context.keepGoing !== true) return { type: "done" };
-    this.#nowMs = context.nowMs;
 
     const read = this.#nextRead(context);
     if (read !== null) return read;
 
     this.#isHeld &&= this.#sweep?.hasReadAll === false;
     const soonMs = context.nowMs + pollEveryMs;
-    if (this.#isHeld || this.#pauses > 0 || context.nowMs < this.#idleUntilMs) return { type: "wait", untilMs: soonMs };
+    if (this.#isHeld) return { type: "wait", untilMs: soonMs };
 
     const step = this.options.load.next(context);
     if (step.type === "operation") this.#sinceFault.threads.add(step.operation.thread);

@@ -2,11 +2,12 @@
 // again. The nemesis gets a `Pace`, by which it waits for that. The load gets a sweep after each fault, which is one
 // read of each key (paced-load.ts). A run of trials also gets its looks (../looks/looks.ts).
 import { allowsStaleReads, isCrash } from "../../../checker/index.js";
-import type { ClientRequest, Runtime } from "../../../cluster/index.js";
+import type { ClientRequest, Driver, Runtime } from "../../../cluster/index.js";
 import type { Recorder } from "../../../history/index.js";
 import { timingOf, type Pace } from "../../../nemesis/index.js";
 import { getsOf, type WorkloadRun } from "../../../workloads/index.js";
 import { withLoad } from "../listed-load.js";
+import type { LoadChanges } from "../load/load-changes.js";
 import { Looks, type LooksOptions } from "../looks/looks.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
@@ -16,7 +17,9 @@ import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "../written
 import type { StatusWatch } from "../status-watch.js";
 import { PacedLoad, type SweptWorkload } from "./paced-load.js";
 
-interface PacingContext extends WrittenOnceOptions {
+interface PacingContext extends Omit<WrittenOnceOptions, "writesRest"> {
+  readonly changes: Pick<LoadChanges, "pause" | "paused">;
+  readonly driver: Driver;
   readonly workloads: readonly RunningWorkload[];
   readonly leaders: Leaders;
   readonly cluster: LooksOptions["cluster"];
@@ -63,15 +66,17 @@ interface Pacing {
 export function pacing(
   test: PreparedTest,
   run: WorkloadRun,
-  { workloads, leaders, runtime, recorder, recording, isViolated, cluster, bootMs, ...clients }: PacingContext,
+  { workloads, leaders, runtime, recorder, recording, isViolated, cluster, bootMs, changes, ...clients }: PacingContext,
 ): Pacing {
   const { plan, system, on } = test;
   const isPaced = timingOf(plan.nemesis) === "paced";
 
+  const writesRest = (): boolean => changes.paused !== null;
+
   // Paced runs have keys that are written only once. So have runs whose consistency model allows stale reads, because
   // there an old value of an ordinary key is legal, and does not show that a fault has lost a write.
   const writtenOnce =
-    isPaced || allowsStaleReads(plan.consistency) ? writeOnce(test, { ...clients, runtime }) : undefined;
+    isPaced || allowsStaleReads(plan.consistency) ? writeOnce(test, { ...clients, runtime, writesRest }) : undefined;
   if (writtenOnce !== undefined) recorder.subscribe((event) => writtenOnce.see(event));
   if (!isPaced) return { run, writtenOnce };
 
@@ -84,6 +89,7 @@ export function pacing(
     serving: servingIn(test),
     runtime,
     boundMs,
+    paused: () => changes.paused,
     onStall(nodes) {
       recording.note(`the system has not served for ${boundMs / 1000} s, so no further fault begins`);
       const detail = { nodes, groups: nodes.length > 0 ? [] : groups.map(({ group }) => group), waited_ms: boundMs };
@@ -93,7 +99,7 @@ export function pacing(
 
   const hasLooks = on.isVirtual !== true && plan.nemesis.faults.some(({ trial }) => trial !== undefined);
   const { onViolation } = clients;
-  const pauseLoad: LooksOptions["pauseLoad"] = () => load.pause();
+  const pauseLoad: LooksOptions["pauseLoad"] = () => changes.pause("workload").end;
   const looks = hasLooks
     ? new Looks({
         plan,
@@ -122,7 +128,7 @@ export function pacing(
   const goesOn = (): boolean => !endsAtViolation || !isViolated();
   const pace: Pace = {
     timeLimitMs: plan.time_limit_ms,
-    holdLoad: (forMs) => load.hold(forMs),
+    holdLoad: (forMs) => void clients.driver.at(clients.driver.now() + forMs * 1e6, pauseLoad()),
     async untilServed(signal) {
       await looks?.afterFault(signal);
       if (!(await load.untilServed(signal))) return false;

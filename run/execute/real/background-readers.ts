@@ -11,6 +11,8 @@ import { timingOf } from "../../../nemesis/index.js";
 import { getsOf, partsOf, type Generator, type Workload } from "../../../workloads/index.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
+import { idleWhilePaused } from "../load/changed-load.js";
+import type { LoadChanges } from "../load/load-changes.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../../prepare/test.js";
 
@@ -121,6 +123,8 @@ export interface BackgroundReaderOptions {
   readonly nodes: readonly NodeName[];
   readonly clientsRoute?: boolean;
   readonly workloads: readonly Pick<RunningWorkload, "workload" | "keys" | "setup" | "ownsKey">[];
+  /** Tells when a fault has paused these readers too. Default: none does. */
+  readonly changes?: Pick<LoadChanges, "paused">;
 }
 
 /** The requests that read all keys of a workload now, and change nothing. */
@@ -131,7 +135,7 @@ function readsOf({ keys, setup }: BackgroundReaderOptions["workloads"][number]):
 
 /** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
 export async function runBackgroundReaders(options: BackgroundReaderOptions, signal: AbortSignal): Promise<void> {
-  const { plan, driver, recorder, nodes, clientsRoute = false, workloads } = options;
+  const { plan, driver, recorder, nodes, clientsRoute = false, workloads, changes = { paused: null } } = options;
   // A stale answer lasts only moments, so the readers do not spread over several workloads, but stay with the first.
   const served = workloads.find(
     (part) => hasReads(part.workload) && (part.setup?.declared === undefined || readsOf(part).length > 0),
@@ -169,10 +173,10 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
     const nextRead = () => reads().find(({ key }) => key === lastWrittenKey) ?? reads()[0];
     const everyMs = Math.max(quickEveryMs, rate === "max" ? 0 : (1000 * nodes.length) / (steadyShare * rate));
     const load = steadyReads(nextRead, nodes.length, { everyMs, hangingMs: Math.max(everyMs, limitMs / steadyCount) });
-    await loopOf(nodes.length, steadyCount, limitMs).drive(load, signal).finally(unsubscribe);
+    await loopOf(nodes.length, steadyCount, limitMs).drive(idleWhilePaused(load, changes), signal).finally(unsubscribe);
   };
 
-  const patientReading = patientLoop.drive(patientReads(reads, limitMs), signal);
+  const patientReading = patientLoop.drive(idleWhilePaused(patientReads(reads, limitMs), changes), signal);
   await Promise.all([patientReading, steadyCount > 0 && readSteadily()]);
   cancelHangUp();
 }

@@ -3,7 +3,7 @@
 // this file, because it has a runtime of its own.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { connectRelayed, connectTo, sampleStatus } from "../../../cluster/index.js";
+import { connectRelayed, connectTo, sampleStatus, withLargeValues } from "../../../cluster/index.js";
 import type { Address, Client, Cluster, NodeName, Runtime, System } from "../../../cluster/index.js";
 import { systemClock } from "../../../history/index.js";
 import { delayWithTimer } from "../../../nemesis/index.js";
@@ -39,7 +39,7 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   let lag: ReturnType<typeof recordLag> | null = null;
   const { signal: neverAborted } = new AbortController();
 
-  /** A relayed client sends through a relay that can break its connection. */
+  /** A relayed client sends through a relay that can break or slow its connections. */
   async function connect(node: NodeName, thread: number, isRelayed: boolean): Promise<Client> {
     if (!isRelayed) return messages?.clientOf(node, thread) ?? connectTo(cluster, system, node, neverAborted);
     return connectRelayed(cluster, system, node, neverAborted);
@@ -70,7 +70,7 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
     begin() {
       // The times of the history count from here.
       clock = systemClock();
-      return driver;
+      return system.maxValueBytes === undefined ? driver : withLargeValues(driver);
     },
     async drive(phases) {
       lag = recordLag((record) => recording.record(record));

@@ -1,0 +1,172 @@
+// Faults that change the load, and harm no node.
+//
+// A steady load of small writes from quick clients keeps a system on its main path, and repairs many mistakes before
+// anyone sees them. These faults lead it off that path, mostly while another fault is on:
+//
+// - `slow-clients` reaches the code for readers that fall behind, and keeps streams and transactions open.
+// - `large-values` fills buffers, splits batches, and stretches catch-ups.
+// - `load-pause` leaves the entries of earlier terms as the newest ones, and lets idle timers fire.
+//
+// The run carries them out (`LoadControl` in `client-control.ts`), and its counts confirm them. Because they are faults
+// of the plan, a repeat has them too, the report shows them, and shrinking can remove them.
+import { maxLargeValueBytes, minLargeValueBytes, type NodeName } from "../../cluster/index.js";
+import type { ScheduleLimits } from "../check-schedule.js";
+import type { Action } from "./actions.js";
+import { minBypassing, type LoadChange, type LoadChangeCounts, type LoadControl } from "./client-control.js";
+import { counterIncrease } from "./clients.js";
+import { notYet, type Confirmation, type Observation } from "./confirmation.js";
+import { defineKind, type TargetedFault } from "./definition.js";
+import { oneOf, whole } from "./fields.js";
+import type { Sample } from "./observe.js";
+import type { PlannedFault } from "./planning.js";
+
+/** A slower client would get less than one byte at a time. */
+export const minBytesPerS = 20;
+/** If the load has written no large value after this time, its workload is taken to have none. */
+const firstLargeValueWithinMs = 2_000;
+
+const noCounts: LoadChangeCounts = { affected: 0, unaffected: 0, open: 0, heldBack: 0 };
+
+/** What a confirmation sees of a change of the load. */
+interface Seen {
+  readonly counts: LoadChangeCounts;
+  /** The time since the fault was requested, or since its end was. */
+  readonly elapsedMs: number;
+  /** How many operations the clients have called in that time. */
+  readonly called: number;
+  readonly observationMs: number;
+}
+
+interface LoadFault {
+  readonly begin: (load: LoadControl) => LoadChange;
+  /** See `Action.endsWithLoad`. */
+  readonly endsWithLoad?: true;
+  readonly isOn: (seen: Seen) => Observation;
+  readonly isOff: (seen: Seen) => Observation;
+}
+
+/**
+ * Plans a change of the load that reaches the clients of these nodes. The fault names no target in the history and
+ * claims no node, so it neither counts as a fault of a node, nor keeps another fault from one.
+ */
+function planLoadFault(nodes: readonly NodeName[], { begin, isOn, isOff, ...traits }: LoadFault): PlannedFault {
+  let change: LoadChange | undefined;
+  const confirmSince = (before: Sample, observationMs: number, judge: (seen: Seen) => Observation): Confirmation => ({
+    probes: () => ({ clients: nodes }),
+    evaluate(sample) {
+      const called = nodes.reduce((sum, node) => sum + counterIncrease(node, "called", before, sample), 0);
+      const elapsedMs = sample.startedMs - before.endedMs;
+      return judge({ counts: change?.counts ?? noCounts, elapsedMs, called, observationMs });
+    },
+  });
+
+  const action: Action = {
+    async begin(_, control) {
+      change = begin(control.clients().load);
+    },
+    end: async () => change?.end(),
+    ...traits,
+    callMustSucceed: true,
+    probesBefore: { clients: nodes },
+    confirmOn: ({ last, observationMs }) => confirmSince(last, observationMs, isOn),
+    confirmOff: ({ observationMs }, beforeHeal) => confirmSince(beforeHeal, observationMs, isOff),
+  };
+  return { type: "planned", targets: [], action: { ...action, nodes: [] } };
+}
+
+const problemsOfTarget = ({ target }: Pick<TargetedFault, "target">): readonly string[] =>
+  target.by === "all" ? [] : ['it changes the load of all nodes, so give it the target { by: "all" }'];
+
+const slowClients = defineKind("slow-clients", {
+  fields: { bytes_per_s: whole(minBytesPerS) },
+  description:
+    "Every second client of the target reads only `bytes_per_s` from each connection, and waits longer for its answers. Watchers stay open, and transactions read a key twice. This and the next two are [changes of the load](#changes-of-the-load).",
+  confirmedOn: "a slow client has had an answer through its relay",
+  confirmedOff: "the clients have read at full speed for a while, and no slow operation is open",
+  begins: ({ bytes_per_s }) => `Half of the clients read only ${bytes_per_s} bytes a second`,
+  ends: () => "All clients read at full speed again",
+  layer: "clients",
+  needs: ["break-connections"],
+  needsOfSystem: "a client that dials the addresses that it is given, over TCP",
+  onlyByName: true,
+  plan: ({ bytes_per_s }, nodes) =>
+    planLoadFault(nodes, {
+      begin: (load) => load.slowDown(nodes, bytes_per_s),
+      isOn({ counts: { affected, unaffected } }) {
+        if (affected > 0) return { confirmed: true, evidence: { extra: { operations_relayed: affected } } };
+        const message = "no operation of a slow client succeeded through its relay";
+        // A client may answer some operations from its buffer, so a few of them say nothing about its relay.
+        return {
+          ...notYet({ no_effect: { cause: "relay-bypassed", message } }),
+          isFinal: unaffected >= 10 * minBypassing,
+        };
+      },
+      isOff: ({ counts: { affected, open, heldBack }, elapsedMs, observationMs }) => ({
+        confirmed: open === 0 && elapsedMs >= observationMs,
+        evidence: { extra: { operations_relayed: affected, operations_open: open, times_held_back: heldBack } },
+      }),
+    }),
+  draw: ({ between }) => ({ target: { by: "all" as const }, bytes_per_s: between(20_000, 200) }),
+});
+
+/** The size of the largest value that a run may write to this system. */
+export const largestValueBytes = ({ system }: Pick<ScheduleLimits, "system">): number =>
+  Math.min(system.maxValueBytes ?? 0, maxLargeValueBytes);
+
+const largeValues = defineKind("large-values", {
+  fields: { bytes: whole(minLargeValueBytes, maxLargeValueBytes) },
+  description:
+    "The workloads write texts of many sizes up to `bytes`, in place of their unique numbers. The history has only a short label for each.",
+  confirmedOn: "the load has chosen such a value",
+  confirmedOff: "the load chooses no more of them",
+  begins: ({ bytes }) => `Values have up to ${bytes} bytes`,
+  ends: () => "New values are small again",
+  layer: "clients",
+  needs: ["large-values"],
+  needsOfSystem: "`maxValueBytes`",
+  excludes: { "disk-full": "its disks are so small that large values could fill them for good" },
+  onlyByName: true,
+  problems(fault, limits) {
+    const maxBytes = limits.system.maxValueBytes ?? Infinity;
+    const tooLarge = fault.bytes > maxBytes ? [`the system takes values of at most ${maxBytes} bytes`] : [];
+    return [...problemsOfTarget(fault), ...tooLarge];
+  },
+  plan: ({ bytes }, nodes) =>
+    planLoadFault(nodes, {
+      begin: (load) => load.enlargeValues(bytes),
+      isOn({ counts: { affected }, elapsedMs }) {
+        if (affected > 0) return { confirmed: true, evidence: { extra: { large_values: affected } } };
+        const missing = "the workload wrote no value that may be large";
+        return { ...notYet({ missing }), isFinal: elapsedMs >= firstLargeValueWithinMs };
+      },
+      isOff: ({ counts: { affected } }) => ({ confirmed: true, evidence: { extra: { large_values: affected } } }),
+    }),
+});
+
+const loadPause = defineKind("load-pause", {
+  fields: { of: oneOf(["writes", "all"]) },
+  description:
+    "With `of: writes`, the clients only read. With `of: all`, they send nothing, and keep their connections open.",
+  confirmedOn: "the load has held such operations back for a while",
+  confirmedOff: "an operation was called",
+  title: ({ of }) => (of === "writes" ? "only reads" : "idle"),
+  begins: ({ of }) => (of === "writes" ? "The clients stop writing" : "The clients stop sending"),
+  ends: () => "The load goes on",
+  layer: "clients",
+  needs: [],
+  onlyByName: true,
+  problems: problemsOfTarget,
+  plan: ({ of }, nodes) =>
+    planLoadFault(nodes, {
+      begin: (load) => load.pause(of),
+      endsWithLoad: true,
+      isOn: ({ elapsedMs, observationMs, called }) => ({
+        confirmed: elapsedMs >= observationMs,
+        evidence: { extra: { called } },
+      }),
+      isOff: ({ called }) => ({ confirmed: called > 0, evidence: { extra: { called } } }),
+    }),
+  draw: ({ random }) => ({ target: { by: "all" as const }, of: random.pick(["writes", "all"] as const) }),
+});
+
+export const loadFaults = [slowClients, largeValues, loadPause] as const;
