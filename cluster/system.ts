@@ -353,8 +353,21 @@ export interface RareCode {
   readonly thresholds?: ThresholdChoices;
   /** Replaces the choices for some `thresholds` if the workload has clients that watch keys for changes. */
   readonly watchThresholds?: ThresholdChoices | undefined;
-  /** What a node logs once for each snapshot that it takes, and once for each that it receives from another node. */
-  readonly snapshotLines?: { readonly taken: RegExp; readonly received?: RegExp };
+  /**
+   * What a node logs once for each snapshot that it takes, and what is logged once for each that a node receives from
+   * another one. Leave out a line that the system does not log.
+   */
+  readonly snapshotLines?: { readonly taken?: RegExp; readonly received?: RegExp };
+}
+
+/** The log line of a check that a node makes of itself. */
+export interface AssertionPattern {
+  readonly line: RegExp;
+  /**
+   * For a check that a correct node may fail briefly, as during a catch-up: the line counts only once the node has
+   * repeated it for this long, at least every second. Default: it counts at once.
+   */
+  readonly lastsMs?: number;
 }
 
 /** Says how a run may let the system live faster, so that it has more elections in the same time (docs/speed.md). */
@@ -379,6 +392,11 @@ export interface Guarantees {
   readonly documentedWeaknesses?: readonly DocumentedWeakness[];
   /** Judges a promise that the system makes under every workload. */
   readonly checker?: Checker;
+  /**
+   * The log lines with which a node says that one of its own checks has failed, by a name for that check. Such a line
+   * counts as a failed assertion (docs/verdict.md#assertions). Default: none.
+   */
+  readonly assertionPatterns?: Readonly<Record<string, AssertionPattern>>;
   /**
    * Returns a summary of a node's own copy of the data, or null if it holds none. A run on real nodes compares the
    * summaries of all replicas at its end, and between its trials (docs/looks.md).

@@ -74,7 +74,8 @@ export interface CutShort {
 
 /** How many lines of all nodes' logs report a snapshot, from the end of the boot on. */
 export interface SnapshotCounts {
-  readonly taken: number;
+  /** The snapshots that a node took. Null if `System.snapshotLines` has no pattern for such lines. */
+  readonly taken: number | null;
   /** The snapshots that a node got from another one. Null if `System.snapshotLines` has no pattern for such lines. */
   readonly sent: number | null;
 }

@@ -121,7 +121,7 @@ export function followAssertions(node: NodeName, path: string, emit: (event: Clu
 }
 
 /** Shortens a text that a node wrote, and replaces its control characters. */
-const excerptOf = (text: string): string => text.slice(0, maxQuotedLength).replaceAll(/\p{Cc}/gu, " ");
+export const excerptOf = (text: string): string => text.slice(0, maxQuotedLength).replaceAll(/\p{Cc}/gu, " ");
 
 /** Go's SDK has an assertion with this id about how the program was compiled. Its failure is no bug of the system. */
 const idAboutCgo = "Go application under test compiled with CGO enabled";

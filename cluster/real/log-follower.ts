@@ -76,6 +76,8 @@ export class LogFollower {
   readonly #stopPolling: () => void;
   /** Lines that Minos itself has added to the log. Such a line never counts as a crash. */
   readonly notes = new Set<string>();
+  /** Each of these gets every line that the node itself has logged. */
+  readonly lineListeners = new Set<(line: string) => void>();
   readonly #decoder = new StringDecoder("utf8");
   /** How many bytes of the file have been read. */
   #offset = 0;
@@ -327,6 +329,7 @@ export class LogFollower {
     // Many loggers write their colours also into a file.
     const line = stripVTControlCharacters(text).replace(/\r$/, "");
     if (this.notes.has(line)) return;
+    for (const listener of this.lineListeners) listener(line);
 
     if (this.#panics.take(line))
       this.#panicTimer = setTimeout(() => this.#reportUnlessExiting(), panicWithinMs).unref();

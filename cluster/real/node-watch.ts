@@ -8,6 +8,8 @@ import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
 import type { NodeName } from "../names.js";
+import type { System } from "../system.js";
+import { LoggedAssertions } from "./logged-assertions.js";
 import { assertionsFileIn, followAssertions, type AssertionFollower } from "./assertion-file.js";
 import { lacksRoom } from "./disk-room.js";
 import { LogFollower, poll } from "./log-follower.js";
@@ -35,6 +37,7 @@ export interface NodeWatchOptions {
   /** `<run>/nodes/<n>`. */
   readonly directory: string;
   readonly crashPatterns: readonly RegExp[];
+  readonly assertionPatterns?: System["assertionPatterns"];
   /** Returns the node itself, which does not exist yet when the watch is created. */
   readonly member: () => RealNode;
   readonly emit: (event: ClusterEvent) => void;
@@ -43,6 +46,7 @@ export interface NodeWatchOptions {
 export class NodeWatch {
   readonly log: LogFollower;
   readonly assertions: AssertionFollower;
+  readonly #loggedAssertions: LoggedAssertions;
   readonly networkLeftovers = new NetworkLeftovers();
   /** The ports on which the node's processes have been seen to listen since its last start. */
   readonly ports = new Set<number>();
@@ -74,6 +78,8 @@ export class NodeWatch {
         return this.#processes;
       },
     );
+    this.#loggedAssertions = new LoggedAssertions(node, options.assertionPatterns, emit);
+    this.log.lineListeners.add((line) => this.#loggedAssertions.see(line, steadyUnixMs()));
   }
 
   /** What the watch knows that may explain an exit of the node now. */
@@ -100,6 +106,7 @@ export class NodeWatch {
     if (event.type === "started") {
       this.#due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
       this.ports.clear();
+      this.#loggedAssertions.beginLife();
       this.#reportLeftoversAtMs = steadyUnixMs() + leftoversReportedAfterMs;
       this.#stopPolling = poll(() => this.#poll());
     } else if (event.restarts === true) this.#timer = setTimeout(() => this.#restart(), restartAfterMs).unref();

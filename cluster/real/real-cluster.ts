@@ -364,10 +364,11 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
    */
   protected watchOf(node: NodeName): NodeWatch {
     const directory = this.directoryOf(node);
-    const { crashPatterns } = this.clusterOptions.system;
+    const { crashPatterns, assertionPatterns } = this.clusterOptions.system;
     const emit = (event: ClusterEvent): void => this.emit(event);
     const member = () => this.member(node);
-    const watch = this.#watches.get(node) ?? new NodeWatch({ node, directory, crashPatterns, emit, member });
+    const watch =
+      this.#watches.get(node) ?? new NodeWatch({ node, directory, crashPatterns, assertionPatterns, emit, member });
     this.#watches.set(node, watch);
     return watch;
   }

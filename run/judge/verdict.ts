@@ -213,7 +213,7 @@ export function circumstancesOf({ cutShort }: RunRecord, test: PreparedTest) {
 
 /** A checker that only puts the counts of snapshots into the verdict. It is always valid. */
 function snapshotFigures({ taken, sent }: SnapshotCounts): Checker {
-  const figures = [{ name: "snapshots taken", value: taken }];
+  const figures = taken === null ? [] : [{ name: "snapshots taken", value: taken }];
   if (sent !== null) figures.push({ name: "snapshots sent", value: sent });
   return { name: "snapshots", check: () => ({ valid: true, figures }) };
 }

@@ -49,3 +49,9 @@ test("a run has no more groups than the user has allowed keys", () => {
   expect(thresholdsOf({ ...hunted, load: { keys: 3 } }, 1)).toEqual({ thresholds: "groups=3" });
   expect(() => thresholdsOf({ ...hunted, load: { keys: 3 }, thresholds: "groups=4" }, 1)).toThrow("groups=4");
 });
+
+test("a system whose followers refuse all operations keeps one group", () => {
+  const leaderOnly = { ...hunted, system: { ...hunted.system, onlyLeaderServes: true } };
+  expect(thresholdsOf(leaderOnly, 1)).toEqual({ thresholds: "groups=1" });
+  expect(() => thresholdsOf({ ...leaderOnly, thresholds: "groups=2" }, 1)).toThrow("groups=2");
+});

@@ -29,15 +29,10 @@ export function thresholdsOf(
       ? new UsageError(`--thresholds: ${system.name} has none on ${on.name}`, "see docs/deep.md#small-thresholds")
       : unknownName(`threshold of ${system.name}`, unknown, names, "--thresholds: ");
 
-  // A group without a key would get no request, so the run could not tell whether it has recovered.
-  const maxGroups = test.load?.keys ?? Infinity;
+  const { maxGroups, why } = groupLimitOf(test);
   const statedGroups = stated[groupsThreshold] ?? 1;
-  if (statedGroups < 1 || statedGroups > maxGroups) {
-    throw new UsageError(
-      `--thresholds: ${groupsThreshold}=${statedGroups} does not fit`,
-      "a run needs at least one group, and at least as many --keys as groups",
-    );
-  }
+  if (statedGroups < 1 || statedGroups > maxGroups)
+    throw new UsageError(`--thresholds: ${groupsThreshold}=${statedGroups} does not fit`, why);
 
   const draw = (name: string, values: readonly number[]): number | null => {
     // Each name has its own random stream, so two versions of a system agree on the thresholds that they share.
@@ -52,4 +47,20 @@ export function thresholdsOf(
     if (value !== null) pairs.push(`${name}=${value}`);
   }
   return pairs.length === 0 ? {} : { thresholds: pairs.join(",") };
+}
+
+/** The most groups that may share the same nodes in this test, and the advice for a test that states more. */
+function groupLimitOf({ system, load }: Pick<CompleteTest, "system" | "load">): { maxGroups: number; why: string } {
+  // A node that leads one group would have to answer the final reads of the groups that it only follows.
+  if (system.onlyLeaderServes === true)
+    return {
+      maxGroups: 1,
+      why: "with several groups, let the client find each leader, and set `clientsRoute` in place of `onlyLeaderServes`",
+    };
+
+  // A group without a key would get no request, so the run could not tell whether it has recovered.
+  return {
+    maxGroups: load?.keys ?? Infinity,
+    why: "a run needs at least one group, and at least as many --keys as groups",
+  };
 }

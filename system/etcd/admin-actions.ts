@@ -14,7 +14,7 @@ const field = { databaseBytes: 3, hash: 2, target: 1 } as const;
 const compaction = { revision: 1, physical: 2 } as const;
 
 /** Does some work on a pooled channel to the member at an address. */
-const ask = pooledRequester(async (address, signal) => {
+export const ask = pooledRequester(async (address, signal) => {
   const channel = await Channel.open(address, signal);
   return { socket: channel.socket, query: (work: Work) => work(channel) };
 });

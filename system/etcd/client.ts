@@ -65,6 +65,9 @@ async function perform(channel: Channel, invocation: ClientInvocation, serializa
     case "put":
       await channel.call("/etcdserverpb.KV/Put", putOf(invocation.input));
       return null;
+    case "delete":
+      await channel.call("/etcdserverpb.KV/DeleteRange", [[range.key, key]]);
+      return null;
     case "cas": {
       const { expected, new: wanted } = invocation.input as { readonly expected: JsonValue; readonly new: JsonValue };
       // If the comparison fails, the same transaction reads the key, so that a refused cas can report the value it

@@ -14,6 +14,7 @@ import { memberArgs } from "./member.js";
 import { nativeFunctions } from "./native.js";
 import { membership } from "./membership.js";
 import { adminActions } from "./admin-actions.js";
+import { digest, verificationVariables } from "./self-checks.js";
 import { statusReader } from "./status.js";
 import { progressVariables, snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
@@ -32,7 +33,14 @@ export async function describeEtcd(
   return {
     ...defaultFields(entry, release),
     unsupportedFaults: { "disk-full": etcdLogTooLarge },
-    functions: ["get", "put", "cas", ...watchFunctions, ...(settings.client === "lean" ? nativeFunctions : [])],
+    functions: [
+      "get",
+      "put",
+      "cas",
+      "delete",
+      ...watchFunctions,
+      ...(settings.client === "lean" ? nativeFunctions : []),
+    ],
     ports: { client: 2379, peer: 2380, admin: 2381 },
     timing: {
       electionTimeoutMs,
@@ -80,9 +88,10 @@ export async function describeEtcd(
     launch: (context) => ({
       program,
       args: argsOf(context, release, settings),
-      environment: progressVariables(release.version),
+      environment: { ...progressVariables(release.version), ...verificationVariables(context) },
     }),
     status: statusReader(),
+    digest,
     connect: async (address) => clientOf(address, settings),
   };
 }

@@ -77,6 +77,9 @@ async function perform({ kv }: Etcd3, invocation: ClientInvocation, serializable
     case "put":
       await kv.put({ key, value: encode(invocation.input) }, options);
       return null;
+    case "delete":
+      await kv.deleteRange({ key }, options);
+      return null;
     case "cas": {
       const { expected, new: wanted } = invocation.input as { readonly expected: JsonValue; readonly new: JsonValue };
       const { succeeded, responses } = await kv.txn(

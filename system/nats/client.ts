@@ -17,6 +17,7 @@ import {
 import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 import { bucketNameOf, groupOfKey, streamNameOf } from "./groups.js";
+import type { StreamSite } from "./housekeeping.js";
 import { perform, type Key } from "./register.js";
 import type { Reads } from "./settings.js";
 import { logFunctions, performOnLog, tokenOf } from "./stream.js";
@@ -47,9 +48,11 @@ interface ClientOptions {
   /** The length to which each message of a log is padded. */
   readonly paddedBytes: number;
   readonly groups: readonly number[];
+  /** Called after each successful operation, with the stream that has served it. */
+  readonly onSuccess: (site: StreamSite) => void;
 }
 
-export function natsClient(address: Address, { reads, paddedBytes, groups }: ClientOptions): Client {
+export function natsClient(address: Address, { reads, paddedBytes, groups, onSuccess }: ClientOptions): Client {
   return libraryClient({
     errors,
     reads: ["get", "poll", ...watchReads],
@@ -70,13 +73,23 @@ export function natsClient(address: Address, { reads, paddedBytes, groups }: Cli
 
       const directoriesOf = (key: JsonValue): Directories =>
         bucketDirectories(connection, client, bucketNameOf(groupOfKey(key, groups)));
-      return withWatches(
+      const withAllFunctions = withWatches(
         { perform: performInGroup, isOpen: () => !connection.isClosed(), close: () => hangUp(connection) },
         {
           change: (key, ...rest) => directoriesOf(key).change(key, ...rest),
           watch: (key, ...rest) => directoriesOf(key).watch(key, ...rest),
         },
       );
+
+      return {
+        ...withAllFunctions,
+        async perform(request, signal) {
+          const output = await withAllFunctions.perform(request, signal);
+          // The function `events` only fetches what has arrived, and so says nothing about the stream's progress.
+          if (request.function !== "events") onSuccess({ group: groupOfKey(request.key, groups), connection, client });
+          return output;
+        },
+      };
     },
   });
 }
@@ -92,8 +105,9 @@ function keyOf(group: number, bucket: KV, streams: StreamAPI, key: JsonValue): K
   return {
     async get() {
       const entry = await bucket.get(name);
-      return { value: storedValue(entry?.string() ?? "null"), revision: entry?.revision ?? 0 };
+      return { value: entry?.operation === "PUT" ? storedValue(entry.string()) : null, revision: entry?.revision ?? 0 };
     },
+    delete: () => bucket.delete(name),
     put: (value) => bucket.put(name, JSON.stringify(value)),
     async update(value, revision) {
       try {
@@ -111,7 +125,8 @@ function keyOf(group: number, bucket: KV, streams: StreamAPI, key: JsonValue): K
       // NATS drops the oldest revisions of a key. If it has dropped `revision`, it may have dropped the true successor
       // too, and the message that was found proves nothing. So `revision` must still exist.
       if (message === null || (await streams.getMessage(streamName, { seq: revision })) === null) return null;
-      return { value: storedValue(message.string()), revision: message.seq };
+      const isDelete = message.header.has("KV-Operation");
+      return { value: isDelete ? null : storedValue(message.string()), revision: message.seq };
     },
   };
 }

@@ -9,9 +9,12 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { housekeepingThreshold } from "../common/housekeeping.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { natsClient, operator, user } from "./client.js";
+import { digest, localPrefix } from "./digest.js";
+import { createHousekeeper, snapshotThreshold } from "./housekeeping.js";
 import { groupOfKey, groupsOf, streamNameOf } from "./groups.js";
 import { membership } from "./membership.js";
 import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf } from "./monitoring.js";
@@ -26,9 +29,10 @@ const configurationFile = "server.conf";
 export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): SystemDescription {
   const { version } = release;
   const isBefore = (laterVersion: string): boolean => isOlder(version, laterVersion);
+  const keepHouse = createHousekeeper();
   return {
     ...defaultFields(entry, release),
-    functions: ["get", "put", "cas", "generate", "send", "poll", ...watchFunctions],
+    functions: ["get", "put", "cas", "delete", "generate", "send", "poll", ...watchFunctions],
     unsupportedFaults: { "lone-member": isBefore("2.15") ? whyNoLoneMember : null },
     peerAddressing: "per-observer",
     ports: { client: 4222, peer: 6222, admin: 8222 },
@@ -68,7 +72,9 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     maxSpeed: 4,
     claimsDurability: settings.sync_interval === "always",
     adminActions,
-    thresholds: { groups: [8] },
+    thresholds: { groups: [8], [snapshotThreshold]: [10, 25, 60], [housekeepingThreshold]: [20, 60] },
+    // NATS logs no line when it takes a snapshot. The leader logs this one when it has brought a replica up to one.
+    snapshotLines: { received: /Catchup for stream .* complete\b/ },
     groupOfKey,
     membership,
     refuses(nodes, replication) {
@@ -86,19 +92,13 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
         setUp([...clients.values()], groupsOf(thresholds), limited, functions),
       ),
     status: statusWith(settings),
-    // The digest is what Minos compares between the replicas. Here it holds only counts from the monitoring page. The
-    // messages themselves cannot be read from one chosen server, because a direct get goes to a random replica.
-    async digest({ group, admin, signal }) {
-      const stream = (await jetStreamAt(admin, signal)).streams.find(({ name }) => name === streamNameOf(group));
-      if (stream === undefined) throw new Error("the server has no stream");
-      const { last_seq: position, first_seq, messages, bytes, num_subjects } = stream.state;
-      return { position, data: { first_seq, messages, bytes, num_subjects } };
-    },
-    connect: async (address, _signal, _servers, thresholds) =>
+    digest,
+    connect: async (address, _signal, _servers, thresholds = {}) =>
       natsClient(address, {
         reads: settings.reads,
         paddedBytes: Number(settings.padding),
         groups: groupsOf(thresholds),
+        onSuccess: (site) => keepHouse(site, thresholds),
       }),
   };
 }
@@ -129,6 +129,8 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
             // Servers tell each other this address, and dial it. The server's real address would bypass Minos' proxies,
             // so this is one at which nothing listens.
             advertise: "127.0.0.1:1",
+            // Only digests use these subjects (digest.ts).
+            permissions: { import: { deny: [`${localPrefix}.>`] }, export: { deny: [`${localPrefix}.>`] } },
           },
   };
   return JSON.stringify(options, null, 2);

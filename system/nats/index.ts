@@ -24,7 +24,9 @@ export const entry: CatalogueEntry<typeof settings> = {
     file: "nats-server",
     versionOf: printedVersion,
     debianPackages: ["nats-server"],
-    install: (version, folder) => `GOBIN="${folder}" go install github.com/nats-io/nats-server/v2@v${version}`,
+    // The tag keeps the assertions that NATS has since 2.11.9 (docs/verdict.md#assertions). Older versions ignore it.
+    install: (version, folder) =>
+      `GOBIN="${folder}" go install -tags enable_antithesis_sdk github.com/nats-io/nats-server/v2@v${version}`,
     image: (version) => `nats:${version}-alpine`,
     pinnedVersion: "2.15.3",
   },

@@ -14,6 +14,7 @@ function keyWith(values: JsonValue[], staleGets = 0): Key {
       return Promise.resolve(entryAt(values.length - (gets <= staleGets ? 1 : 0)));
     },
     put: (value) => Promise.resolve(values.push(value)),
+    delete: () => Promise.resolve(values.push(null)),
     update: (value, revision) => Promise.resolve(revision === values.length && values.push(value) > 0),
     successorOf: (revision) => Promise.resolve(revision < values.length ? entryAt(revision + 1) : null),
   };

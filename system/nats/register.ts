@@ -1,5 +1,5 @@
-// Builds get, put and cas on a key of a bucket. NATS has no linearizable read, and its conditional update compares
-// revisions instead of values. So a cas reads the key, and then updates it on condition that the revision is unchanged.
+// Builds get, put, delete and cas on a key of a bucket. NATS has no linearizable read, and its conditional update
+// compares revisions instead of values. So a cas reads the key, and then updates it if the revision is unchanged.
 // With `--set reads=confirmed`, a get also writes back the value that it has read, on the same condition. Only an
 // accepted update proves that a read was not stale.
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,6 +20,8 @@ export interface Key {
   get(): Promise<Entry>;
   /** Resolves with the new revision. The function `generate` uses that as a unique id. */
   put(value: JsonValue): Promise<unknown>;
+  /** Adds a revision that marks the key as deleted. */
+  delete(): Promise<unknown>;
   /**
    * Writes the value if the key still has this revision. Returns false if a server has refused. Even then the write may
    * take effect later (see `proveUpdateLost`).
@@ -31,6 +33,7 @@ export interface Key {
 
 export async function perform(key: Key, request: ClientRequest, reads: Reads, signal: AbortSignal): Promise<JsonValue> {
   if (request.function === "put") return key.put(request.input).then(() => null);
+  if (request.function === "delete") return key.delete().then(() => null);
   if (request.function === "generate") return key.put(null).then(Number);
   if (request.function === "get")
     return reads === "confirmed" ? exchange(key, (value) => value, signal) : (await key.get()).value;

@@ -2,10 +2,11 @@
 import { DiscardPolicy, jetstream } from "@nats-io/jetstream";
 import { nanos } from "@nats-io/transport-node";
 import { allOrFirstError } from "../../common/index.js";
-import type { Address } from "../../cluster/index.js";
+import { isOlder, type Address } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
 import { dial, hangUp } from "./client.js";
 import { bucketNameOf, streamNameOf } from "./groups.js";
+import { hasRemovals, scratchPrefixOf } from "./housekeeping.js";
 import { logFunctions } from "./stream.js";
 
 /** What the library's `Kvm.create` adds to a plain stream. */
@@ -37,17 +38,20 @@ export async function setUp(
   for (const server of servers) {
     const connection = await dial(server);
     const client = jetstream(connection, { timeout: 1_000 });
+    const knowsExpiry = !isOlder(connection.info?.version ?? "", "2.11");
+    const optionsForRemovals = { allow_rollup_hdrs: true, ...(knowsExpiry && { allow_msg_ttl: true }) };
 
     const createAndWrite = async (group: number): Promise<void> => {
       const { streams } = await client.jetstreamManager(false);
       // Adding a stream that exists with the same options changes nothing.
       await streams.add({
         name: streamNameOf(group),
-        subjects: [`$KV.${bucketNameOf(group)}.>`],
+        subjects: [`$KV.${bucketNameOf(group)}.>`, `${scratchPrefixOf(group)}.>`],
         num_replicas: servers.length,
         allow_direct: true,
         duplicate_window: nanos(duplicateWindowMs),
         ...(hasOnlyLogs ? {} : bucketOptions),
+        ...(hasRemovals(group) ? optionsForRemovals : {}),
       });
       await client.publish(`$KV.${bucketNameOf(group)}.set-up`);
     };

@@ -47,7 +47,7 @@ const staleReads: Readonly<Record<Reads, readonly DocumentedWeakness[]>> = {
 };
 
 const unsyncedWrites: DocumentedWeakness = {
-  classes: [...lossClasses, ...lostMessageClasses, "replica divergence"],
+  classes: [...lossClasses, ...lostMessageClasses, "replica divergence", "assertion"],
   afterFaults: ["power-cut"],
   message: "By default NATS acknowledges writes before it syncs them, so failures of machines can lose them.",
   source: manual,

@@ -84,7 +84,8 @@ function launch(server: string, { synchronous_commit }: PostgresqlSettings, cont
       BIN: bin,
       PGDATA: `${dataDirectory}/postgresql`,
       PASSWORD: superuser.password,
-      INITDB_OPTIONS: flagsOf({ username: superuser.username, ...initdbOptions }).join(" "),
+      // With checksums, a page that a crash has left torn gives an error when it is read, and not wrong rows by chance.
+      INITDB_OPTIONS: [...flagsOf({ username: superuser.username, ...initdbOptions }), "--data-checksums"].join(" "),
       AUTH_METHOD: initdbOptions.auth,
       LANG: "C",
       TZ: "UTC",

@@ -17,7 +17,7 @@ import { errors } from "./errors.js";
 import { nativeWrites } from "./native.js";
 
 const reads = ["get", "set-get", "counter-get"];
-export const functions = [...reads, "put", "cas", ...Object.keys(nativeWrites)];
+export const functions = [...reads, "put", "cas", "delete", ...Object.keys(nativeWrites)];
 
 /** Opens a connection that never repeats or queues a command. By default, ioredis does both. */
 export async function openRedis(address: Address, signal: AbortSignal): Promise<Redis> {
@@ -75,6 +75,8 @@ if observed == ARGV[1] then redis.call("SET", KEYS[1], ARGV[2]) end
 return observed`;
 
 const put = (redis: Redis, key: string, value: JsonValue) => redis.set(key, JSON.stringify(value)).then(() => null);
+const remove = (redis: Redis, key: string) => redis.del(key).then(() => null);
+const plainWrites: typeof nativeWrites = { put, delete: remove };
 
 async function perform(redis: Redis, request: ClientRequest, replicasToWaitFor: number): Promise<JsonValue> {
   const key = JSON.stringify(request.key);
@@ -82,7 +84,7 @@ async function perform(redis: Redis, request: ClientRequest, replicasToWaitFor: 
     return ((await readAtPrimary(redis.multi().smembers(key))) as readonly string[]).map(valueOf);
   if (reads.includes(request.function)) return valueOf(await readAtPrimary(redis.multi().get(key)));
 
-  const write = request.function === "put" ? put : nativeWrites[request.function];
+  const write = plainWrites[request.function] ?? nativeWrites[request.function];
   if (write !== undefined) {
     const output = await write(redis, key, request.input);
     await waitForReplicas(redis, replicasToWaitFor);

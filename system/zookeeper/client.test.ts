@@ -2,17 +2,23 @@ import { expect, test } from "vitest";
 import type { JsonValue } from "../../cluster/index.js";
 import { zooKeeperClient } from "./client.js";
 import type { ZooKeeperSettings } from "./index.js";
-import type { Session, Znode } from "./session.js";
+import type { Session, Step, Znode } from "./session.js";
 
 /** One znode behind a server that catches up only when it passes a write on. */
 class LaggingServer implements Session {
   latest: Znode | null = null;
   #seen: Znode | null = null;
+  /** The version of the znode that counts the deletes. */
+  deletions = 0;
   /** Each runs just before one request that writes the key. */
   readonly interruptions: (() => void)[] = [];
 
   write(value: JsonValue): void {
-    this.latest = { data: Buffer.from(JSON.stringify(value)), version: (this.latest?.version ?? -1) + 1 };
+    this.latest = {
+      data: Buffer.from(JSON.stringify(value)),
+      version: (this.latest?.version ?? -1) + 1,
+      changedAt: 0n,
+    };
   }
 
   #writeIf(isAllowed: () => boolean, data: Buffer): boolean {
@@ -25,11 +31,31 @@ class LaggingServer implements Session {
   async setData(path: string, data: Buffer, version?: number) {
     this.#seen = this.latest;
     const fits = () => this.latest !== null && (version === undefined || version === this.latest.version);
-    return path === "/" || this.#writeIf(fits, data);
+    return path === "/barrier" || this.#writeIf(fits, data);
   }
 
   create = async (_: string, data: Buffer) => this.#writeIf(() => this.latest === null, data);
-  getData = async () => this.#seen;
+  getData = async (path: string) =>
+    path === "/deletions" ? { data: Buffer.alloc(0), version: this.deletions, changedAt: 0n } : this.#seen;
+
+  /** Takes the two transactions of the client: a delete, and the write of a cas. */
+  async multi([guard, change]: readonly Step[]) {
+    if (guard?.action === "check" && change?.action === "set")
+      return this.#writeIf(
+        () => guard.version === this.deletions && change.version === this.latest?.version,
+        change.data,
+      );
+
+    if (this.latest === null) return false;
+    this.delete();
+    return true;
+  }
+
+  delete(): void {
+    this.latest = null;
+    this.deletions += 1;
+  }
+
   createSequential = async () => null;
   getChildren = async () => null;
   sync = async () => undefined;
@@ -113,5 +139,27 @@ test("a put writes although another client creates the key first", async () => {
     () => server.write(1),
   );
   expect((await invoke(server, "put", 2)).outcome).toBe("ok");
-  expect(server.latest).toEqual({ data: Buffer.from("2"), version: 1 });
+  expect(server.latest).toMatchObject({ data: Buffer.from("2"), version: 1 });
+});
+
+test("a cas notices a value that was deleted and put again with the same version", async () => {
+  const server = new LaggingServer();
+  server.write(1);
+  server.interruptions.push(() => {
+    server.delete();
+    server.write(3);
+  });
+
+  const { output } = await invoke(server, "cas", { expected: 1, new: 2 });
+
+  expect(output).toEqual({ status: "mismatch", observed: 3 });
+});
+
+test("a delete succeeds whether or not the key has a value", async () => {
+  const server = Object.assign(new LaggingServer(), { create: async () => false });
+  server.write(1);
+
+  expect((await invoke(server, "delete", null)).outcome).toBe("ok");
+  expect((await invoke(server, "delete", null)).outcome).toBe("ok");
+  expect(server.latest).toBeNull();
 });

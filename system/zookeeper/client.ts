@@ -7,23 +7,38 @@ import {
   storedValue,
   type Client,
   type ClientRequest,
+  type Digest,
   type JsonValue,
 } from "../../cluster/index.js";
 import { errors } from "./errors.js";
 import type { ZooKeeperSettings } from "./index.js";
-import type { Session, Znode } from "./session.js";
+import type { Session, Step, Znode } from "./session.js";
 
 type Reads = ZooKeeperSettings["reads"];
+
+const keyPrefix = "key-";
+/**
+ * A client writes to this znode to bring its server up to date. The root would not do: a write to `/` while a child is
+ * created makes the servers report that their digests do not match.
+ */
+const barrierPath = "/barrier";
+/**
+ * Each delete also writes to this znode. A znode that is deleted and created again counts its versions from 0, so its
+ * own version does not show a cas that the value has changed. The version of this znode does.
+ */
+const deletionsPath = "/deletions";
 
 /**
  * `open` opens a session with one server. `reads` is the setting that says what precedes each read (`catchUp`).
  *
  * The session token is the last zxid. Like ZooKeeper's own client, this one shows it to the next server, which refuses
  * the connection while it is behind. So a client never sees an older state than it has seen before.
+ * `onSuccess` is called after each successful operation.
  */
 export function zooKeeperClient(
   open: (signal: AbortSignal, lastZxid?: string) => Promise<Session>,
   reads: Reads,
+  onSuccess?: (session: Session) => void,
 ): Client {
   return libraryClient({
     errors,
@@ -32,7 +47,11 @@ export function zooKeeperClient(
       const session = await open(opening, typeof token === "string" ? token : undefined);
       return {
         ...session,
-        perform: (request, signal) => perform(session, request, reads, signal),
+        async perform(request, signal) {
+          const output = await perform(session, request, reads, signal);
+          onSuccess?.(session);
+          return output;
+        },
         sessionToken: () => session.lastZxid(),
       };
     },
@@ -45,7 +64,7 @@ async function perform(
   reads: Reads,
   signal: AbortSignal,
 ): Promise<JsonValue> {
-  const path = `/key-${encodeURIComponent(JSON.stringify(request.key))}`;
+  const path = `/${keyPrefix}${encodeURIComponent(JSON.stringify(request.key))}`;
   switch (request.function) {
     case "get":
       return valueOf(await read(session, path, reads));
@@ -56,6 +75,9 @@ async function perform(
       while (!(await session.setData(path, data)) && !(await session.create(path, data))) signal.throwIfAborted();
       return null;
     }
+    case "delete":
+      await remove(session, path);
+      return null;
     case "cas":
       return compareAndSet(session, path, request.input as CasInput, signal);
     case "generate":
@@ -69,6 +91,18 @@ async function perform(
     default:
       throw new Error(`ZooKeeper's client has no function ${request.function}`);
   }
+}
+
+async function remove(session: Session, path: string): Promise<void> {
+  const steps: readonly Step[] = [
+    { action: "set", path: deletionsPath, data: encode(null) },
+    { action: "delete", path },
+  ];
+  if (await session.multi(steps)) return;
+
+  // One of the two znodes is absent. Once `deletionsPath` exists, another refusal shows that the key has no value.
+  await session.create(deletionsPath, encode(null));
+  await session.multi(steps);
 }
 
 /** Creates the child `VALUE@NUMBER`, and returns the number that ZooKeeper has chosen. */
@@ -91,8 +125,10 @@ const valueInName = (name: string) => storedValue(decodeURIComponent(name.slice(
  */
 async function catchUp(session: Session, reads: Reads): Promise<void> {
   if (reads === "sync") await session.sync();
-  // This write to the root changes no key. The server answers it only after it has applied all earlier writes.
-  if (reads === "after-write") await session.setData("/", encode(null));
+  if (reads !== "after-write") return;
+
+  // This write changes no key. The server answers it only after it has applied all earlier writes.
+  if (!(await session.setData(barrierPath, encode(null)))) await session.create(barrierPath, encode(null));
 }
 
 async function read(session: Session, path: string, reads: Reads): Promise<Znode | null> {
@@ -101,18 +137,33 @@ async function read(session: Session, path: string, reads: Reads): Promise<Znode
 }
 
 /**
- * Reads all znodes from the server's own copy, so that the replicas can be compared, and closes the session. The copy
- * cannot lag, because a server grants a new session only after it has applied all earlier writes. So the result needs
- * no `position`, by which other systems say how far their copy has got.
+ * Reads the znodes of all keys from the server's own copy, to compare the replicas, and closes the session.
+ * The copy cannot lag, because a server grants a new session only after it has applied all earlier writes.
+ *
+ * The position is the zxid of the clients' last write. The server's own last zxid would not do, because each new
+ * session, such as the one for this digest, raises it.
  */
-export async function digestOf(session: Session, signal: AbortSignal) {
+export async function digestOf(session: Session, signal: AbortSignal): Promise<Digest> {
   signal.addEventListener("abort", () => session.close());
-  const entryOf = async (name: string) => {
-    const [znode, children] = await Promise.all([session.getData(`/${name}`), session.getChildren(`/${name}`)]);
-    return [decodeURIComponent(name), [String(znode?.data), znode?.version, ...(children ?? []).toSorted()]];
-  };
-  const read = async () => Promise.all(((await session.getChildren("/")) ?? []).map(entryOf));
-  return { data: Object.fromEntries(await read().finally(() => session.close())) as Record<string, JsonValue> };
+  try {
+    const names = ((await session.getChildren("/")) ?? []).filter((name) => name.startsWith(keyPrefix));
+    const readKey = async (name: string) => {
+      const [znode, children] = await Promise.all([session.getData(`/${name}`), session.getChildren(`/${name}`)]);
+      return { name, znode, children: children ?? [] };
+    };
+    const keys = await Promise.all(names.map(readKey));
+    const helpers = await Promise.all([session.getData(barrierPath), session.getData(deletionsPath)]);
+
+    const zxids = [...keys.map(({ znode }) => znode), ...helpers].map((znode) => znode?.changedAt ?? 0n);
+    const lastZxid = zxids.reduce((latest, zxid) => (zxid > latest ? zxid : latest));
+    const entries = keys.map(({ name, znode, children }) => [
+      decodeURIComponent(name),
+      [String(znode?.data), znode?.version ?? null, znode?.changedAt.toString(16) ?? null, ...children.toSorted()],
+    ]);
+    return { position: `0x${lastZxid.toString(16)}`, data: Object.fromEntries(entries) as Digest["data"] };
+  } finally {
+    session.close();
+  }
 }
 
 type CasInput = { readonly expected: JsonValue; readonly new: JsonValue };
@@ -127,16 +178,32 @@ async function compareAndSet(session: Session, path: string, input: CasInput, si
   const data = encode(input.new);
   for (;;) {
     signal.throwIfAborted();
-    const found = await read(session, path, "after-write").catch((error: unknown) => {
+    const { found, deletions } = await readForCas(session, path).catch((error: unknown) => {
       throw new NotSent(error);
     });
 
     const observed = valueOf(found);
     if (!isDeepStrictEqual(observed, input.expected))
       return { status: observed === null ? "not-found" : "mismatch", observed };
-    const isWritten = await (found === null ? session.create(path, data) : session.setData(path, data, found.version));
+
+    const isWritten =
+      found === null
+        ? await session.create(path, data)
+        : await session.multi([
+            { action: "check", path: deletionsPath, version: deletions },
+            { action: "set", path, data, version: found.version },
+          ]);
     if (isWritten) return { status: "ok", observed };
   }
+}
+
+/** Reads the latest state of a znode, and the number of deletes before that. */
+async function readForCas(session: Session, path: string): Promise<{ found: Znode | null; deletions: number }> {
+  await catchUp(session, "after-write");
+  // A server answers the requests of a session in their order, so the count is never newer than the value.
+  const [deletions, found] = await Promise.all([session.getData(deletionsPath), session.getData(path)]);
+  if (deletions === null) await session.create(deletionsPath, encode(null));
+  return { found, deletions: deletions?.version ?? 0 };
 }
 
 const encode = (value: JsonValue): Buffer => Buffer.from(JSON.stringify(value));

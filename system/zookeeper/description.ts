@@ -2,9 +2,11 @@
 import { withLimit } from "../../common/index.js";
 import { type Address, type DocumentedWeakness, type SystemDescription } from "../../cluster/index.js";
 import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { housekeepingThreshold } from "../common/housekeeping.js";
 import { javaCrash } from "../common/java.js";
 import { retry } from "../common/retry.js";
 import { digestOf, zooKeeperClient } from "./client.js";
+import { createHousekeeping } from "./housekeeping.js";
 import type { ZooKeeperSettings } from "./index.js";
 import { launch, syncLimitMs } from "./launch.js";
 import { membership } from "./membership.js";
@@ -17,9 +19,10 @@ type Entry = Pick<CatalogueEntry, "name" | "claim" | "server">;
 const bootTimeoutMs = 60_000;
 
 export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): SystemDescription {
+  const housekeeping = createHousekeeping();
   return {
     ...defaultFields(entry, release),
-    functions: ["get", "put", "cas", "set-add", "set-get", "generate"],
+    functions: ["get", "put", "cas", "delete", "set-add", "set-get", "generate"],
     peerAddressing: "per-observer",
     // Peers vote at the port `election`. If a relay listens there (election-relay.ts), the server uses `behindRelay`.
     ports: { client: 2181, admin: 2181, peer: 2888, election: 3888, behindRelay: 3889 },
@@ -47,6 +50,9 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     // The line "Severe unrecoverable error" is not listed, because a follower that loses its leader may log it and
     // recover.
     crashPatterns: [javaCrash],
+    // After each transaction, a server compares a hash of its data with the leader's. A snapshot from the leader may
+    // hold later transactions already, so a correct server complains until it has replayed those.
+    assertionPatterns: { "the digests of the data tree match": { line: /Digests are not matching/, lastsMs: 5_000 } },
     dataFiles: ["version-2/log.*", "version-2/snapshot.*", "version-2/*Epoch"],
     damagePromise: {
       message:
@@ -57,7 +63,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     electsLeaders: true,
     claimsDurability: settings.forceSync === "yes",
     // A follower gets a snapshot if it missed more than `commitLogCount` writes. ZooKeeper takes no less than 500.
-    thresholds: { snapCount: [300, 600, 1_200], commitLogCount: [500, 750, 1_000] },
+    thresholds: { snapCount: [300, 600, 1_200], commitLogCount: [500, 750, 1_000], [housekeepingThreshold]: [20, 60] },
     snapshotLines: { taken: /Snapshot taken in /, received: /Getting a snapshot from leader/ },
     membership,
     // ZooKeeper uses the time of day only for the stamps in `Stat` (its Programmer's Guide, "Time in ZooKeeper").
@@ -72,7 +78,12 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     },
     status,
     digest: async ({ client, signal }) => digestOf(await openSession(client, signal), signal),
-    connect: async (address) => zooKeeperClient((signal, zxid) => openSession(address, signal, zxid), settings.reads),
+    connect: async (address, _signal, _servers, thresholds = {}) =>
+      zooKeeperClient(
+        (signal, zxid) => openSession(address, signal, zxid),
+        settings.reads,
+        (session) => housekeeping.countOperation(session, thresholds[housekeepingThreshold]),
+      ),
   };
 }
 
@@ -101,7 +112,7 @@ function weaknessesOf({ claim }: Entry, { reads, forceSync }: ZooKeeperSettings)
     });
   if (forceSync === "no")
     weaknesses.push({
-      classes: [...lossClasses, "replica divergence"],
+      classes: [...lossClasses, "replica divergence", "assertion"],
       afterFaults: ["power-cut"],
       message: "With the unsafe option forceSync=no, a server acknowledges writes that are not yet on its disk.",
       source: "https://zookeeper.apache.org/doc/current/zookeeperAdmin.html#Unsafe+Options",

@@ -4,6 +4,7 @@
 import { join } from "node:path";
 import { ClusterError, type Joined, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "../common/entry.js";
+import { housekeepingThreshold } from "../common/housekeeping.js";
 import { findJava, leanJavaOptions } from "../common/java.js";
 import { programOf } from "../common/releases.js";
 import { electionRelay } from "./election-relay.js";
@@ -117,6 +118,7 @@ function changingPeers(context: NodeContext, { times, members }: Joined): Peers 
 function configurationOf(context: NodeContext, { forceSync }: ZooKeeperSettings): readonly string[] {
   const { listen, dataDirectory, speed } = context;
   const shortTickMs = Math.ceil(tickMs / speed);
+  const { [housekeepingThreshold]: _ofClients, ...thresholds } = context.thresholds;
   return [
     "standaloneEnabled=false",
     `clientPortAddress=${listen.client.host}`,
@@ -126,7 +128,7 @@ function configurationOf(context: NodeContext, { forceSync }: ZooKeeperSettings)
     `maxSessionTimeout=${sessionTimeoutMs}`,
     `dataDir=${dataDirectory}`,
     `forceSync=${forceSync}`,
-    ...Object.entries(context.thresholds).map(([name, value]) => `${name}=${value}`),
+    ...Object.entries(thresholds).map(([name, value]) => `${name}=${value}`),
     // In KiB. By default, each start reserves a log of 64 MiB.
     "preAllocSize=1024",
     `tickTime=${shortTickMs}`,

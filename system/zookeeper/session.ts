@@ -2,14 +2,22 @@
 // itself. Here the session ends with its connection, so that no request is sent twice.
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import zookeeper, { type Client, type Exception, type Stat } from "node-zookeeper-client";
+import zookeeper, { type Client, type Exception, type Stat, type Transaction } from "node-zookeeper-client";
 import { unlessAborted } from "../../common/index.js";
 import { type Address } from "../../cluster/index.js";
 
 export interface Znode {
   readonly data: Buffer;
   readonly version: number;
+  /** The zxid of the last change of its data or of its list of children. */
+  readonly changedAt: bigint;
 }
+
+/** One step of a multi, which is ZooKeeper's transaction. Without a `version`, any version will do. */
+export type Step =
+  | { readonly action: "set"; readonly path: string; readonly data: Buffer; readonly version?: number }
+  | { readonly action: "check"; readonly path: string; readonly version: number }
+  | { readonly action: "create" | "create-ephemeral" | "delete"; readonly path: string };
 
 export interface Session {
   /** Null if the znode is absent. */
@@ -20,6 +28,8 @@ export interface Session {
   create(path: string, data: Buffer): Promise<boolean>;
   /** Creates a child with the parent's next number, and returns its path. Null if the parent is absent. */
   createSequential(prefix: string): Promise<string | null>;
+  /** Performs all steps or none. False if a znode is absent, exists already, or has another version. */
+  multi(steps: readonly Step[]): Promise<boolean>;
   /** Null if the znode is absent. */
   getChildren(path: string): Promise<readonly string[] | null>;
   /** Asks the server to catch up with its leader. */
@@ -96,19 +106,48 @@ export async function openSession({ host, port }: Address, signal: AbortSignal, 
       const found = await send<readonly [Buffer, Stat]>(["NO_NODE"], (done) =>
         client.getData(path, (error, data, stat) => done(error, [data, stat])),
       );
-      return found && { data: found[0], version: found[1].version };
+      if (found === null) return null;
+
+      const [data, { version, mzxid, pzxid }] = found;
+      const dataChangedAt = zxidIn(mzxid);
+      const childrenChangedAt = zxidIn(pzxid);
+      return { data, version, changedAt: dataChangedAt > childrenChangedAt ? dataChangedAt : childrenChangedAt };
     },
     setData: async (path, data, version = -1) =>
       (await send(["NO_NODE", "BAD_VERSION"], (done) => client.setData(path, data, version, done))) !== null,
     create: async (path, data) => (await send(["NODE_EXISTS"], (done) => client.create(path, data, done))) !== null,
     createSequential: (prefix) =>
       send<string>(["NO_NODE"], (done) => client.create(prefix, zookeeper.CreateMode.PERSISTENT_SEQUENTIAL, done)),
+    async multi(steps) {
+      const transaction = client.transaction();
+      for (const step of steps) addStep(transaction, step);
+      return (await send(["NO_NODE", "NODE_EXISTS", "BAD_VERSION"], (done) => transaction.commit(done))) !== null;
+    },
     getChildren: (path) => send<string[]>(["NO_NODE"], (done) => client.getChildren(path, done)),
     sync: () => send([], (done) => manager.queue(syncRequest(), done)),
     lastZxid: () => manager.zxid.toString("hex"),
     isOpen: () => !ended.signal.aborted,
     close,
   };
+}
+
+/** The library's types declare a zxid as a number, but it is a buffer of eight bytes. */
+const zxidIn = (field: unknown): bigint => (field as Buffer).readBigUInt64BE();
+
+/** The private part of the library's transaction: its steps so far. */
+type TransactionSteps = { readonly ops: readonly { version?: number }[] };
+
+function addStep(transaction: Transaction, step: Step): void {
+  const { path } = step;
+  if (step.action === "set") transaction.setData(path, step.data);
+  else if (step.action === "check") transaction.check(path);
+  else if (step.action === "delete") transaction.remove(path);
+  else if (step.action === "create") transaction.create(path, Buffer.from("null"));
+  else transaction.create(path, Buffer.from("null"), zookeeper.CreateMode.EPHEMERAL);
+
+  // The library would turn the version 0 into -1, which means any version. So the version is set behind its back.
+  const added = (transaction as Transaction & TransactionSteps).ops.at(-1);
+  if (added !== undefined && "version" in step) added.version = step.version;
 }
 
 const opCodes = { create: 1, sync: 9 } as const;

@@ -29,7 +29,7 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
 const missing: Readonly<Record<string, string>> = {
   "nats-6944":
-    "It needs four leaders in a row, and an election takes 5 to 12 s, so a hunt has room for few such sequences. Our digest of a NATS replica has only its counts and bytes.",
+    "It needs four leaders in a row, and an election takes 5 to 12 s, so a hunt has room for few such sequences.",
   "nats-6943":
     "It needs an old leader to answer a catch-up, and no step aims at that moment. Replicas are compared only at the end of a run, when a later catch-up may have repaired one.",
   "patroni-2787":

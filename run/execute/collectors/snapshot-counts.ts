@@ -26,11 +26,16 @@ export function collectSnapshotCounts({ test, cluster, directory }: CollectorCon
       let sent = 0;
       for (const { path, fromByte } of logs) {
         for await (const { text } of readLines(path, fromByte)) {
-          if (text.search(patterns.taken) !== -1) taken += 1;
+          if (patterns.taken !== undefined && text.search(patterns.taken) !== -1) taken += 1;
           if (patterns.received !== undefined && text.search(patterns.received) !== -1) sent += 1;
         }
       }
-      return { snapshots: { taken, sent: patterns.received === undefined ? null : sent } };
+      return {
+        snapshots: {
+          taken: patterns.taken === undefined ? null : taken,
+          sent: patterns.received === undefined ? null : sent,
+        },
+      };
     },
   };
 }

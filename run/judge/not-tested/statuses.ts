@@ -87,6 +87,9 @@ function snapshotGapsInStatuses({ hasNewSnapshot, hasSnapshotIndex }: StatusSumm
 
 function snapshotGapsInLogs({ taken, sent }: SnapshotCounts): readonly NotTested[] {
   if (taken === 0) return [entries.noSnapshot, entries.maybeNoTransfer];
-  if (sent === null) return [entries.maybeNoTransfer];
-  return sent === 0 ? [entries.noTransfer] : [];
+
+  // A snapshot that was sent must have been taken, even if the system does not log that.
+  const ofTaking = taken === null && (sent ?? 0) === 0 ? [entries.maybeNoSnapshot] : [];
+  if (sent === null) return [...ofTaking, entries.maybeNoTransfer];
+  return sent === 0 ? [...ofTaking, entries.noTransfer] : [];
 }
