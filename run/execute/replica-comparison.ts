@@ -27,6 +27,8 @@ export interface ComparisonOptions {
   readonly patienceMs: number;
   /** How much longer the comparison may take once it has seen a difference. */
   readonly extensionMs: number;
+  /** How long a difference at one position must stay. Default: `defaultConfirmMs`. */
+  readonly confirmMs?: number;
   /** Whether digests without a position are ignored. */
   readonly needsPositions?: boolean;
   /** The digests from before a restart. A replica that is at the same position again must have the same data. */
@@ -77,7 +79,7 @@ interface Round {
 /** The name of the checker that reports a difference. */
 export const digestCheckerName = "digests";
 /** A difference between digests of the same position is a violation once it has stayed for this long. */
-export const confirmMs = 5_000;
+export const defaultConfirmMs = 5_000;
 const digestTimeoutMs = 10_000;
 /** The last writes usually reach all replicas within moments, so the pauses between two rounds begin short, and double. */
 const firstRetryMs = 20;
@@ -225,7 +227,7 @@ function differenceIn(set: readonly Replica[], options: ComparisonOptions, recov
   const summary = `\`${firstKey}\`${ofGroup(first.group, options)} is ${holdings.join(", but ")}`;
 
   const position = first.position ?? null;
-  const mustLastMs = position === null ? recoveryBoundMs : confirmMs;
+  const mustLastMs = position === null ? recoveryBoundMs : (options.confirmMs ?? defaultConfirmMs);
   const atPosition = position === null ? "" : ` at position ${position}`;
   const message = `Replicas differ in ${plural(differingKeys.length, "key")}${atPosition}, and still did after ${mustLastMs / 1000} s without faults and load: ${summary}.`;
   return { summary, position, mustLastMs, message };

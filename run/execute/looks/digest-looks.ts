@@ -15,10 +15,11 @@
 // through it, which only the final reads do.
 import { canonical, resultOf, type Checker, type Violation } from "../../../checker/index.js";
 import type { GroupLayout } from "../../../cluster/index.js";
+import type { Paused } from "../../../nemesis/index.js";
 import type { Recording } from "../recording.js";
 import {
   compareReplicas,
-  confirmMs,
+  defaultConfirmMs,
   digestCheckerName,
   mustConverge,
   setIdOf,
@@ -33,8 +34,8 @@ export interface DigestLooksOptions extends ComparedRun {
   readonly recording: Pick<Recording, "record" | "nowNs">;
   /** The groups, without the nodes whose data need not be right. */
   readonly groups: () => readonly GroupLayout[];
-  /** Lets the load rest, until the returned function is called. */
-  readonly pauseLoad: () => () => void;
+  /** Lets that part of the load rest, until the returned function is called. */
+  readonly pauseLoad: (of: Paused) => () => void;
   readonly onViolation: (violation: Violation) => void;
 }
 
@@ -42,7 +43,10 @@ export interface DigestLooksOptions extends ComparedRun {
 const maxShareOfTime = 0.1;
 /** How long a comparison waits for a replica that lags. A follower may learn of the last commit only by a heartbeat. */
 const patienceMs = 1_200;
-/** After a restart of all nodes, a replica may answer only once there is a leader, so it gets this many elections more. */
+/**
+ * After a restart of all nodes, a replica may answer, or apply the end of its log, only once there is a leader. So each
+ * wait is longer by this many elections.
+ */
 const electionsAfterRestart = 2;
 
 const textOf = (replica: Replica): string => canonical([replica.node, setIdOf(replica), replica.data]);
@@ -89,7 +93,7 @@ export class DigestLooks {
   /** Takes the digests with which `afterRestart` compares. The load rests until then. */
   async beforeRestart(signal: AbortSignal): Promise<void> {
     const groups = this.options.groups();
-    const resumeLoad = this.options.pauseLoad();
+    const resumeLoad = this.options.pauseLoad("all");
 
     // A write that lands while a digest is read may be in its position and not in its data. Such a digest can never be
     // read again after the restart. So it is read twice now, and counts only if it has not changed.
@@ -107,8 +111,9 @@ export class DigestLooks {
     if (beforeRestart === undefined) return;
 
     const { groups, system } = this.options;
-    const longerPatienceMs = patienceMs + electionsAfterRestart * system.timing.electionTimeoutMs;
-    await this.#compare({ groups: groups(), beforeRestart, patienceMs: longerPatienceMs }, signal);
+    const electionsMs = electionsAfterRestart * system.timing.electionTimeoutMs;
+    const waits = { patienceMs: patienceMs + electionsMs, confirmMs: defaultConfirmMs + electionsMs };
+    await this.#compare({ groups: groups(), beforeRestart, ...waits }, signal);
     this.forgetRestart();
   }
 
@@ -126,7 +131,9 @@ export class DigestLooks {
     const { recording, pauseLoad, onViolation } = this.options;
     const beganNs = recording.nowNs();
 
-    const resumeLoad = pauseLoad();
+    // The readers rest too, because in some systems a read is a write, and moves the position.
+    const resumeLoad = pauseLoad("all");
+    const { confirmMs = defaultConfirmMs } = options;
     const defaults = { patienceMs, extensionMs: 2 * confirmMs, needsPositions: true };
     const comparison = await compareReplicas(this.options, { ...defaults, ...options }, signal).finally(resumeLoad);
     if (comparison === null) return null;

@@ -252,6 +252,17 @@ describe("the comparison of replicas", () => {
     expect(world.violations).toEqual([]);
   });
 
+  test("a replica that applies the end of its log only after a slow election is not accused", async () => {
+    const world = begin();
+    world.digestOf = () => right;
+    await world.looks.beforeIdleFault(killOf(nodes), signal);
+
+    world.digestOf = () => (world.nowMs < 6_500 ? wrong : right);
+    await world.looks.afterFault(signal);
+
+    expect(world.violations).toEqual([]);
+  });
+
   test("a digest that was read in the middle of a write is not kept for after the restart", async () => {
     const readings = [wrong, right];
     const world = await restarted(nodeNames(1), () => readings.shift(), right);

@@ -84,7 +84,7 @@ export class Looks {
     const { writtenOnce, pauseLoad } = this.options;
     if (writtenOnce === undefined) return inject();
 
-    const resumeLoad = pauseLoad();
+    const resumeLoad = pauseLoad("workload");
     try {
       return await inject();
     } finally {

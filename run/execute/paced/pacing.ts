@@ -99,7 +99,7 @@ export function pacing(
 
   const hasLooks = on.isVirtual !== true && plan.nemesis.faults.some(({ trial }) => trial !== undefined);
   const { onViolation } = clients;
-  const pauseLoad: LooksOptions["pauseLoad"] = () => changes.pause("workload").end;
+  const pauseLoad: LooksOptions["pauseLoad"] = (of) => changes.pause(of).end;
   const looks = hasLooks
     ? new Looks({
         plan,
@@ -128,7 +128,7 @@ export function pacing(
   const goesOn = (): boolean => !endsAtViolation || !isViolated();
   const pace: Pace = {
     timeLimitMs: plan.time_limit_ms,
-    holdLoad: (forMs) => void clients.driver.at(clients.driver.now() + forMs * 1e6, pauseLoad()),
+    holdLoad: (forMs) => void clients.driver.at(clients.driver.now() + forMs * 1e6, pauseLoad("workload")),
     async untilServed(signal) {
       await looks?.afterFault(signal);
       if (!(await load.untilServed(signal))) return false;
