@@ -138,7 +138,7 @@ export function leaderOutage(context: TrialContext): readonly Fault[] {
   // Where safety rests on a lease, every other turn goes to the outage that is most likely to make a leader misjudge it.
   const isLateReturn = context.turn % 2 === 0;
   return isLateReturn
-    ? pauseWithLateReturn(context, outageMs, leaseMs)
+    ? pauseWithLateReturn(context, leaseMs)
     : (inTurn(variants, { turn: Math.floor(context.turn / 2) }) ?? []);
 }
 
@@ -151,11 +151,15 @@ export function leaderOutage(context: TrialContext): readonly Fault[] {
  * After a plain pause, the news of its successor reaches the old leader about as soon as it wakes up, and chance decides
  * which comes first. Here it always takes its next step on what it knew before, such as a renewal of its lease.
  */
-function pauseWithLateReturn(context: TrialContext, pauseMs: number, leaseMs: number): readonly Fault[] {
+function pauseWithLateReturn(context: TrialContext, leaseMs: number): readonly Fault[] {
   const { series, random } = context;
   const sequence = newSequence(context);
   const leader = itemAt(sequence.roles, 0);
-  const lateMs = Math.ceil((leaseMs * random.integer(10, 25)) / 100);
+  // The successor must acknowledge writes during the pause. That can take well over two leases, because the service that
+  // keeps the leases may lose its own leader with this node, and then renews them all.
+  const pauseMs = 3 * Math.max(leaseMs, context.limits.electionTimeoutMs);
+  // The links must return before the old leader's request has timed out, or it would step down.
+  const lateMs = Math.ceil((leaseMs * random.integer(2, 8)) / 100);
 
   const step = { ...instant, series, start_ms: 0 };
   return [

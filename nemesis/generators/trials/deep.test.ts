@@ -67,8 +67,8 @@ test("a leader with a lease is first paused, and its links return later than its
   const [pause, cut] = deep({ system: systemWith({ timing: { ...limits.system.timing, leaseMs: 6_000 } }) });
 
   expect([pause, cut]).toMatchObject([
-    { kind: "pause", start_ms: 0, for_ms: 12_000 },
+    { kind: "pause", start_ms: 0, for_ms: 18_000 },
     { kind: "partition", start_ms: 0, mode: "stall" },
   ]);
-  expect(cut?.for_ms).toBeGreaterThan(12_000);
+  expect(cut?.for_ms).toBeGreaterThan(18_000);
 });

@@ -48,9 +48,12 @@ test("a family that the test cannot take is refused, with those that it can", ()
 });
 
 test("sequences consist of all kinds of steps, and some wait for an event", () => {
-  const steps = drawn({ ...limits, seed: 1, nemesis: "explore,absence,churn,member-changes" }).filter(
-    ({ start_ms }) => start_ms !== undefined,
-  );
+  const steps = drawn({
+    ...limits,
+    timeLimitMs: 120_000,
+    seed: 1,
+    nemesis: "explore,absence,churn,member-changes",
+  }).filter(({ start_ms }) => start_ms !== undefined);
   const kinds = "partition link-latency pause pause-program terminate slow-call operation member-remove";
   expect(steps.map(({ kind }) => kind)).toEqual(expect.arrayContaining(kinds.split(" ")));
   expect(steps.map(({ when }) => when)).toEqual(expect.arrayContaining(["new-leader", "catch-up"]));

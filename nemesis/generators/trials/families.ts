@@ -62,7 +62,7 @@ function wrongClocks(context: TrialContext): readonly Fault[] {
 export const families: readonly Family[] = [
   { name: "absence", weight: 16, draw: outagesOf(staleLeader) },
   { name: "churn", weight: 8, draw: outagesOf(churn) },
-  { name: "crash-points", weight: 2, restarts: true, drawsPerTrial: 4, draw: crashWhileServing },
+  { name: "crash-points", weight: 2, restarts: true, drawsPerTrial: 5, draw: crashWhileServing },
   { name: "recovery", weight: 2, restarts: true, drawsPerTrial: 2, draw: crashDuringRecovery },
   { name: "restarts", weight: 3, restarts: true, draw: restartOfAll },
   { name: "disk-errors", weight: 1, restarts: true, draw: writesAfterDiskError },
@@ -71,7 +71,7 @@ export const families: readonly Family[] = [
   { name: "failovers", weight: 1, draw: leaderOutage },
   { name: "slow-readers", weight: 2, draw: slowReaders },
   { name: "quiet-elections", weight: 1.5, draw: quietElections },
-  { name: "member-changes", weight: 1.5, restarts: true, draw: changeOfMembers },
+  { name: "member-changes", weight: 0.75, restarts: true, draw: changeOfMembers },
   { name: "orderly-stops", weight: 2.5, restarts: true, drawsPerTrial: 2, draw: orderlyStop },
   { name: "processes", weight: 1, restarts: true, drawsPerTrial: 2, draw: faultOfProcesses },
   { name: "partitions", weight: 1.5, draw: partitionOfAnyShape },

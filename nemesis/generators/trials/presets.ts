@@ -83,12 +83,12 @@ function assertDeepCanRun(limits: ScheduleLimits): void {
 
 /** The families of `deep` in the order of their first trials, with weights of its own. */
 function familiesOfDeep({ system }: ScheduleLimits): readonly Family[] {
-  const crashes = { compactions: 8, "crash-points": 4, recovery: 3, "admin-actions": 4 };
+  const crashes = { compactions: 8, "crash-points": 5, recovery: 2.5, "admin-actions": 4 };
   // Where safety rests on a lease, an outage of the leader is the first thing to try, and gets half of the time.
   const weights: Readonly<Record<string, number>> =
     system.timing.leaseMs === undefined
       ? { ...crashes, failovers: 2, connections: 0.4 }
-      : { failovers: 12, ...crashes, connections: 0.4 };
+      : { failovers: 14, ...crashes, connections: 0.4 };
 
   return familiesNamed(Object.keys(weights)).map((family) => ({ ...family, weight: weights[family.name] ?? 1 }));
 }
