@@ -90,7 +90,15 @@ function familiesOfDeep({ system }: ScheduleLimits): readonly Family[] {
       ? { ...crashes, failovers: 2, connections: 0.4 }
       : { failovers: 14, ...crashes, connections: 0.4 };
 
-  return familiesNamed(Object.keys(weights)).map((family) => ({ ...family, weight: weights[family.name] ?? 1 }));
+  const weighted = familiesNamed(Object.keys(weights)).map((family) => ({
+    ...family,
+    weight: weights[family.name] ?? 1,
+  }));
+  if (system.timing.leaseMs === undefined) return weighted;
+
+  // The first leader often leads the service that keeps the leases too, and its successors seldom do. The two cases fail
+  // in different ways, and a slow system may get only one trial of this family. So a trial deposes three leaders.
+  return weighted.map((family) => (family.name === "failovers" ? { ...family, drawsPerTrial: 3 } : family));
 }
 
 /**
