@@ -58,7 +58,7 @@ import type { Measure } from "./strength/measure.js";
 import { findOutages, noOutages } from "./strength/outages.js";
 import { measureStrength, measureWorkload, missedRequirements } from "./strength/test-strength.js";
 import { faultGaps, findVacuity, operationGaps } from "./strength/vacuity.js";
-import { limitationsOfHistories, summarise, warningsOf } from "./verdict-text.js";
+import { limitationsOfHistories, limitationsOfSpeed, summarise, warningsOf } from "./verdict-text.js";
 import {
   resultsOfWorkload,
   runsOfWorkloads,
@@ -186,7 +186,7 @@ export function judge(input: JudgeInput): Verdict {
     checkers: results,
     ...(workloads.length === 0 ? {} : { workloads }),
     strength,
-    limitations: run.limitations ?? (run.mode === "history" ? limitationsOfHistories : []),
+    limitations: [...(run.limitations ?? (isRun ? [] : limitationsOfHistories)), ...limitationsOfSpeed(history)],
     ...(notTested === undefined ? {} : { notTested, tested }),
     counts: countOutcomes(history),
     errors: countErrors(history),

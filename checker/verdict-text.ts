@@ -1,7 +1,7 @@
 // Writes the parts of a verdict that are only for people: its summary, its warnings and its limitations.
 // Nothing here decides whether a run is valid.
 import { plural } from "../common/index.js";
-import { workloadHistories, type History } from "../history/index.js";
+import { speedIn, speedText, workloadHistories, type History } from "../history/index.js";
 import type { DecidedLogs } from "./checkers/decided-logs.js";
 import { touchedKeys } from "./common/access.js";
 import { toleratedMisses } from "./common/faults.js";
@@ -16,6 +16,13 @@ export const limitationsOfHistories: readonly string[] = [
   "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is unknown.",
   "Nothing is said about keys, nodes and times that the history does not contain.",
 ];
+
+/** What the verdict on a run at a higher speed cannot cover. */
+export function limitationsOfSpeed({ others }: History): readonly string[] {
+  const speed = speedIn(others);
+  if (speed === undefined) return [];
+  return [`The speed was ${speedText(speed)}. The limits for recovery and for operations were not shortened with it.`];
+}
 
 /** The verdict in a sentence. `violations` and `unknown` must be sorted, because only the first is quoted. */
 export function summarise(

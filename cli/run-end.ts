@@ -12,6 +12,7 @@ import {
   type FaultSpan,
   type Verdict,
 } from "../checker/index.js";
+import { speedText } from "../history/index.js";
 import { figuresOf, isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
 import type { SystemSource } from "../plan/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
@@ -50,7 +51,19 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
   else if (verdict.valid) lines = validLines(end, label);
   else lines = violationLines(end, label);
 
-  return [...lines, ...checkerLines(verdict), labelled("report", report), labelled("rerun", again)];
+  return [
+    ...lines,
+    ...speedLines(verdict),
+    ...checkerLines(verdict),
+    labelled("report", report),
+    labelled("rerun", again),
+  ];
+}
+
+function speedLines({ speed }: Verdict): readonly string[] {
+  if (speed === undefined) return [];
+  const warning = speed.keptUp === false ? "; this machine did not keep up with that" : "";
+  return folded("speed", `${speedText(speed)}${warning}`);
 }
 
 /** The warnings of the checkers about what is odd but allowed, and the figures that they have measured. */

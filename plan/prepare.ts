@@ -27,6 +27,7 @@ import { formOf, hasTransactions, withDefaultOptions, type Workload } from "../w
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { provenanceOf } from "./rerun.js";
+import { slowedDown } from "./slow-down.js";
 import { sourceOf } from "./sources/index.js";
 import { reportSubjectOf } from "./systems.js";
 
@@ -58,10 +59,11 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
  * can do. Throws UsageError.
  */
 export async function testOf(
-  request: PlanRequest,
+  asked: PlanRequest,
   cluster: ClusterSettings = {},
   isDryRun = false,
 ): Promise<CompleteTest> {
+  const request = slowedDown(asked);
   const options = givenOptions(request);
   const { canary, nodes } = options;
   const source = sourceOf(options);

@@ -44,6 +44,8 @@ export function meaningOf(verdict: Verdict): string {
     return "The client broke its contract: the run says nothing about the system.";
   if (reason?.cause === "answered-while-down" && valid === "unknown")
     return "The clients do not talk to these nodes: the run says nothing about them.";
+  if (reason?.cause === "needs-normal-speed" && valid === "unknown")
+    return "Something looks like a bug, but the speed of the run may explain it.";
   return reason === undefined ? summary : meanings[reason.code];
 }
 

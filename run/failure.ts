@@ -72,11 +72,19 @@ export function failureOf(error: unknown): Failure {
 }
 
 /**
- * A node cannot log that its disk is full. So if the run's disk is full, this function says so in the error of a failed
- * boot. Any other error is returned unchanged.
+ * Adds to the error of a failed boot what the nodes cannot tell: that the run's disk is full, or that their time-outs
+ * were shorter than normal. Any other error is returned unchanged.
  */
-export function explainBootFailure(directory: string, error: unknown): unknown {
-  if (!(error instanceof ClusterError) || !lacksRoom(directory)) return error;
-  const hint = "make room, or name another place with --results";
-  return new ClusterError(`the disk is full: ${error.message}`, hint, error.logTail);
+export function explainBootFailure(directory: string, error: unknown, speed = 1): unknown {
+  if (!(error instanceof ClusterError)) return error;
+
+  if (lacksRoom(directory)) {
+    const hint = "make room, or name another place with --results";
+    return new ClusterError(`the disk is full: ${error.message}`, hint, error.logTail);
+  }
+  // The subclasses of `SystemFailed` blame the client or the description, which no speed excuses.
+  if (speed === 1 || Object.getPrototypeOf(error) !== SystemFailed.prototype) return error;
+
+  const advice = [`speed ${speed} alone may explain that, so try --speed 1`, error.hint ?? []].flat();
+  return new SystemFailed(error.message, advice.join("; "), error.logTail);
 }

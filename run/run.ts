@@ -4,9 +4,8 @@
 //
 // The plan and the history go to the run's folder while it runs, so the run can be judged even if this process dies.
 import { reachedAssertions, type Verdict } from "../checker/index.js";
-import { atSpeed, capabilitiesOf, nodesOn, speedOf, type Cluster, type Plan } from "../cluster/index.js";
+import { atSpeed, capabilitiesOf, nodesOn, type Cluster, type Plan } from "../cluster/index.js";
 import { messageOf, unknownName } from "../common/index.js";
-import { speedText } from "../history/index.js";
 import { kindsWith, needsOf, PointMemory } from "../nemesis/index.js";
 import type { MachineLoad } from "../reports/index.js";
 import { signaturesOf } from "../workloads/index.js";
@@ -113,8 +112,6 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   for (const note of on.notes ?? []) observer.note(note);
   observer.note(`run ${folder.id} in ${directory.path}`);
   if (plan.thresholds !== undefined) observer.note(`thresholds: ${plan.thresholds.replaceAll(",", ", ")}`);
-  const speed = speedOf(system, plan);
-  if (speed !== undefined) observer.note(`speed: ${speedText(speed)}`);
 
   const machineLoadSoFar = measureMachineLoad();
   observer.progress(noProgress(plan, "boot"));
@@ -125,7 +122,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const execution = new Execution({ ...input, pointMemory }, cluster, folder);
   const record = await execution.perform().catch((error: unknown) => {
     maskLogs(directory);
-    throw explainBootFailure(directory.path, error);
+    throw explainBootFailure(directory.path, error, plan.speed);
   });
   // Only a simulated cluster lets Minos look inside its nodes.
   const inside = cluster.runtime?.inside;

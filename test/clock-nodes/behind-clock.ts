@@ -6,19 +6,31 @@ import { createInterface } from "node:readline";
 import { expect, onTestFinished } from "vitest";
 import { ExpectedExits } from "../../cluster/expected-exits.js";
 import { nodeName, type CapabilityName, type ClockTrouble } from "../../cluster/index.js";
-import { NodeInterceptor } from "../../cluster/real/interceptor/node-interceptor.js";
+import { NodeInterceptor, type NodeInterceptorOptions } from "../../cluster/real/interceptor/node-interceptor.js";
 import { temporaryFolder } from "../testing/minos.js";
 
 export const probe = (name: string): string => join(import.meta.dirname, "probes", name);
 
 /** An interceptor whose clock has this trouble from the start. Without `abilities`, it can do no more than that needs. */
-export async function withClock(trouble: ClockTrouble | null, ...abilities: readonly CapabilityName[]) {
+export function withClock(trouble: ClockTrouble | null, ...abilities: readonly CapabilityName[]) {
+  return openInterceptor(trouble, { abilities: [trouble?.how === "rate" ? "clock-rate" : "clock", ...abilities] });
+}
+
+/** An interceptor whose clocks both run at this speed, from now on. */
+export function withFastClock(speed: number) {
+  return openInterceptor(null, { abilities: ["clock-rate"], sharedClock: { speed, originMs: Date.now() } });
+}
+
+async function openInterceptor(
+  trouble: ClockTrouble | null,
+  options: Pick<NodeInterceptorOptions, "abilities" | "sharedClock">,
+) {
   const folder = temporaryFolder();
   const errors: string[] = [];
   const interceptor = new NodeInterceptor({
     node: nodeName("n1"),
     directory: join(folder, "interceptor"),
-    abilities: [trouble?.how === "rate" ? "clock-rate" : "clock", ...abilities],
+    ...options,
     exits: new ExpectedExits(),
     report: () => undefined,
     emit: (event) => void (event.type === "error" && errors.push(event.detail)),

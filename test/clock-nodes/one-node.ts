@@ -35,7 +35,7 @@ async function ask({ host, port }: Address, path: string, signal: AbortSignal): 
   return JSON.parse(decodeURIComponent(await answer.text()));
 }
 
-function systemOf({ args: [path, ...args], needs }: Command): System {
+export function systemOf({ args: [path, ...args], needs }: Command): System {
   const program: Executable = { kind: "executable", path, needs };
   const encoded = (value: JsonValue): string => encodeURIComponent(JSON.stringify(value));
   return completeSystem({
@@ -66,7 +66,12 @@ function systemOf({ args: [path, ...args], needs }: Command): System {
 }
 
 /** Injects a fault of clocks, and then a pause. Returns whether the run is valid, and the confirmed stages of the faults. */
-export async function changeClock(command: Command, on: Backend, fields: Readonly<Record<string, JsonValue>>) {
+export async function changeClock(
+  command: Command,
+  on: Backend,
+  fields: Readonly<Record<string, JsonValue>>,
+  speed = 1,
+) {
   const common = { for_ms: 500, glitch: true, target: { by: "all" } } as const;
   const faults = [
     { ...fields, ...common, at_ms: 300 },
@@ -81,6 +86,7 @@ export async function changeClock(command: Command, on: Backend, fields: Readonl
       nodes: 1,
       replication: 1,
       seed: 1,
+      speed,
       load: {
         timeLimitMs: 4_500,
         ratePerS: 60,

@@ -7,7 +7,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { hasCapability, type ClockTrouble } from "../../cluster/index.js";
 import { temporaryFolder } from "../testing/minos.js";
-import { probe, withClock } from "./behind-clock.js";
+import { probe, withClock, withFastClock } from "./behind-clock.js";
 
 const hourMs = 3_600_000;
 
@@ -68,6 +68,20 @@ test.for(Object.entries(runtimes))(
         return { trouble, code: 0, aheadHours, waits, wrong: [], obstacle: null };
       }),
     );
+  },
+);
+
+test.for(["C", "Python", "Node.js"])(
+  "at speed 2, each wait of %s takes half its time, also by the time of day",
+  async (runtime) => {
+    const [waits, commandOf] = runtimes[runtime] ?? expect.unreachable();
+    const command = commandOf();
+    const { start } = await withFastClock(2);
+
+    const { code, lines } = await start(command).ended;
+
+    const wrong = lines.slice(1).filter(({ atMs }, index) => !isAbout(atMs - (lines[index]?.atMs ?? 0), 200));
+    expect({ code, waits: lines.length - 1, wrong }).toEqual({ code: 0, waits, wrong: [] });
   },
 );
 

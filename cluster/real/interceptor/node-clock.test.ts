@@ -37,3 +37,27 @@ test("after a power cut, the monotonic clock has no lead, which could put it bef
 
   expect(requests.slice(1)).toEqual(["make-clock 1 0 1 0", "set-clock 0 500000"]);
 });
+
+test("at speed 4, a node starts with the shared clock, and a restart keeps what that has gained meanwhile", () => {
+  const requests: string[] = [];
+  const clock = new NodeClock(true, async (request) => (requests.push(request), false), { speed: 4, originMs: 7 });
+
+  vi.advanceTimersByTime(1_000);
+  clock.handOver();
+
+  expect(requests).toEqual(["make-clock 1 3000000 4 7000", "set-clock 0 4000000"]);
+});
+
+test("a fault of the rate comes on top of the speed, and a reading shows only the fault", async () => {
+  const requests: string[] = [];
+  // After 10 s at the rate 2, the node's clock is 10 s ahead of the machine's, and has run half as fast as the others.
+  const ask = async (request: string) => (requests.push(request), "10000000 10000000 0 node");
+  const clock = new NodeClock(true, ask, { speed: 4, originMs: 0 });
+
+  await clock.set({ how: "rate", rate: 0.5 });
+  const { monotonicAheadMs } = await clock.observe();
+  await clock.set(null);
+
+  expect(monotonicAheadMs).toBe(-5_000);
+  expect(requests).toEqual(["set-clock 0 2000000", "show-clock", "set-clock 0 4000000"]);
+});

@@ -28,6 +28,7 @@ export function planPhrases({ plan, subject }: Pick<Payload, "plan" | "subject">
     `${plural(plan.nodes, "node")}${inGroups}`,
     `${duration(plan.time_limit_ms * 1e6)} at ${rate}`,
     `${plural(plan.concurrency, "thread")}, ${plural(plan.keys, "key")}`,
+    ...(plan.speed === undefined ? [] : [`speed ${plan.speed}`]),
     `nemesis ${plan.nemesis.name}${plannedFaults}`,
     `seed ${plan.seed}`,
   ];
