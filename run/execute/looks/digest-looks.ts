@@ -14,7 +14,7 @@
 // Only digests with a position are compared. Without one, a correct replica may differ until a client has read each key
 // through it, which only the final reads do.
 import { canonical, resultOf, type Checker, type Violation } from "../../../checker/index.js";
-import type { GroupLayout } from "../../../cluster/index.js";
+import { normalTimingOf, type GroupLayout } from "../../../cluster/index.js";
 import type { Paused } from "../../../nemesis/index.js";
 import type { Recording } from "../recording.js";
 import {
@@ -111,7 +111,7 @@ export class DigestLooks {
     if (beforeRestart === undefined) return;
 
     const { groups, system } = this.options;
-    const electionsMs = electionsAfterRestart * system.timing.electionTimeoutMs;
+    const electionsMs = electionsAfterRestart * normalTimingOf(system.timing).electionTimeoutMs;
     const waits = { patienceMs: patienceMs + electionsMs, confirmMs: defaultConfirmMs + electionsMs };
     await this.#compare({ groups: groups(), beforeRestart, ...waits }, signal);
     this.forgetRestart();
