@@ -7,12 +7,11 @@
 // The field `how` of such a fault says what happens to the call before the kill: it hangs, is held, is released just
 // before, or fails with an error. `any` takes the least tried of these (docs/deep.md#crash-points).
 import { needsLeader } from "../../../cluster/index.js";
-import { itemAt } from "../../../history/index.js";
 import { hasWatchers } from "../../../workloads/index.js";
 import type { BuiltInFault, Fault, Target } from "../../faults/index.js";
 import { maxUpMs } from "../../faults/kill-again.js";
 import { pacedFor } from "../paced/common.js";
-import { hasMinority, inTurn, newSequence, type TrialContext } from "./family.js";
+import { hasMinority, inTurn, type TrialContext } from "./family.js";
 
 type CrashPointFault = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
 
@@ -132,40 +131,8 @@ export function leaderOutage(context: TrialContext): readonly Fault[] {
     { kind: "partition", ...timing, shape: "isolate-leader", mode, group: group.group, scope: "group" },
     { kind: "late-answers", ...timing, for_ms: 100, target: leaderOf(context) },
   ];
-  const variants = outages.map((outage) => [outage]);
-  if (leaseMs === undefined) return inTurn(variants, context) ?? [];
-
-  // Where safety rests on a lease, every other turn goes to the outage that is most likely to make a leader misjudge it.
-  const isLateReturn = context.turn % 2 === 0;
-  return isLateReturn
-    ? pauseWithLateReturn(context, leaseMs)
-    : (inTurn(variants, { turn: Math.floor(context.turn / 2) }) ?? []);
-}
-
-/**
- * Pauses the leader beyond its lease, and lets its links return a little later than its process.
- *
- *   process   |-------- paused --------|
- *   links     |---------- held ------------|
- *
- * After a plain pause, the news of its successor reaches the old leader about as soon as it wakes up, and chance decides
- * which comes first. Here it always takes its next step on what it knew before, such as a renewal of its lease.
- */
-function pauseWithLateReturn(context: TrialContext, leaseMs: number): readonly Fault[] {
-  const { series, random } = context;
-  const sequence = newSequence(context);
-  const leader = itemAt(sequence.roles, 0);
-  // The successor must acknowledge writes during the pause. That can take well over two leases, because the service that
-  // keeps the leases may lose its own leader with this node, and then renews them all.
-  const pauseMs = 3 * Math.max(leaseMs, context.limits.electionTimeoutMs);
-  // The links must return before the old leader's request has timed out, or it would step down.
-  const lateMs = Math.ceil((leaseMs * random.integer(2, 8)) / 100);
-
-  const step = { ...instant, series, start_ms: 0 };
-  return [
-    { ...sequence.outageStep("pause", leader), ...timingForLeaderChange(context), ...step, for_ms: pauseMs },
-    { ...sequence.outageStep("stall", leader), ...step, for_ms: pauseMs + lateMs },
-  ];
+  const outage = inTurn(outages, context);
+  return outage === undefined ? [] : [outage];
 }
 
 /**

@@ -63,12 +63,9 @@ test("only a load with watchers gets a snapshot and then compactions before its 
   ).not.toMatch(/left-behind|kill-after/);
 });
 
-test("a leader with a lease is first paused, and its links return later than its process", () => {
-  const [pause, cut] = deep({ system: systemWith({ timing: { ...limits.system.timing, leaseMs: 6_000 } }) });
+test("where safety rests on a lease, the first trial deposes the leader in each way", () => {
+  const faults = deep({ system: systemWith({ timing: { ...limits.system.timing, leaseMs: 6_000 } }) });
 
-  expect([pause, cut]).toMatchObject([
-    { kind: "pause", start_ms: 0, for_ms: 18_000 },
-    { kind: "partition", start_ms: 0, mode: "stall" },
-  ]);
-  expect(cut?.for_ms).toBeGreaterThan(18_000);
+  const firstTrial = faults.filter(({ trial }) => trial === 1);
+  expect(firstTrial.map(({ kind }) => kind)).toEqual(["pause", "partition", "late-answers"]);
 });

@@ -96,8 +96,8 @@ function familiesOfDeep({ system }: ScheduleLimits): readonly Family[] {
   }));
   if (system.timing.leaseMs === undefined) return weighted;
 
-  // The first leader often leads the service that keeps the leases too, and its successors seldom do. The two cases fail
-  // in different ways, and a slow system may get only one trial of this family. So a trial deposes three leaders.
+  // Whether a deposed leader misjudges its lease is often a race, and a slow system may get only one trial of this
+  // family. So a trial has each of the three outages.
   return weighted.map((family) => (family.name === "failovers" ? { ...family, drawsPerTrial: 3 } : family));
 }
 
