@@ -175,7 +175,7 @@ export function judge(input: JudgeInput): Verdict {
     valid,
     consistency:
       workloads.length > 0
-        ? consistency
+        ? consistencyOfWorkloads(workloads, violations)
         : (judgedConsistency(safetyResults, consistency) ?? checker.model ?? checker.name),
     ...(speed && { speed }),
     summary: summarise(run, valid, violations, unknown, results),
@@ -330,6 +330,15 @@ function judgedConsistency(results: readonly CheckerResult[], promised: string |
   // "linearizable" is also the default of runs that never check linearizability. So the verdict names it only if the
   // linearizability checker has run.
   return results.some(({ checker }) => checker === "linearizability") ? consistency : undefined;
+}
+
+/** The model that the verdict of several workloads names: that of the worst violation, or else one that all share. */
+function consistencyOfWorkloads(workloads: readonly WorkloadVerdict[], [worst]: readonly Violation[]) {
+  const violated = workloads.find(({ name }) => name === worst?.workload);
+  if (violated !== undefined) return violated.consistency;
+
+  const [first] = workloads;
+  return workloads.every(({ consistency }) => consistency === first?.consistency) ? first?.consistency : undefined;
 }
 
 /** What the results say about one of several workloads. */

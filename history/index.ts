@@ -64,3 +64,4 @@ export { isLogPairs, logTransaction, type LogAnswer, type LogBatch, type LogStep
 export * from "./transact.js";
 export * from "./speed.js";
 export * from "./workload-history.js";
+export * from "./workload-keys.js";

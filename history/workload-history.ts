@@ -11,25 +11,11 @@
 // whole history beside them.
 import type { HeaderWorkload, HistoryEvent } from "./event.js";
 import { normaliseEmptyDequeue } from "./jsonl.js";
-import type { JsonValue, Operation } from "./operation.js";
+import type { Operation } from "./operation.js";
 import { History } from "./table/history.js";
 import { IntList } from "./table/int-list.js";
 import type { Sequence } from "./table/sequence.js";
-import { transactionFunction } from "./transactions/micro-operation.js";
-
-type Request = Pick<Operation, "function" | "key" | "input">;
-
-/** Whether a key belongs to the workload whose keys begin with this prefix. */
-export const hasKeyPrefix = (key: JsonValue | undefined, keyPrefix: string): boolean =>
-  typeof key === "string" && key.startsWith(keyPrefix);
-
-/** Whether a request belongs to the workload with this prefix. A transaction is judged by the key of its first step. */
-export function isOfWorkload({ function: name, key, input }: Request, keyPrefix: string): boolean {
-  if (name !== transactionFunction) return hasKeyPrefix(key, keyPrefix);
-
-  const firstStep: JsonValue | undefined = Array.isArray(input) ? input[0] : undefined;
-  return Array.isArray(firstStep) && hasKeyPrefix(firstStep[1], keyPrefix);
-}
+import { isOfWorkload } from "./workload-keys.js";
 
 /** The part of a history that belongs to one workload. */
 export class WorkloadHistory extends History {

@@ -128,6 +128,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
       id: header?.run ?? plan.name,
       startedAt: header?.startedAt ?? "",
       model: header?.model ?? "",
+      workloads: header?.workloads,
       initial: header?.initial ?? null,
       keyed: header?.keyed ?? true,
       build: header?.build ?? plan.build,

@@ -1,7 +1,7 @@
 // The types of the payload, which is all the data that a report carries about its run. `Payload` is the JSON part.
 // The operations and linearizations are too large for JSON, and travel beside it in binary sections (`encoding/`).
 // `encode-payload.ts` writes the payload, and the viewer reads it in the browser.
-import type { JsonValue, NodeEvent, Reading, RunnerEvent, TimeNs } from "../history/index.js";
+import type { HeaderWorkload, JsonValue, NodeEvent, Reading, RunnerEvent, TimeNs } from "../history/index.js";
 import type { Measure, MeasureDescription, Verdict } from "../checker/index.js";
 import type { Plan } from "../cluster/index.js";
 import type { Dictionaries } from "./encoding/columns.js";
@@ -176,6 +176,8 @@ export interface Payload {
     readonly startedAt: string;
     /** The name of the model against which the history is checked. */
     readonly model: string;
+    /** Only if several workloads have shared the run. */
+    readonly workloads?: readonly HeaderWorkload[] | undefined;
     /** The model's initial value. */
     readonly initial: JsonValue;
     /** Whether operations carry keys that are judged independently. */

@@ -25,9 +25,18 @@ export const ownerSentences: Readonly<Record<Owner, string>> = {
   system: "the system's: it may have a bug, although this run does not prove one",
 };
 
-/** The result of the checker of transactions, if it ran. Only that checker's result has an isolation `level`. */
-export function isolationOf({ checkers }: Pick<Verdict, "checkers">): CheckerResult | undefined {
-  return checkers.find(({ level }) => level !== undefined);
+/**
+ * The result of the checker of transactions, if it ran. Only that checker's result has an isolation `level`. If one of
+ * several workloads has the worst violation, only that workload counts, because the levels must explain the violation.
+ */
+export function isolationOf({
+  checkers,
+  violations,
+}: Pick<Verdict, "checkers" | "violations">): CheckerResult | undefined {
+  const violated = violations[0]?.workload;
+  return checkers.find(
+    ({ level, workload }) => level !== undefined && (violated === undefined || workload === violated),
+  );
 }
 
 /** The common name of a violation: "write skew" rather than "G2-item". */
@@ -50,7 +59,8 @@ export function meaningOf(verdict: Verdict): string {
 }
 
 /** Says what a valid run has shown, such as "900 operations on 4 keys under 2 faults are consistent." */
-function describeValid({ counts, checkers, strength }: Verdict): string {
+function describeValid(verdict: Verdict): string {
+  const { counts, checkers, strength, workloads } = verdict;
   const keys = Math.max(0, ...checkers.map((checker) => checker.keys?.length ?? 0));
   const onKeys = countPhrase("on", keys, "key");
   const faults = strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0;
@@ -59,7 +69,17 @@ function describeValid({ counts, checkers, strength }: Verdict): string {
   // A checker sets `proved` only if it has shown less than linearizability.
   const isFullCheck = checkers.every(({ proved }) => proved === undefined);
   const result = isFullCheck ? "are consistent" : "pass a check that is weaker than linearizability";
-  const level = isolationOf({ checkers })?.level;
+  if (workloads !== undefined) {
+    const names = workloads.map(({ name }) => name).join(", ");
+    // The messages of the single workloads would make the headline too long.
+    const messagesOfRun = checkers.flatMap(({ message, workload }) => (workload === undefined ? (message ?? []) : []));
+    return [
+      `${counts.operations} operations of the workloads ${names}${underFaults} ${result}.`,
+      ...messagesOfRun,
+    ].join(" ");
+  }
+
+  const level = isolationOf(verdict)?.level;
   const claim =
     level === undefined
       ? `operations${onKeys}${underFaults} ${result}`
@@ -81,9 +101,10 @@ function countPhrase(preposition: string, count: number, noun: string): string {
  * still satisfies. The list is empty if no checker has tried them.
  */
 export const stillHolding = ({ checkers }: Pick<Verdict, "checkers">): readonly string[] =>
-  checkers.flatMap(({ stillHolds: models }) =>
-    models === undefined ? [] : `Weaker models that are shown to hold: ${models.join(", ") || "none"}.`,
-  );
+  checkers.flatMap(({ stillHolds: models, workload }) => {
+    const scope = workload === undefined ? "" : ` for the workload ${workload}`;
+    return models === undefined ? [] : `Weaker models that are shown to hold${scope}: ${models.join(", ") || "none"}.`;
+  });
 
 /** The numbers that checkers want shown beside the verdict, such as messages per operation. */
 export const figuresOf = ({ checkers }: Verdict) => checkers.flatMap(({ figures = [] }) => figures);

@@ -3,7 +3,8 @@
 // `{"status":"mismatch","observed":4}` for its answer. Any other value is shown as it is.
 import { fieldOf } from "../../../history/field-of.js";
 import type { JsonValue } from "../../../history/index.js";
-import { areTransactions, outcomeOk, outcomes, type Operations } from "../../encoding/columns.js";
+import { transactionFunction } from "../../../history/transactions/micro-operation.js";
+import { outcomeOk, outcomes, type Operations } from "../../encoding/columns.js";
 import { operationOf, type Run } from "./run.js";
 import { transactionText } from "./transactions/steps.js";
 
@@ -49,7 +50,7 @@ function describeAnswer(operations: Operations, row: number, name: string): Answ
   if (outcome === "open") return shownAnswer("never ended");
   if (outcome === "info") return shownAnswer("indeterminate");
   if (outcome === "fail") return shownAnswer("failed");
-  if (areTransactions(operations)) return plainSuccess("committed");
+  if (name === transactionFunction) return plainSuccess("committed");
 
   const output = operations.output(row);
   const status = jsonField(output, "status");
@@ -73,9 +74,8 @@ function describeAnswer(operations: Operations, row: number, name: string): Answ
 export function describeOperation(run: Run, row: number): Description {
   const name = operationOf(run, row).function;
   const { operations } = run;
-  const asked = areTransactions(operations)
-    ? transactionText(operations, row)
-    : describeRequest(name, operations.input(row));
+  const asked =
+    name === transactionFunction ? transactionText(operations, row) : describeRequest(name, operations.input(row));
   return { asked, ...describeAnswer(operations, row, name) };
 }
 

@@ -87,7 +87,8 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
   ]);
 
   const checkedModel = violation.checker === "linearizability" ? "linearizable" : run.model;
-  const model = verdict.consistency ?? isolationOf(verdict)?.level ?? checkedModel;
+  const ofWorkload = verdict.workloads?.find(({ name }) => name === violation.workload);
+  const model = ofWorkload?.consistency ?? verdict.consistency ?? isolationOf(verdict)?.level ?? checkedModel;
   const modelPromise =
     model in modelMeanings ? `${model}. ${modelMeanings[model]}` : `the rules of the model "${model}".`;
   const promise = promiseByClass.has(violation.class) ? `${promiseByClass.get(violation.class)}.` : modelPromise;

@@ -65,7 +65,8 @@ function sectionsOf(run: Run): readonly PageSection[] {
   const { plan, verdict, diagram } = run.payload;
   const hasViolation = verdict.violations.length > 0;
   const hasIsolation = isolationOf(verdict) !== undefined;
-  const hasKeys = !hasIsolation && (hasStatus(run) || run.keyRows.length > 0);
+  const hasOnlyTransactions = hasIsolation && verdict.workloads === undefined;
+  const hasKeys = !hasOnlyTransactions && (hasStatus(run) || run.keyRows.length > 0);
   // A history file says nothing about nodes and faults, and its times may be only line numbers.
   const wasRunByMinos = !isRecorded(plan);
   const clock = pageClock(plan);

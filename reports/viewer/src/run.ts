@@ -88,8 +88,10 @@ export function coreOf(violation: Violation): readonly number[] {
 }
 
 /** The text in the badge of a core's operation: its number, or a letter for a transaction. */
-export function badgeOf({ operations }: Run, number: number): string {
-  return areTransactions(operations) ? letter(number - 1) : String(number);
+export function badgeOf({ operations, payload }: Run, number: number): string {
+  const isAboutTransactions =
+    areTransactions(operations) || payload.verdict.violations[0]?.counterexample !== undefined;
+  return isAboutTransactions ? letter(number - 1) : String(number);
 }
 
 /** One row of the columns, with names in place of indices. */

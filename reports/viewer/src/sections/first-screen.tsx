@@ -97,8 +97,16 @@ function faultsFact({ payload: { plan, faults } }: Run): Fact | null {
   return { name: "faults confirmed", value, detail: "seen at their targets", isAlarming: confirmed < faults.length };
 }
 
-/** What was judged: an isolation level, or a number of keys. */
+/** What was judged: several workloads, an isolation level, or a number of keys. */
 function judgedFact(run: Run): Fact | null {
+  const { workloads } = run.payload.verdict;
+  if (workloads !== undefined) {
+    const violated = workloads.filter(({ valid }) => valid === false).length;
+    const unknown = workloads.filter(({ valid }) => valid === "unknown").length;
+    const detail = `${violated} in violation · ${unknown} unknown`;
+    return { name: "workloads judged", value: count(workloads.length), detail, isAlarming: violated + unknown > 0 };
+  }
+
   const { level, valid } = isolationOf(run.payload.verdict) ?? {};
   if (level !== undefined) {
     const detail = `across ${plural(run.operations.keys.length, "key")}`;

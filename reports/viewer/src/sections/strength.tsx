@@ -138,8 +138,30 @@ function CheckerTables({ checkers }: { readonly checkers: readonly Pick<CheckerR
     ));
 }
 
+/** The verdict of each of several workloads, with its own measures and what it alone has not tested. */
+function Workloads({ run }: { readonly run: Run }) {
+  const { workloads = [], strength } = run.payload.verdict;
+  return workloads.map(({ name, valid, counts, notTested = [] }) => (
+    <div key={name}>
+      <h3 class="spaced">
+        <State valid={valid} text={`Workload ${name}`} />{" "}
+        <span class="muted">{count(counts.operations)} operations</span>
+      </h3>
+      <div class="two-columns">
+        <RunMeasures measures={strength.filter(({ workload }) => workload === name)} />
+        <ul class="cannot-see">
+          {notTested.map(({ id, message }) => (
+            <li key={id}>{message}</li>
+          ))}
+        </ul>
+      </div>
+    </div>
+  ));
+}
+
 export function Strength({ run }: { readonly run: Run }) {
-  const { strength, tested = [], checkers, errors = [] } = run.payload.verdict;
+  const { tested = [], checkers, errors = [] } = run.payload.verdict;
+  const strength = run.payload.verdict.strength.filter(({ workload }) => workload === undefined);
   const { ofRun, byFault, byNode } = groupMeasures(strength);
   const faultName = (index: string): string => {
     const record = run.payload.faults.find((fault) => String(fault.fault) === index);
@@ -174,9 +196,9 @@ export function Strength({ run }: { readonly run: Run }) {
           )}
           <h3>Checkers</h3>
           <ul class="checkers">
-            {checkers.map(({ checker, valid }) => (
-              <li key={checker}>
-                <State valid={valid} text={checker} />
+            {checkers.map(({ checker, workload, valid }, index) => (
+              <li key={index}>
+                <State valid={valid} text={workload === undefined ? checker : `${checker} (${workload})`} />
               </li>
             ))}
           </ul>
@@ -188,6 +210,7 @@ export function Strength({ run }: { readonly run: Run }) {
           )}
         </div>
       </div>
+      <Workloads run={run} />
       <CheckerTables checkers={checkers} />
       <Errors errors={errors} />
       {byFault.rows.length > 0 && (

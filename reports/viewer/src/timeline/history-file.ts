@@ -6,6 +6,7 @@
 // - `their keys` has every operation on the keys of the chosen ones, from the start of the run until the end of the
 //   view. `minos check` can judge that file.
 import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
+import { isOfWorkload } from "../../../../history/workload-keys.js";
 import { areTransactions, outcomes } from "../../../encoding/columns.js";
 import { isRecorded, pageClock } from "../../../payload.js";
 import { operationOf, type Run } from "../run.js";
@@ -84,8 +85,12 @@ function eventsOf(run: Run, row: number, untilNs: number): readonly PositionedEv
 
 const clockUnits = { times: "ns", lines: "line", events: "event" } as const;
 
-function headerOf({ payload }: Run): HistoryEvent {
+function headerOf({ payload }: Run, events: readonly PositionedEvent[]): HistoryEvent {
   const { run, plan } = payload;
+  // A workload without operations would make the exported history unknown, so the header leaves it out.
+  const workloads = run.workloads?.filter(({ keyPrefix }) =>
+    events.some(({ event }) => event.type === "invoke" && isOfWorkload(event, keyPrefix)),
+  );
   const consistency = payload.verdict.consistency ?? isolationOf(payload.verdict)?.level;
   return {
     type: "header",
@@ -93,6 +98,7 @@ function headerOf({ payload }: Run): HistoryEvent {
     version: 2,
     model: run.model,
     ...(consistency === undefined ? {} : { consistency }),
+    ...(workloads === undefined ? {} : { workloads }),
     initial: run.initial,
     keyed: run.keyed,
     plan: plan.name,
@@ -129,7 +135,11 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
         lastTime = Math.max(Math.round(origin + ns / scale), lastTime + (scale === 1 ? 1 : 0));
         return `${JSON.stringify({ ...event, time: lastTime })}\n`;
       });
-    return { ok: true, text: [`${JSON.stringify(headerOf(run))}\n`, ...lines].join(""), operations: rows.length };
+    return {
+      ok: true,
+      text: [`${JSON.stringify(headerOf(run, events))}\n`, ...lines].join(""),
+      operations: rows.length,
+    };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return { ok: false, problem: "a value is longer than a report keeps: take history.jsonl of the run" };
