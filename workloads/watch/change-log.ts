@@ -131,8 +131,10 @@ export class ChangeLog {
       return null;
     }
 
-    // A watcher outlives a time-out if its session does. Where sessions are not known, the process must be the same.
-    if (watcher === undefined || (watcher.opened.session ?? watcher.opened.process) !== (session ?? process))
+    // A watcher outlives a time-out if its session does. Its process may also fetch it in a later session: the end of a
+    // node ends the session, but the client still holds the events that it had received until then.
+    const isOfSession = (watcher?.opened.session ?? watcher?.opened.process) === (session ?? process);
+    if (watcher === undefined || (!isOfSession && watcher.opened.process !== process))
       throw new Unjudgeable("its process has not opened this watcher");
 
     watcher.askedNs = callNs;
