@@ -76,6 +76,7 @@ function asOneGroup(system: System): System {
 const shortStatusFields: readonly (keyof ShortStatus)[] = [
   "ready", "incarnation", "suspected", "extra",
   "epoch", "members", "leader", "leads", "ballot", "phase", "decidedIndex", "logHash", "snapshotIndex",
+  "receivesSnapshot",
 ];
 
 /** Expands a short status. Any other answer passes unchanged, and `askStatus` then says what is wrong with it. */

@@ -38,6 +38,8 @@ export interface GroupStatus {
    * the run has not tested snapshots.
    */
   readonly snapshotIndex?: number | undefined;
+  /** Whether the node is getting a snapshot from another one right now. Faults can then aim at that moment. */
+  readonly receivesSnapshot?: boolean | undefined;
 }
 
 /** The full status of a node. A run stores its samples in `nodes/<node>/status.jsonl`. */

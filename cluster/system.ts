@@ -338,6 +338,21 @@ export interface FurtherFaults {
 /** For each setting, the small whole numbers from which a seed draws one. */
 export type ThresholdChoices = Readonly<Record<string, readonly [number, ...number[]]>>;
 
+/**
+ * What a node logs once for each snapshot. Give the lines that the system has. If several groups share the nodes, a
+ * pattern may capture the group's number as `(?<group>\d+)`. Default: the node's first group.
+ */
+export interface SnapshotLines {
+  /** The node has taken a snapshot of its own data. */
+  readonly taken?: RegExp;
+  /** The node has sent a snapshot to another one. */
+  readonly sent?: RegExp;
+  /** The node begins to get a snapshot from another one. */
+  readonly receiving?: RegExp;
+  /** The node has got such a snapshot. If there is a pattern `receiving`, this line counts only after that one. */
+  readonly received?: RegExp;
+}
+
 /** Makes code run that a short test would otherwise never reach, such as snapshots and compaction (docs/deep.md). */
 export interface RareCode {
   /** What an administrator may ask of a running node, by name. The fault `operation` performs these actions. */
@@ -353,11 +368,8 @@ export interface RareCode {
   readonly thresholds?: ThresholdChoices;
   /** Replaces the choices for some `thresholds` if the workload has clients that watch keys for changes. */
   readonly watchThresholds?: ThresholdChoices | undefined;
-  /**
-   * What a node logs once for each snapshot that it takes, and what is logged once for each that a node receives from
-   * another one. Leave out a line that the system does not log.
-   */
-  readonly snapshotLines?: { readonly taken?: RegExp; readonly received?: RegExp };
+  /** The log lines by which Minos counts snapshots, and aims faults at their transfers. */
+  readonly snapshotLines?: SnapshotLines;
 }
 
 /** The log line of a check that a node makes of itself. */

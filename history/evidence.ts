@@ -41,10 +41,18 @@ export type FaultEvidence = {
  * - `no-leader`: the fault is aimed at a leader or a follower, and its group had no leader.
  * - `no-crash-point`: the fault waits for a *crash point*, a chosen file call or log line of the node, and the run has
  *   seen that nodes like the target never come to that point.
+ * - `no-transition`: the fault aims at a node in an election, a catch-up or the like, and none came.
  * - `load-ended`: the load was over before the fault was due.
  * - `relay-bypassed`: the clients did not connect through the relay, a proxy that was to break their connections.
  */
-export const noEffectCauses = ["no-target", "no-leader", "no-crash-point", "load-ended", "relay-bypassed"] as const;
+export const noEffectCauses = [
+  "no-target",
+  "no-leader",
+  "no-crash-point",
+  "no-transition",
+  "load-ended",
+  "relay-bypassed",
+] as const;
 
 export type NoEffect = {
   readonly cause: (typeof noEffectCauses)[number];

@@ -11,7 +11,7 @@ import { isStep } from "./faults/definition.js";
 import { shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { partThatNeedsLeader } from "./faults/leaderless.js";
-import { isMember, groupsDisturbed, namesOf } from "./faults/roles.js";
+import { isMember, isParticipant, groupsDisturbed, namesOf } from "./faults/roles.js";
 import type { Workload } from "../workloads/index.js";
 import type { Schedule } from "./schedule.js";
 
@@ -100,7 +100,9 @@ function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLi
   }
 
   for (const name of new Set(namesOf(fault))) {
-    if (!isNodeOrRole(name, limits)) problems.push(`there is no node ${name}`);
+    const awaitsTransition = fault.when !== undefined && fault.when !== "new-leader";
+    if (isParticipant(name) && !awaitsTransition) problems.push(`names ${name}, so its "when" must be a transition`);
+    if (!isParticipant(name) && !isNodeOrRole(name, limits)) problems.push(`there is no node ${name}`);
   }
   if ("scope" in fault) problems.push(...checkShape(fault, limits));
   if ("target" in fault) problems.push(...checkTarget(fault.target, limits));
@@ -135,6 +137,10 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
     problems.push("only a fault of a trial takes family and background: give it the number of its trial");
   if (fault.background === true && isStep(fault))
     problems.push("a background fault begins with its trial, so it cannot be a step: leave start_ms out");
+  if (fault.wait_ms !== undefined && fault.when === undefined)
+    problems.push("wait_ms counts from an event: give it when");
+  if ("for_trials" in fault && fault.paced !== true)
+    problems.push('only a paced fault takes for_trials: give it "paced: true"');
 
   const endMs = endOf(fault, limits.kinds);
   if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);

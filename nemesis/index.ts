@@ -37,6 +37,7 @@ export { delayWithTimer } from "./executors/delay.js";
 export { damageChecker, isDamage } from "./faults/damage/checker.js";
 export { damageKinds } from "./faults/disk-damage.js";
 export * from "./scenes.js";
+export { TransitionWatch } from "./transitions/watch.js";
 export { countTransitions, type TransitionCount, type TransitionCounts } from "./transitions/counts.js";
 export { electionsPerRound, roughOptions, defaultElectionMs, type RoughOptions } from "./generators/rough/rounds.js";
 export { WorldHost } from "./executors/simulated/world-host.js";

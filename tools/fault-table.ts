@@ -96,6 +96,8 @@ makes changes with a kill or a partition during them (the field \`amid\`). More 
 even after the time limit.
 
 - Each fault undoes its change at its end, so a group ends with its first members. Only a spare makes it larger.
+- With \`for_trials\`, a change lasts over later [trials](#trials), whose faults then aim at the remaining members. It is undone earlier if the next
+  trial changes members or damages a disk, and always before the final reads.
 - A group keeps a majority of whole disks, and two members except in \`member-shrink\`. A further fault waits, or is skipped.
 - A removed node of the store goes on serving. A removed node of a real system may exit, and Minos stops it. If it cannot
   be added again, the system need not recover, and the run is unknown at best.

@@ -154,10 +154,48 @@ faults:
   - { kind: pause, target: { by: leader, group: 0 }, series: a, start_ms: 0, when: new-leader, for_ms: 2000, at_ms: 0, paced: true }
 \`\`\`
 
-- \`when\` is \`new-leader\`, or \`catch-up\`: the node of the step that ended last gets bytes from the leader again.
-- With \`until: new-leader\`, a step ends as soon as the leader is replaced.
+- \`when\` is \`new-leader\`, or a [transition](#faults-inside-a-transition) such as \`catch-up\`. \`wait_ms\` adds a delay to that.
+- With \`until: new-leader\`, a step ends as soon as the leader is replaced. With \`until: last-step\`, it ends with the other steps.
 - With \`election_ms\`, a step's times scale with the elections that the run has seen. The history keeps the scaled times.
 - Steps may leave each other no target or no traffic. Such a step does not count, and a third of all must show an effect.
+
+### Faults inside a transition
+
+A *transition* is a short period in which a system runs code that normal service never runs. In a run with paced faults, Minos
+recognises five kinds, and a step can wait for each with \`when\`.
+
+| transition | from | until | what it needs of the system |
+| --- | --- | --- | --- |
+| \`election\` | a member knows no leader, and no majority names one | a majority names the winner | \`leader\` in the status |
+| \`catch-up\` | a node that was down, paused or cut off gets bytes from a leader | it no longer gets more bytes than the others, and its \`decidedIndex\` no longer lags | nothing |
+| \`snapshot-transfer\` | its first sign in a log or a status | its last sign | [\`snapshotLines\` or \`receivesSnapshot\`](system-module.md#admin-actions-and-thresholds) |
+| \`start\` | a new process runs | the node is ready | nothing |
+| \`shutdown\` | the node gets the stop signal | it exits | nothing |
+
+This sequence slows the links of a follower, lets it miss some writes, and kills its source while it catches up:
+
+\`\`\`yaml
+faults:
+  - { kind: latency, target: { by: name, nodes: [role-2-of-0] }, latency_ms: 150, jitter_ms: 0, until: last-step,
+      series: a, start_ms: 0, for_ms: 9000, at_ms: 0, paced: true }
+  - { kind: kill, target: { by: name, nodes: [role-2-of-0] }, series: a, start_ms: 300, for_ms: 3000, at_ms: 0, paced: true }
+  - { kind: kill, target: { by: name, nodes: [transition-peer] }, when: catch-up, wait_ms: 200,
+      series: a, start_ms: 3300, for_ms: 3000, at_ms: 0, paced: true }
+\`\`\`
+
+- \`transition-node\` is the node that catches up, starts or shuts down, or a candidate. \`transition-peer\` is its source, a voter,
+  or else another member. Both names also work in \`links\`.
+- A step waits only while an earlier step is on, or a node starts or catches up. If the transition does not come, a step with one of these
+  two names is skipped, which never makes a run unknown. Any other step begins all the same.
+- Most transitions last only milliseconds, so stretch them with \`latency\`, \`link-latency\`, or \`slow-call\` with \`latency_ms\`.
+  A later step may cut the slow links, and may stop or pause the slow node. It may also kill or pause a node that is shutting down.
+
+The history has one runner event \`transition\` for each that Minos has seen, with its nodes, its group and its times. A catch-up counts only if
+the node has missed acknowledged writes. Groups on the same nodes share one catch-up, unless their statuses have a \`decidedIndex\`.
+
+A transition counts as *interrupted* if a confirmed fault began while it was known to be under way, at a node or link that took part.
+The fault that caused it does not count, and neither does one that only slows it. A transition that falls between two looks of Minos
+has no known length, so the true number may be higher.
 
 ## Trials
 

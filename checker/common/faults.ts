@@ -43,7 +43,8 @@ export interface FaultSpan {
   readonly lackedLeader?: true;
   /**
    * The fault should crash a node at a *crash point*, a chosen call to the file system, and its target makes no such
-   * call. An example is a gateway that writes no files.
+   * call. An example is a gateway that writes no files. Or the fault waited for an election, a catch-up or the like, and
+   * none came.
    */
   readonly isInapplicable?: true;
   /** The fault should break client connections in a relay (a proxy) of Minos, but no client connected through it. */
@@ -112,7 +113,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     trouble: failed === undefined ? null : troubleOf(failed),
     ...(missedEnd !== undefined && awaitsSystem(missedEnd) ? { systemMissedAt: missedEnd.time } : {}),
     ...(cause === "no-leader" ? { lackedLeader: true } : {}),
-    ...(cause === "no-crash-point" ? { isInapplicable: true } : {}),
+    ...(cause === "no-crash-point" || cause === "no-transition" ? { isInapplicable: true } : {}),
     ...(cause === "relay-bypassed" ? { isBypassed: true } : {}),
     ...(firstTarget?.clock_is_tolerated === true ? { isTolerated: true } : {}),
     offeredBytes: sumOfCounts(Object.values(links).map((link) => link.offered_bytes)),
@@ -178,7 +179,7 @@ const minConfirmationsOfKind = 10;
  */
 export function toleratedMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const backgrounds = faults.filter(({ isBackground }) => isBackground);
-  const steps = faults.filter(({ isStep }) => isStep);
+  const steps = faults.filter(({ isStep, isInapplicable }) => isStep && !isInapplicable);
   const singleFaults = faults.filter(({ isStep, isBackground }) => !isStep && !isBackground);
   const ofTrials = singleFaults.filter(({ trial }) => trial !== undefined);
   const others = singleFaults.filter(({ trial }) => trial === undefined);

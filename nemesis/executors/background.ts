@@ -8,8 +8,7 @@
 // when they have ended, or earlier in two cases, so that it can neither spoil another fault nor be held against the
 // system. It gives way to a fault that needs one of its links or nodes. And it ends if the system does not soon serve
 // between two faults (`pace.ts`).
-import { linkName } from "../../cluster/index.js";
-import { linksOf, type FaultAction } from "../faults/actions.js";
+import { shareTargets, type FaultAction } from "../faults/actions.js";
 import type { Step } from "./sequence.js";
 
 interface Running {
@@ -38,7 +37,7 @@ export class Backgrounds {
 
   /** Ends the background faults that act on a link or a node of this action. */
   async giveWayTo(action: FaultAction): Promise<void> {
-    const inTheWay = [...this.#running].filter(({ step, isShared }) => !isShared && overlap(step.action, action));
+    const inTheWay = [...this.#running].filter(({ step, isShared }) => !isShared && shareTargets(step.action, action));
     await Promise.all(inTheWay.map((running) => this.#heal(running)));
   }
 
@@ -60,12 +59,4 @@ export class Backgrounds {
     const confirmed = "links" in step.action ? null : confirmEnd();
     this.#confirmEnds.push(() => confirmed ?? confirmEnd());
   }
-}
-
-function overlap(one: FaultAction, other: FaultAction): boolean {
-  if ("nodes" in one && "nodes" in other)
-    return other.isRequest !== true && one.nodes.some((node) => other.nodes.includes(node));
-
-  const names = new Set(linksOf(one).map(linkName));
-  return linksOf(other).some((link) => names.has(linkName(link)));
 }

@@ -24,6 +24,7 @@ import type { FaultEvidence, FaultStage } from "../../history/index.js";
 import { keepRestarting, confirmAllHealthy, refusedNodes } from "./bring-back.js";
 import { linksOf, probesBefore, type FaultAction, type Baseline } from "../faults/actions.js";
 import { Backgrounds } from "./background.js";
+import { LastingChanges } from "./lasting-changes.js";
 import { Planner } from "./planner.js";
 import { confirm, type Polling } from "../faults/confirm.js";
 import { withClaims, type PlannedFault } from "../faults/planning.js";
@@ -42,7 +43,8 @@ import { definitionOf, describeFault, type Fault } from "../faults/index.js";
 import { groupsDisturbed, avoidFinishedJobs } from "../faults/roles.js";
 import { withTimeLimit, type Observer, type Sample } from "../faults/observe.js";
 import { runPaced, type Pace, type PacedOptions } from "./pace.js";
-import { Sequences, type Step } from "./sequence.js";
+import { mayOverlay } from "../faults/overlay.js";
+import { Sequences, type Step, type StepRequest } from "./sequence.js";
 import { isStep, overlapsOthers } from "../faults/definition.js";
 import { noCrashPointEvidence, pointsChecker } from "../faults/points/checker.js";
 import { runTimetable, type TimetableOptions } from "./timetable.js";
@@ -100,6 +102,7 @@ class ConfirmingExecutor implements Executor {
   /** The helpers and the shared state that each action's `begin` and `end` get. */
   readonly #control: NodeControl;
   readonly #planner: Planner;
+  readonly #lastingChanges: LastingChanges;
   readonly #backgrounds = new Backgrounds();
   /**
    * The first error of the executor itself: a failed write to the history, or a bug. It stops the schedule, and `run`
@@ -116,6 +119,7 @@ class ConfirmingExecutor implements Executor {
     this.#nowMs = options.nowMs ?? (() => performance.now());
     this.#delay = options.delay ?? delayWithTimer;
     this.#planner = new Planner(options.kinds, options.random);
+    this.#lastingChanges = new LastingChanges(options.faults, options.kinds);
 
     const clients = options.clients ?? null;
     this.#polling = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
@@ -128,6 +132,10 @@ class ConfirmingExecutor implements Executor {
     // by then, so the claims tell which faults are really on.
     const open = [...this.#openFaults.values()].filter(({ fault }) => this.#claims.has(fault));
     return open.map(({ fault, spec, targets, stage }) => ({ fault, kind: spec.kind, targets, stage }));
+  }
+
+  removedNodes(): readonly NodeName[] {
+    return this.#lastingChanges.removedNodes;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -158,7 +166,7 @@ class ConfirmingExecutor implements Executor {
 
       await this.#begin(open);
       if (open.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
-      await this.#prolongAndHeal(open, signal);
+      if (!this.#keepIfLasting(open)) await this.#prolongAndHeal(open, signal);
     };
 
     const stop = (): void => this.#stop.abort();
@@ -168,8 +176,11 @@ class ConfirmingExecutor implements Executor {
     if (signal.aborted) stop();
 
     const atPoints = faults.filter(({ kind }) => kind === "crash-point");
-    // A run with many families of faults may end before the turn of its crash points, and is no worse for that.
-    const mustMeetPoint = atPoints.some(({ trial, droppable }) => trial === undefined || droppable !== true);
+    // A run with many families of faults may end before the turn of its crash points, and is no worse for that. Nor
+    // is it if a step finds no target, or no point in its short time.
+    const mustMeetPoint = atPoints.some(
+      ({ trial, droppable, start_ms: startMs }) => trial === undefined || (droppable !== true && startMs === undefined),
+    );
     if (atPoints.length > 0) this.checker = pointsChecker(this.#control.points, mustMeetPoint);
 
     const timetable: TimetableOptions = {
@@ -184,13 +195,13 @@ class ConfirmingExecutor implements Executor {
     } else {
       const paced: PacedOptions = {
         ...timetable,
-        pace,
+        pace: this.#lastingChanges.endingWithTrials(pace, nowMs),
         sequences: this.#createSequences(pace, timetable, pending, signal),
         backgrounds: this.#backgrounds,
         beginBackground: async (spec, index) => {
           if (stopped.aborted) return;
           pending.delete(index);
-          const step = await this.#requestStep(spec, index, true, signal);
+          const step = await this.#requestStep(spec, index, { mayWait: true }, signal);
           if (step !== null) this.#backgrounds.begin(step, this.#isOfClients(spec));
         },
         patienceMs: Math.min(this.#limits.resolveMs, this.#limits.recoveryMs / 2),
@@ -198,6 +209,7 @@ class ConfirmingExecutor implements Executor {
         stopped,
       };
       await runPaced(faults, paced).catch((error: unknown) => this.#fail(error));
+      await this.#lastingChanges.undoUpTo(Infinity);
     }
     signal.removeEventListener("abort", stop);
 
@@ -225,11 +237,14 @@ class ConfirmingExecutor implements Executor {
       timeLimitMs,
       groupsOf,
       leaderOf: this.#options.leaderOf,
-      request: (spec, index, mayWait) => {
+      membersOf: (group) => this.#options.groups().find((layout) => layout.group === group)?.members ?? [],
+      transitions: this.#options.transitions,
+      patienceMs: this.#limits.resolveMs,
+      request: (spec, index, how) => {
         pending.delete(index);
         // A step that may wait for its target, such as the first one, is treated like a single fault in `run`.
-        if (mayWait) this.#control.points.markAllServing();
-        return this.#requestStep(spec, index, mayWait, signal);
+        if (how.mayWait) this.#control.points.markAllServing();
+        return this.#requestStep(spec, index, how, signal);
       },
     });
   }
@@ -290,8 +305,8 @@ class ConfirmingExecutor implements Executor {
    * Requests a step of a sequence or a background fault, whose start and end `sequence.ts` or `background.ts` then
    * times. Returns null if it has no target.
    */
-  async #requestStep(spec: Fault, index: number, mayWait: boolean, signal: AbortSignal): Promise<Step | null> {
-    const open = await this.#request(spec, index, signal, mayWait);
+  async #requestStep(spec: Fault, index: number, how: StepRequest, signal: AbortSignal): Promise<Step | null> {
+    const open = await this.#request(spec, index, signal, how);
     if (open === null) return null;
 
     const { action } = open;
@@ -307,20 +322,39 @@ class ConfirmingExecutor implements Executor {
         // step that stops nodes is the exception: they must be seen to exit before they can be started again.
         return this.#begin(open, action.startsNodes === true ? undefined : over);
       },
-      end: () => this.#end(open, signal),
+      end: async () => (this.#keepIfLasting(open) ? async () => undefined : this.#end(open, signal)),
+      renew: async () => {
+        if (definitionOf(spec, this.#options.kinds).onlySlows === true && open.stage !== "heal-requested")
+          await this.#callAndCatch("the fault", () => action.begin(this.#cluster, this.#control));
+      },
     };
+  }
+
+  /** Leaves a change of members on if it is to last over later trials. Returns whether it is. */
+  #keepIfLasting(open: OpenFault): boolean {
+    const undo = () => this.#endAndConfirm(open, new AbortController().signal);
+    return open.stage === "confirmed-on" && this.#lastingChanges.keep(open.spec, open.action, undo);
   }
 
   /**
    * Resolves the targets of a fault that is due, samples them, and records the stage `requested`. Returns null if the
    * fault has no target. Without `mayWait`, the fault does not wait for a target, and gets only one baseline sample.
    */
-  async #request(scheduled: Fault, index: number, signal: AbortSignal, mayWait = true): Promise<OpenFault | null> {
-    const { nodes, exits } = this.#cluster;
-    const spec =
-      exits === undefined ? scheduled : avoidFinishedJobs(scheduled, nodes, nodes.filter(exits.isFinishedJob));
+  async #request(
+    scheduled: Fault,
+    index: number,
+    signal: AbortSignal,
+    how: StepRequest = { mayWait: true },
+  ): Promise<OpenFault | null> {
+    const { nodes } = this.#cluster;
+    const { mayWait } = how;
+    const spec = avoidFinishedJobs(
+      scheduled,
+      nodes,
+      nodes.filter((node) => !this.#isInService(node)),
+    );
 
-    const planned = await this.#planWithRetries(spec, index, signal, mayWait ? this.#limits.resolveMs : 0);
+    const planned = await this.#planWithRetries(spec, index, signal, how);
     if (planned.type === "void") {
       const { cause = "no-target", reason } = planned;
       this.#recordSkipped(index, spec, { no_effect: { cause, message: reason } });
@@ -369,15 +403,20 @@ class ConfirmingExecutor implements Executor {
 
   /**
    * Plans a fault and claims its targets. If the obstacle may go away, as when there is no leader yet, this retries for
-   * up to `waitMs`.
+   * a while, provided that the fault may wait.
    */
-  async #planWithRetries(spec: Fault, index: number, signal: AbortSignal, waitMs: number): Promise<PlannedFault> {
-    const giveUpMs = this.#nowMs() + waitMs;
+  async #planWithRetries(
+    spec: Fault,
+    index: number,
+    signal: AbortSignal,
+    { mayWait, participants }: StepRequest,
+  ): Promise<PlannedFault> {
+    const giveUpMs = this.#nowMs() + (mayWait ? this.#limits.resolveMs : 0);
     for (;;) {
       // No `await` may come between reading the claims and adding one, or two faults could claim the same targets.
-      const view = withClaims(await this.#currentView(), this.#firmClaims());
+      const view = withClaims({ ...(await this.#currentView(spec)), participants }, this.#firmClaims(spec));
       const planned = isStep(spec)
-        ? this.#planner.planStep(spec, `fault ${index}`, view, this.#firmClaims())
+        ? this.#planner.planStep(spec, `fault ${index}`, view, this.#firmClaims(spec))
         : this.#planner.plan(spec, `fault ${index}`, view);
       if (planned.type === "planned") {
         this.#claims.set(index, planned.action);
@@ -390,10 +429,25 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
-  /** The claims that a new fault must respect. A background fault has no such claim, because it gives way. */
-  #firmClaims(): readonly FaultAction[] {
-    const firm = [...this.#claims].filter(([index]) => this.#options.faults[index]?.background !== true);
-    return firm.map(([, action]) => action);
+  /** The claims that a new fault must respect. A background fault gives way, and a step may overlay certain others. */
+  #firmClaims(spec: Fault): readonly FaultAction[] {
+    const isFirm = (index: number): boolean => {
+      const earlier = this.#options.faults[index];
+      if (earlier === undefined || earlier.background === true) return false;
+
+      const isOverlaid = isStep(spec) && isStep(earlier) && mayOverlay(spec, earlier);
+      // A step whose heal has begun cannot wait for a later one any more.
+      return !isOverlaid || this.#openFaults.get(index)?.stage === "heal-requested";
+    };
+    return [...this.#claims].filter(([index]) => isFirm(index)).map(([, action]) => action);
+  }
+
+  /**
+   * A job is a node that exits when its work is done. Once finished, it is no target, and counts for no majority. The
+   * same holds for a node that a lasting change has removed from its group.
+   */
+  #isInService(node: NodeName): boolean {
+    return this.#cluster.exits?.isFinishedJob(node) !== true && !this.removedNodes().includes(node);
   }
 
   /** Waits until the load has reached some state, but no longer than `forMs`. */
@@ -406,15 +460,14 @@ class ConfirmingExecutor implements Executor {
   }
 
   /** Looks at the cluster as it is now, so that a fault can be planned. */
-  async #currentView(): Promise<ClusterView> {
-    // A job is a node that exits when its work is done. Once finished, it is no target, and counts for no majority.
-    const isInService = (node: NodeName): boolean => this.#cluster.exits?.isFinishedJob(node) !== true;
+  async #currentView(spec: Fault): Promise<ClusterView> {
+    const isInService = (node: NodeName): boolean => this.#isInService(node);
     const nodes = this.#cluster.nodes.filter(isInService);
     const groups = this.#options.groups().map((group) => ({ ...group, members: group.members.filter(isInService) }));
 
     const damaged = [...this.#control.damaged.keys()];
     const sample = await this.#observer.poll({ processes: nodes, ready: damaged });
-    const links = this.#firmClaims().flatMap(linksOf);
+    const links = this.#firmClaims(spec).flatMap(linksOf);
 
     return {
       nodes,

@@ -12,6 +12,7 @@ import type { Random } from "../../common/index.js";
 import type { FaultEvent, HistoryEvent } from "../../history/index.js";
 import type { ClientControl } from "../faults/client-control.js";
 import type { Fault, FaultKinds } from "../faults/index.js";
+import type { Transitions } from "./await-transition.js";
 import type { Pace } from "./pace.js";
 import type { Schedule } from "../schedule.js";
 
@@ -77,6 +78,8 @@ export interface ExecutorOptions {
   readonly load?: LoadWatch;
   /** Set if the faults are paced: each then begins when the system serves again, and not at a fixed time. */
   readonly pace?: Pace | undefined;
+  /** The transitions of the system as they are sighted, for the steps that wait for one. */
+  readonly transitions?: Transitions | undefined;
   /** The clients of the load. Without them, client faults are never confirmed. */
   readonly clients?: ClientControl;
   /** Records which crash points this run sees and tries, and knows the same about earlier runs. */
@@ -164,6 +167,8 @@ export interface Executor {
    * and safe to call twice. Never rejects.
    */
   finalHeal(signal: AbortSignal): Promise<HealReport>;
+  /** The nodes that a lasting change of members has taken out of their groups now (`lasting-changes.ts`). */
+  removedNodes?(): readonly NodeName[];
   /** The active faults, for a progress line. */
   active(): readonly ActiveFault[];
 }

@@ -9,7 +9,15 @@ import type { FaultAction } from "../faults/actions.js";
 import { overlapsOthers } from "../faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds } from "../faults/index.js";
 import type { Planned, PlannedFault } from "../faults/planning.js";
-import { assignRoles, groupOfRoles, withRolesResolved, type RoleAssignment } from "../faults/roles.js";
+import {
+  assignRoles,
+  groupOfRoles,
+  isParticipant,
+  namesOf,
+  renamed,
+  roleOf,
+  type RoleAssignment,
+} from "../faults/roles.js";
 import { resolveGroup, resolveLeader, type NoTarget } from "../faults/targets.js";
 import type { ClusterView } from "../faults/view.js";
 
@@ -24,6 +32,19 @@ function withTargetsOf(fault: Fault, { action, targets, targetNodes }: Planned):
   const namesItsTargets = "links" in fault || fault.target.by === "name";
   if (namesItsTargets || targetNodes === undefined) return fault;
   return { ...fault, target: { by: "name", nodes: targetNodes } };
+}
+
+/**
+ * Replaces the roles of a fault and the participants of its transition with nodes. A role has no node while a lasting
+ * change has made the group smaller, and is then left out.
+ */
+function withNodesFor(fault: Fault, roles: RoleAssignment, { participants }: ClusterView): Fault | NoTarget {
+  if (participants === undefined && namesOf(fault).some(isParticipant))
+    return { type: "void", cause: "no-transition", reason: `no ${fault.when ?? "transition"} came`, transient: false };
+
+  const isPlaceholder = (name: string): boolean => isParticipant(name) || roleOf(name) !== null;
+  const nodeOf = (name: string) => (isPlaceholder(name) ? (participants?.get(name) ?? roles.get(name)) : name);
+  return renamed(fault, nodeOf)[0] ?? { type: "void", reason: "the group has too few members", transient: false };
 }
 
 /** The nodes that an action keeps in some state until it ends. An action that only sends a request keeps none. */
@@ -56,7 +77,8 @@ export class Planner {
     // The steps of a sequence and its background share a series too, but each has targets of its own.
     const { series = null } = fault;
     const earlier = series === null || overlapsOthers(fault) ? undefined : this.#firstOfSeries.get(series);
-    const withNodes = withRolesResolved(fault, roles);
+    const withNodes = withNodesFor(fault, roles, view);
+    if ("type" in withNodes) return withNodes;
     const targeted = earlier === undefined ? withNodes : withTargetsOf(withNodes, earlier);
 
     const planned = definitionOf(fault, this.kinds).plan(targeted, view, this.random.fork(label));

@@ -1,6 +1,7 @@
 // Tests how the executor carries out overlapping steps, in virtual time.
 import { expect, test } from "vitest";
 import type { NodeName } from "../../cluster/index.js";
+import type { TransitionKind } from "../../history/index.js";
 import type { Fault } from "../faults/index.js";
 import { n1, n2, never, setUp, type Setup } from "../testing/fake-executor.js";
 
@@ -98,13 +99,70 @@ test("a step that lasts until a new leader ends with the election", async () => 
   expect((await perform([pause], { leaderOf: electedAt(700) })).msOf(0, "heal-requested")).toBe(700);
 });
 
-test("a step waits until a node that is back gets bytes from the leader", async () => {
-  const { msOf } = await perform([
-    { ...cut("n1>n3"), ...step(0, 1_000) },
-    { kind: "pause", target: leader, ...step(100, 1_000), when: "catch-up" },
+/** A transition of n2, with n1 as its peer, that begins at this time of the sequence. */
+const sightedAt = (kind: TransitionKind, atMs: number) => {
+  const times = { beganNs: 0, lastNs: 0, isOver: false };
+  const sighting = { kind, node: n2, peers: [n1], group: 0, seenBy: "status", isProven: true, ...times } as const;
+  return { sightings: (nowMs: number) => (nowMs >= warmUpMs + atMs ? [sighting] : []) };
+};
+
+test("a step waits for a transition and for its delay, and targets the nodes that take part", async () => {
+  const { eventOf, msOf } = await perform(
+    [
+      { kind: "pause", target: named("n3"), ...step(0, 1_000) },
+      {
+        ...cut("transition-peer>transition-node", "transition-peer>n1"),
+        ...step(0, 500),
+        when: "election",
+        wait_ms: 50,
+      },
+    ],
+    sightedAt("election", 400),
+  );
+
+  expect(msOf(1, "requested")).toBe(450);
+  expect(eventOf(1, "requested")?.targets).toEqual(["n1>n2"]);
+});
+
+test("a step whose transition cannot come any more is skipped at once, with a cause of its own", async () => {
+  const { eventOf, msOf } = await perform(
+    [
+      { ...cut("n1>n3"), ...step(0, 1_000) },
+      { kind: "kill", target: named("transition-node"), ...step(0, 9_000), when: "snapshot-transfer" },
+    ],
+    sightedAt("election", 400),
+  );
+
+  expect(eventOf(1, "void")?.evidence.no_effect?.cause).toBe("no-transition");
+  expect(msOf(1, "void")).toBeLessThan(1_100);
+});
+
+test("a step cuts a slow link, which is slow again afterwards and ends with the last step", async () => {
+  const { eventOf, msOf, cluster } = await perform([
+    { kind: "link-latency", links: ["n1>n2"], latency_ms: 100, ...step(0, 9_000), until: "last-step" },
+    { ...cut("n1>n2"), ...step(500, 500) },
+    { kind: "pause", target: named("n3"), ...step(1_500, 500) },
   ]);
-  expect(msOf(1, "requested")).toBeGreaterThan(1_000);
-  expect(msOf(1, "requested")).toBeLessThan(1_100);
+
+  expect(eventOf(1, "confirmed-on")?.targets).toEqual(["n1>n2"]);
+  const callsOnLinks = cluster.calls.filter((call) => call.includes("n1>n2")).map((call) => call.split(" ")[0]);
+  expect(callsOnLinks).toEqual(["shape", "cut", "heal", "shape", "heal"]);
+  expect(msOf(0, "heal-requested")).toBe(msOf(2, "heal-requested"));
+  expect(cluster.whole()).toBe(true);
+});
+
+test("a node that is killed during its shutdown is started once, when both steps are over", async () => {
+  const { eventOf, msOf, cluster } = await perform(
+    [
+      { kind: "terminate", target: named("n2"), ...step(0, 500) },
+      { kind: "kill", target: named("n2"), ...step(100, 1_000) },
+    ],
+    { defects: { stopMs: 400 } },
+  );
+
+  expect(cluster.calls).toEqual(["terminate n2", "kill n2", "start n2"]);
+  expect(msOf(0, "heal-requested")).toBe(1_100);
+  for (const fault of [0, 1]) expect(eventOf(fault, "confirmed-off")).toBeDefined();
 });
 
 test("times scale with the elections that were seen, and the history keeps the scaled ones", async () => {

@@ -7,19 +7,20 @@
 //                                                                    ^ all ends are confirmed here
 //
 // Each step keeps to its time, whether or not the system serves. A step may also wait for an event (`when`), or end
-// early at one (`until`). A heal is confirmed by bytes that flow again, and another step may still keep the same links
-// silent. So the ends are confirmed only when all steps have ended. Only then does the run wait for the system to
-// serve.
+// early at one (`until`). The event may be a transition of the system, such as a catch-up (`await-transition.ts`). Some
+// steps may act on the links or nodes of an earlier one (`../faults/overlay.ts`).
+//
+// A heal is confirmed by bytes that flow again, and another step may still keep the same links silent. So the ends are
+// confirmed only when all steps have ended. Only then does the run wait for the system to serve.
 //
 // Many sequences depend on how long an election takes, which the plan can only guess (`election_ms`). So elections are
 // measured as they happen, and the times of later steps are scaled to fit.
-import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
-import type { FaultAction } from "../faults/actions.js";
+import type { NodeName } from "../../cluster/index.js";
+import { shareTargets, type FaultAction } from "../faults/actions.js";
 import type { Fault } from "../faults/index.js";
-import type { Sample } from "../faults/observe.js";
-import type { NodeControl } from "../faults/node-control.js";
-import { deliveredSince } from "../faults/confirmation.js";
 import { isStep, minStepMs } from "../faults/definition.js";
+import type { RoleAssignment } from "../faults/roles.js";
+import { awaitTransition, participantsOf, sightingPollMs, type TransitionWaitOptions } from "./await-transition.js";
 
 /** Waits for the confirmation that a step has ended. */
 type ConfirmEnd = () => Promise<unknown>;
@@ -31,20 +32,27 @@ export interface Step {
   begin(over: AbortSignal): Promise<void>;
   /** Heals the step's fault. The returned function must not be called before the other steps have ended too. */
   end(): Promise<ConfirmEnd>;
+  /** Injects a fault that slows its targets once more, because the heal of another step on them has removed it. */
+  renew(): Promise<void>;
 }
 
-export interface SequenceOptions {
-  readonly control: NodeControl;
-  readonly nowMs: () => number;
+/** How the targets of a step are resolved. */
+export interface StepRequest {
+  /** Whether the step may wait for a target, such as a leader. */
+  readonly mayWait: boolean;
+  /** The nodes that take part in the transition for which the step has waited. */
+  readonly participants?: RoleAssignment | undefined;
+}
+
+export interface SequenceOptions extends TransitionWaitOptions {
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Aborts when the schedule is stopped, and so ends all waits. */
-  readonly stopped: AbortSignal;
   /** The groups that a fault disturbs. */
   readonly groupsOf: (fault: Fault) => ReadonlySet<number> | "all";
   /** The leader that a group's members agree on, or null. */
   readonly leaderOf: (group: number) => NodeName | null;
-  /** Resolves the targets of a step. Returns null if it has none. Only with `mayWait` does it wait for a target. */
-  readonly request: (spec: Fault, index: number, mayWait: boolean) => Promise<Step | null>;
+  readonly membersOf: (group: number) => readonly NodeName[];
+  /** Resolves the targets of a step. Returns null if it has none. */
+  readonly request: (spec: Fault, index: number, how: StepRequest) => Promise<Step | null>;
   /** The length of the load. No time of a step is scaled beyond it. */
   readonly timeLimitMs: number;
 }
@@ -66,10 +74,35 @@ export function disturbancesOf(faults: readonly Fault[]): readonly (readonly Fau
 const minScale = 0.25;
 const maxScale = 4;
 /** The fields of a step that scale with the length of an election. */
-const scaledFields = ["start_ms", "for_ms", "latency_ms"];
+const scaledFields = ["start_ms", "for_ms", "wait_ms", "latency_ms"];
 
 /** Returns the leader of a sequence's group as it is known now, or null. */
 type CurrentLeader = () => NodeName | null;
+
+/** A step that has begun. */
+interface BegunStep {
+  readonly spec: Fault;
+  readonly step: Step;
+  /** The later steps that act on the same links or nodes. This step does not end before them. */
+  readonly overlays: BegunStep[];
+  readonly healed: Promise<ConfirmEnd>;
+  state: "on" | "healing" | "healed";
+}
+
+/** How far one sequence has got. */
+interface Progress {
+  readonly members: readonly NodeName[];
+  readonly currentLeader: CurrentLeader;
+  /** The last leader that was known. A step that waits for a new leader waits for another node than this one. */
+  lastLeader: NodeName | null;
+  /** The length of the step before, or 0 if it was skipped. A step waits this long for a leader, or its own length. */
+  previousForMs: number;
+  /** How many transitions had been sighted when a step last began or ended. A step waits for a later one. */
+  firstSighting: number;
+  readonly begun: BegunStep[];
+  /** Aborts when only steps with `until: "last-step"` are left. */
+  readonly lastStepEnded: AbortController;
+}
 
 export class Sequences {
   /** How long each election took, from the moment at which a step silenced the leader. */
@@ -84,7 +117,7 @@ export class Sequences {
    * the schedule. No further step begins once `isDropped` is true.
    */
   async carryOut(steps: readonly Fault[], firstIndex: number, isDropped: (step: Fault) => boolean): Promise<void> {
-    const { nowMs, delay, stopped, request, leaderOf, control } = this.options;
+    const { nowMs, delay, stopped, request, leaderOf, membersOf } = this.options;
     const first = steps[0];
     if (first === undefined) return;
 
@@ -92,64 +125,119 @@ export class Sequences {
     const groups = this.options.groupsOf(first);
     const [group = 0] = groups === "all" ? [] : groups;
     const currentLeader: CurrentLeader = () => leaderOf(group);
-
-    /** One promise for each step that has begun. It resolves when the step has been healed. */
-    const running: Promise<ConfirmEnd>[] = [];
-    /** The actions of the steps that have ended, the latest last. */
-    const ended: FaultAction[] = [];
+    const progress: Progress = {
+      members: membersOf(group),
+      currentLeader,
+      lastLeader: currentLeader(),
+      previousForMs: 0,
+      firstSighting: this.#sightingCount,
+      begun: [],
+      lastStepEnded: new AbortController(),
+    };
     /** The time from which `start_ms` counts. */
     let originMs = nowMs();
-    /** The last leader that was known. A step that waits for a new leader waits for another node than this one. */
-    let lastLeader = currentLeader();
-    /** The length of the step before, or 0 if it was skipped. A step waits this long for its event, or its own length. */
-    let previousForMs = 0;
 
     const scaledSteps = steps.map((step) => this.#scaleToElections(step));
     for (const [position, spec] of scaledSteps.entries()) {
       if (isDropped(spec)) break;
 
       // Wait for the step's time, and then for the event that its `when` names.
+      const index = firstIndex + position;
       const dueMs = (): number => originMs + (spec.start_ms ?? 0);
       if (nowMs() < dueMs()) await delay(dueMs() - nowMs(), stopped);
-      if (spec.when !== undefined) {
-        const hasEventCome =
-          spec.when === "catch-up"
-            ? this.#watchForCatchUp(ended, currentLeader)
-            : watchForNewLeader(lastLeader, currentLeader);
-        await control.pollUntil(() => stopped.aborted || hasEventCome(), Math.max(spec.for_ms, previousForMs));
-      }
+      const participants = await this.#waitForEvent(spec, index, progress);
       if (stopped.aborted) break;
 
       // The first step, and a step that lasts until there is a new leader, may wait for a target such as the leader.
       // Any other step is skipped if it has no target at once.
-      const mayWaitForTarget = position === 0 || spec.until !== undefined;
-      const step = await request(spec, firstIndex + position, mayWaitForTarget);
-      lastLeader = currentLeader() ?? lastLeader;
+      const mayWait = position === 0 || spec.until === "new-leader";
+      const firstSighting = this.#sightingCount;
+      const step = await request(spec, index, { mayWait, participants });
+      progress.lastLeader = currentLeader() ?? progress.lastLeader;
       // If this step had to wait, the later steps are postponed by as much, so that they keep their distance from it.
-      if (mayWaitForTarget || spec.when !== undefined) originMs += nowMs() - dueMs();
-      previousForMs = step === null ? 0 : spec.for_ms;
+      if (mayWait || spec.when !== undefined) originMs += nowMs() - dueMs();
+      progress.previousForMs = step === null ? 0 : spec.for_ms;
       if (step === null) continue;
 
-      // The step lasts for its `for_ms`. With `until`, a new leader ends it earlier.
-      const over = new AbortController();
-      const hasNewLeader = watchForNewLeader(lastLeader, currentLeader);
-      const lasting =
-        spec.until === undefined
-          ? delay(spec.for_ms, stopped)
-          : control.pollUntil(() => stopped.aborted || hasNewLeader(), spec.for_ms);
-      const lasted = lasting.then(() => over.abort());
-
-      // A later step with `when: "catch-up"` watches the nodes of the step that ended last. After a step with `until`,
-      // it must wait for that very step to end, so the steps that have ended before are forgotten.
-      if (spec.until !== undefined) ended.length = 0;
-      if (silencesLeader(spec, step.action, currentLeader())) void this.#timeElection(spec, currentLeader, over.signal);
-
-      const readyToEnd = Promise.all([step.begin(over.signal), lasted]);
-      running.push(readyToEnd.then(() => step.end()).finally(() => ended.push(step.action)));
+      progress.firstSighting = firstSighting;
+      this.#begin(spec, step, progress);
     }
 
-    const confirmEnds = await Promise.all(running);
+    await Promise.all(progress.begun.filter(({ spec }) => spec.until !== "last-step").map(({ healed }) => healed));
+    progress.lastStepEnded.abort();
+    const confirmEnds = await Promise.all(progress.begun.map(({ healed }) => healed));
     await Promise.all(confirmEnds.map((confirmEnd) => confirmEnd()));
+  }
+
+  get #sightingCount(): number {
+    return this.options.transitions?.sightings.length ?? 0;
+  }
+
+  /** Waits for the event that `when` names, and then for `wait_ms`. Returns the nodes that take part in a transition. */
+  async #waitForEvent(spec: Fault, index: number, progress: Progress): Promise<RoleAssignment | undefined> {
+    const { control, stopped, delay } = this.options;
+    const { when: kind, wait_ms: waitMs = 0 } = spec;
+    const { members, begun } = progress;
+    if (kind === undefined) return undefined;
+
+    if (kind === "new-leader") {
+      const hasNewLeader = watchForNewLeader(progress.lastLeader, progress.currentLeader);
+      await control.pollUntil(() => stopped.aborted || hasNewLeader(), Math.max(spec.for_ms, progress.previousForMs));
+      if (waitMs > 0) await delay(waitMs, stopped);
+      return undefined;
+    }
+
+    const firstSighting = (): number => progress.firstSighting;
+    const isEarlierStepOn = (): boolean =>
+      begun.some((step) => step.state !== "healed" && step.spec.until !== "last-step");
+    const sighting = await awaitTransition({ kind, members, firstSighting, isEarlierStepOn }, this.options);
+    if (sighting === null) return undefined;
+
+    await control.pollUntil(() => stopped.aborted || sighting.isOver, waitMs, sightingPollMs);
+    // The heal that has caused the transition may still hold its targets, such as the node that it is starting.
+    const areHealsOver = (): boolean => begun.every(({ state }) => state !== "healing");
+    await control.pollUntil(areHealsOver, this.options.patienceMs, sightingPollMs);
+    return participantsOf(sighting, members, index);
+  }
+
+  /** Injects a step's fault, and sees to its heal. */
+  #begin(spec: Fault, step: Step, progress: Progress): void {
+    const { begun, currentLeader } = progress;
+    const overlaid = begun.filter(
+      (earlier) => earlier.state === "on" && shareTargets(earlier.step.action, step.action),
+    );
+
+    const over = new AbortController();
+    const lasted = this.#last(spec, progress).then(() => over.abort());
+    if (silencesLeader(spec, step.action, currentLeader())) void this.#timeElection(spec, currentLeader, over.signal);
+
+    const heal = async (): Promise<ConfirmEnd> => {
+      await Promise.all([step.begin(over.signal), lasted]);
+      // The list may grow during this loop.
+      for (const overlay of own.overlays) await overlay.healed;
+
+      // A later step waits for what this heal brings about, such as a start, and not for anything before it.
+      progress.firstSighting = this.#sightingCount;
+      own.state = "healing";
+      const confirmEnd = await step.end();
+      await Promise.all(overlaid.map((earlier) => earlier.step.renew()));
+      own.state = "healed";
+      return confirmEnd;
+    };
+
+    const own: BegunStep = { spec, step, overlays: [], state: "on", healed: heal() };
+    for (const earlier of overlaid) earlier.overlays.push(own);
+    begun.push(own);
+  }
+
+  /** Resolves after the step's `for_ms`, or earlier at the event that its `until` names. */
+  #last({ for_ms: forMs, until }: Fault, { lastLeader, currentLeader, lastStepEnded }: Progress): Promise<unknown> {
+    const { control, delay, stopped } = this.options;
+    if (until === undefined) return delay(forMs, stopped);
+    if (until === "last-step") return delay(forMs, AbortSignal.any([stopped, lastStepEnded.signal]));
+
+    const hasNewLeader = watchForNewLeader(lastLeader, currentLeader);
+    return control.pollUntil(() => stopped.aborted || hasNewLeader(), forMs);
   }
 
   /**
@@ -186,31 +274,6 @@ export class Sequences {
     // If no new leader came although the step lasted longer than an election was expected to, the expectation was too
     // short. The time so far is then recorded too, as a lower bound.
     if (hasNewLeader() || spec.for_ms > this.#expectedElectionMs) this.#electionsMs.push(nowMs() - sinceMs);
-  }
-
-  /**
-   * Returns a test of whether a node has begun to catch up: bytes arrive again at the targets of the step that ended
-   * last. If a leader is known, only its bytes count.
-   */
-  #watchForCatchUp(ended: readonly FaultAction[], currentLeader: CurrentLeader): () => Promise<boolean> {
-    const { observer } = this.options.control;
-    let firstSample: Promise<Sample> | undefined;
-
-    return async () => {
-      const action = ended.at(-1);
-      if (action === undefined) return false;
-
-      firstSample ??= observer.poll({ links: true });
-      const before = await firstSample;
-      const sample = await observer.poll({ links: true });
-
-      const leadsToTarget = (link: DirectedLink): boolean =>
-        "links" in action ? action.links.map(linkName).includes(linkName(link)) : action.nodes.includes(link.to);
-      const isFromLeader = ({ from }: DirectedLink): boolean => from === (currentLeader() ?? from);
-      return [...sample.links].some(
-        ([name, { link }]) => leadsToTarget(link) && isFromLeader(link) && deliveredSince(before, sample, name) > 0,
-      );
-    };
   }
 }
 

@@ -6,7 +6,7 @@
 // `begin` and `end` change the cluster or its clients. The success of such a call does not prove that the fault is on
 // or off. So `confirmOn` and `confirmOff` each return a *confirmation* (`confirmation.ts`), which judges *samples*:
 // readings of the targets' processes and links (`observe.ts`).
-import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
+import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { NodeControl } from "./node-control.js";
 import type { Probes, Sample } from "./observe.js";
@@ -84,3 +84,12 @@ export const probesBefore = (action: FaultAction): Probes =>
 
 /** The links that an action targets. An action on nodes has none. */
 export const linksOf = (action: FaultAction): readonly DirectedLink[] => ("links" in action ? action.links : []);
+
+/** Whether two actions hold the same node or link. A request to the system holds nothing. */
+export function shareTargets(one: FaultAction, other: FaultAction): boolean {
+  if (one.isRequest === true || other.isRequest === true) return false;
+  if ("nodes" in one && "nodes" in other) return one.nodes.some((node) => other.nodes.includes(node));
+
+  const names = new Set(linksOf(one).map(linkName));
+  return linksOf(other).some((link) => names.has(linkName(link)));
+}

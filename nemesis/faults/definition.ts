@@ -10,6 +10,7 @@
 import * as v from "valibot";
 import type { CapabilityName, ClockTolerance, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
+import { transitionKinds } from "../../history/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { PlannedFault } from "./planning.js";
 import { resolveTarget } from "./targets.js";
@@ -50,10 +51,14 @@ export const timed = {
     "Makes this paced fault a step. The steps of one series overlap: each begins this long after the first, and `for_ms` counts from then.",
   ),
   when: optional(
-    oneOf(["new-leader", "catch-up"]),
-    "The step also waits for a new leader, or until a node that is back begins to catch up; at most for its `for_ms`, or that of the step before it.",
+    oneOf(["new-leader", ...transitionKinds]),
+    "The step also waits for a new leader, or until a [transition](#faults-inside-a-transition) of this kind begins.",
   ),
-  until: optional(oneOf(["new-leader"]), "The step ends early, as soon as its group has a new leader."),
+  wait_ms: optional(number(0), "The step begins this long after the event of `when`, or when the transition is over."),
+  until: optional(
+    oneOf(["new-leader", "last-step"]),
+    "The step ends early, as soon as its group has a new leader, or when the other steps have ended.",
+  ),
   election_ms: optional(
     number(1),
     "The step's times suit an election of this length, and scale with those that are seen.",

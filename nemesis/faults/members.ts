@@ -24,6 +24,7 @@ import {
   type AmidFields,
 } from "./during-member-change.js";
 import { defineKind, singleNodeRoles, type Draw } from "./definition.js";
+import { optional, whole } from "./fields.js";
 import { confirmNewProcess } from "./processes.js";
 
 /** A membership change to be planned, with the fields of the kill or partition that may come during it. */
@@ -73,6 +74,13 @@ export function planMembers(
   return planProcessFault(nodes, view, changeMembers({ how, group, nodes }, nested));
 }
 
+const lastingFields = {
+  for_trials: optional(
+    whole(1),
+    "The change of this paced fault is undone only after so many further [trials](#trials).",
+  ),
+};
+
 const sharedByMemberFaults = {
   onlyByName: true,
   needsOfSystem: "`membership`",
@@ -115,7 +123,7 @@ const sharedByRemovals = {
 
 export const memberFaults = [
   defineKind("member-add", {
-    fields: amidFields,
+    fields: { ...amidFields, ...lastingFields },
     ...sharedByMemberFaults,
     description: "Adds a spare node to its group, and removes it at the end. The target is `spare`, or a spare's name.",
     confirmedOn: listedWithTarget,
@@ -131,7 +139,7 @@ export const memberFaults = [
     draw: ({ target }) => ({ target: target(["spare"]) }),
   }),
   defineKind("member-remove", {
-    fields: amidFields,
+    fields: { ...amidFields, ...lastingFields },
     ...sharedByRemovals,
     description:
       "Removes the target from its group, and adds it again at the end. It keeps its disk, if the system allows that.",
@@ -141,7 +149,7 @@ export const memberFaults = [
     plan: (fault, ...rest) => planMembers({ ...fault, how: "remove" }, ...rest),
   }),
   defineKind("member-replace", {
-    fields: amidFields,
+    fields: { ...amidFields, ...lastingFields },
     ...sharedByRemovals,
     description:
       "Removes the target from its group. Once that is confirmed, kills it. At the end, adds it as a new member with an empty disk.",
@@ -152,6 +160,7 @@ export const memberFaults = [
     plan: (fault, ...rest) => planMembers({ ...fault, how: "replace" }, ...rest),
   }),
   defineKind("member-shrink", {
+    fields: lastingFields,
     ...sharedByRemovals,
     description:
       "Removes all other members of the target's group, so that the target serves alone. At the end, adds them again.",

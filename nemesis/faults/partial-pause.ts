@@ -4,12 +4,12 @@
 //   that goes on as the primary when its agent can no longer demote it.
 // - `slow-call` holds the node's calls at a crash point, which is a kind of call and a file (`crash-point.ts`). By
 //   default it holds each sync, as a stalled disk does. It finds a node that still sends heartbeats or answers,
-//   although it cannot store anything.
+//   although it cannot store anything. With `latency_ms`, each call goes on after that time, as on a slow disk.
 //
 // The state of the program's processes confirms `pause-program`. A `slow-call` is confirmed by the node's interceptor,
 // which watches the node's calls and reports when it holds one.
 import { allOrFirstError } from "../../common/index.js";
-import { partOf, type Cluster, type NodeName, type Point } from "../../cluster/index.js";
+import { partOf, type Cluster, type Interceptors, type NodeName, type Point } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { confirmGathered, confirmNodes, seenAtNode } from "./confirmation.js";
@@ -41,7 +41,10 @@ export const partialPauseFaults = [
     }),
   }),
   defineKind("slow-call", {
-    fields: { point: optional(point, "Default: `sync *`.") },
+    fields: {
+      point: optional(point, "Default: `sync *`."),
+      latency_ms: optional(whole(1), "Each call goes on after this time. Default: all wait for the end of the fault."),
+    },
     description: "Holds the target's calls at a [crash point](deep.md#crash-points), and then lets them succeed.",
     confirmedOn: "the interceptor has reported a held call",
     confirmedOff: "the interceptor has let it go on",
@@ -49,7 +52,7 @@ export const partialPauseFaults = [
     needs: ["crash-points"],
     onlyByName: true,
     onlySlows: true,
-    plan: planOnNodes((nodes, spec) => holdCalls(nodes, spec.point ?? "sync *")),
+    plan: planOnNodes((nodes, spec) => holdCalls(nodes, spec.point ?? "sync *", spec.latency_ms)),
     draw: ({ target, members }) => ({ target: target(singleNodeRoles.slice(0, members.length)) }),
   }),
 ] as const;
@@ -97,22 +100,38 @@ function pauseProgram(nodes: readonly NodeName[], programIndex: number): Action 
   };
 }
 
-/** The action that holds the nodes' calls at the crash points that match `pattern`, until its end. */
-function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
+/** The action that holds the nodes' calls at the crash points that match `pattern`, for `latencyMs` or until its end. */
+function holdCalls(nodes: readonly NodeName[], pattern: Point, latencyMs: number | undefined): Action {
   /** The point at which each node's interceptor has held a call. */
   const held = new Map<NodeName, Point>();
   const released = new Map<NodeName, JsonValue>();
+  const order = { point: pattern, skip: 0, act: "hold" } as const;
   let stopListening = (): void => undefined;
+  let isOver = false;
+
+  /** Lets the held calls go on after their delay, and then waits for the next one. */
+  async function delayCall(interceptors: Interceptors, control: NodeControl, node: NodeName): Promise<void> {
+    if (latencyMs === undefined) return;
+    await control.wait(latencyMs);
+    if (!isOver) await interceptors.release(node);
+    if (!isOver) await interceptors.arm(node, order);
+  }
 
   return {
-    async begin(cluster) {
+    // An order ends with its process, so a sequence calls this again after a restart (`overlay.ts`).
+    async begin(cluster, control) {
       const interceptors = partOf(cluster, "interceptors");
+      stopListening();
       stopListening = interceptors.listen((event) => {
-        if (event.type === "reached" && nodes.includes(event.node)) held.set(event.node, event.point);
+        if (event.type !== "reached" || !nodes.includes(event.node)) return;
+        held.set(event.node, event.point);
+        // The node may have ended meanwhile, and then has no call left to delay.
+        delayCall(interceptors, control, event.node).catch(() => undefined);
       });
-      await allOrFirstError(nodes.map((node) => interceptors.arm(node, { point: pattern, skip: 0, act: "hold" })));
+      await allOrFirstError(nodes.map((node) => interceptors.arm(node, order)));
     },
     async end(cluster) {
+      isOver = true;
       stopListening();
       await allOrFirstError(nodes.map((node) => partOf(cluster, "interceptors").release(node)));
       for (const node of nodes) released.set(node, "released");

@@ -92,7 +92,9 @@ export const processFaults = [
 export const stop = (nodes: readonly NodeName[], stopMode: StopMode): Action => ({
   begin: (_, control) => Promise.all(nodes.map((node) => control.stop(node, stopMode))),
   beginsSlowly: stopMode === "terminate",
-  end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
+  // A kill during the shutdown (`overlay.ts`) has started the node already.
+  end: (cluster, control) =>
+    Promise.all(nodes.map((node) => (stopMode === "kill" ? cluster.processes.start(node) : control.startIfDown(node)))),
   startsNodes: true,
   confirmOn: ({ last }) => confirmStopped(nodes, last),
   confirmOff: ({ last }) => confirmRestarted(nodes, last),

@@ -20,6 +20,15 @@ export type RoleAssignment = ReadonlyMap<string, NodeName>;
 
 export const roleName = ({ group, place }: Role): string => `role-${place}-of-${group}`;
 
+/**
+ * A step that waits for a transition (`when`) may name the nodes that take part in it. The first name stands for the
+ * node that catches up, starts or shuts down, or for a candidate. The second stands for its source, or for a voter.
+ */
+export const transitionNode = "transition-node";
+export const transitionPeer = "transition-peer";
+
+export const isParticipant = (name: string): boolean => name === transitionNode || name === transitionPeer;
+
 const rolePattern = /^role-([1-9]\d*)-of-(\d+)$/;
 
 /** Parses the name of a role. Returns null for any other name, such as that of a node. */
@@ -53,12 +62,13 @@ export function assignRoles({ group, members }: GroupLayout, leader: NodeName, r
 
 /**
  * Renames the nodes that a fault names. A node for which `nameOf` gives undefined is left out, and so are its links.
- * Returns a list with the new fault, or an empty list if no target is left.
+ * So is a link whose ends get the same name. Returns a list with the new fault, or an empty list if no target is left.
  */
 export function renamed(fault: Fault, nameOf: (name: string) => string | undefined): readonly Fault[] {
   if ("links" in fault) {
-    const links = fault.links.map((link) => link.split(">").map(nameOf)).filter((ends) => !ends.includes(undefined));
-    return links.length === 0 ? [] : [{ ...fault, links: links.map((ends) => ends.join(">")) }];
+    const ends = fault.links.map((link) => link.split(">").map((name) => nameOf(name)));
+    const links = ends.filter(([from, to]) => from !== undefined && to !== undefined && from !== to);
+    return links.length === 0 ? [] : [{ ...fault, links: links.map((link) => link.join(">")) }];
   }
   if (!("target" in fault) || fault.target.by !== "name") return [fault];
 

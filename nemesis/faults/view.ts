@@ -31,6 +31,8 @@ export interface ClusterView {
    * may have cut its links or stopped their nodes.
    */
   readonly isForStep?: boolean;
+  /** For a step that has waited for a transition: the nodes behind `transition-node` and `transition-peer`. */
+  readonly participants?: ReadonlyMap<string, NodeName> | undefined;
 }
 
 /** The membership change that a node undergoes. */

@@ -5,6 +5,7 @@ import { builtInKinds, type Fault } from "../faults/index.js";
 import type { ClientControl } from "../faults/client-control.js";
 import { limitsOf, type FaultRecord } from "../executors/contract.js";
 import { createExecutor } from "../executors/confirming.js";
+import type { Transitions } from "../executors/await-transition.js";
 import type { Pace } from "../executors/pace.js";
 import { createFakeCluster, type Defects } from "./fake-cluster.js";
 import { createVirtualTime } from "./virtual-time.js";
@@ -25,13 +26,15 @@ export interface Setup {
   readonly failRecordAt?: number;
   readonly timing?: SystemTiming;
   readonly pace?: Pace;
+  /** The transitions that have been sighted by a time. */
+  readonly sightings?: (nowMs: number) => Transitions["sightings"];
   /** Operations under way, and called so far. */
   readonly load?: (nowMs: number) => readonly [underWay: number, called: number];
 }
 
 export function setUp(
   faults: readonly Fault[],
-  { defects, leaderOf, failRecordAt, timing, load, clients, pace }: Setup = {},
+  { defects, leaderOf, failRecordAt, timing, load, clients, pace, sightings }: Setup = {},
 ) {
   const time = createVirtualTime();
   const cluster = createFakeCluster(nodes, time.nowMs, defects);
@@ -41,6 +44,12 @@ export function setUp(
     cluster,
     faults,
     pace,
+    transitions: {
+      isUrgent: false,
+      get sightings() {
+        return sightings?.(time.nowMs()) ?? [];
+      },
+    },
     random: createRandom(1, "nemesis"),
     groups: () => groups,
     leaderOf: (group) => (leaderOf ?? ((wanted) => (wanted === 0 ? n1 : n4)))(group, time.nowMs()),

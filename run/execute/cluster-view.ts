@@ -61,9 +61,18 @@ export class ClusterView {
     );
   }
 
-  /** The leader that a majority names in fresh statuses, or null. */
-  leaderOf(group: number, nowMs: number): NodeName | null {
-    const layout = this.groups.find((candidate) => candidate.group === group);
+  /** The groups without these nodes. Many systems go on listing a node that is no member any more. */
+  groupsWithout(removed: readonly NodeName[]): readonly GroupLayout[] {
+    if (removed.length === 0) return this.groups;
+    return this.groups.map((layout) => ({
+      ...layout,
+      members: layout.members.filter((node) => !removed.includes(node)),
+    }));
+  }
+
+  /** The leader that a majority of the members that are not `removed` names in fresh statuses, or null. */
+  leaderOf(group: number, nowMs: number, removed: readonly NodeName[] = []): NodeName | null {
+    const layout = this.groupsWithout(removed).find((candidate) => candidate.group === group);
     const fresh = [...this.#latest].filter(([, { atMs }]) => nowMs - atMs <= staleAfterMs);
     const statuses = fresh.map(([node, { status }]) => ({ node, groups: status.groups }));
     return layout === undefined ? null : agreedLeader(statuses, layout);

@@ -26,6 +26,7 @@ import {
   type Executor,
   type ExecutorRun,
   type HealReport,
+  type TransitionWatch,
 } from "../../nemesis/index.js";
 import { mayWrite, signaturesOf, type WorkloadRun } from "../../workloads/index.js";
 import { chooseExecutor } from "./choose-executor.js";
@@ -51,6 +52,7 @@ import type { RunFolder } from "../run-folder.js";
 import type { RunRecord } from "../run-record.js";
 import { StatusWatch, targetedGroups } from "./status-watch.js";
 import type { PreparedTest } from "../prepare/test.js";
+import { createTransitionWatch } from "./transitions.js";
 import { watchPrefix } from "./watch-prefix.js";
 import type { WrittenOnce } from "./written-once.js";
 
@@ -90,6 +92,8 @@ export class Execution {
   #bootMs = 0;
   #workload: WorkloadRun | null = null;
   #executor: Executor | null = null;
+  /** Recognises elections, catch-ups and the like. Only a run with paced faults has it. */
+  #transitions: TransitionWatch | null = null;
   /** The report of the final heal, or null before it. */
   #heal: HealReport | null = null;
   /** The first violation that a check has seen while the run went on. */
@@ -122,7 +126,12 @@ export class Execution {
     this.#watch = new StatusWatch({
       runtime,
       recording,
-      onSample: (sample) => this.#collectors.onStatus(sample),
+      onSample: (sample) => {
+        this.#collectors.onStatus(sample);
+        this.#transitions?.seeStatus(sample);
+      },
+      removedNodes: () => this.#removedNodes(),
+      isUrgent: () => this.#transitions?.isUrgent === true,
       onDivergence: () => this.#endByViolation(),
     });
     this.#freeze =
@@ -306,6 +315,7 @@ export class Execution {
       recorder,
       recording,
       isViolated: () => this.#seenLive !== null,
+      removedNodes: () => this.#removedNodes(),
       driver,
       firstThread: threadCount,
       changes,
@@ -316,6 +326,7 @@ export class Execution {
     this.#writtenOnce = writtenOnce;
     this.#looks = looks;
 
+    const stopTransitions = this.#watchTransitions(recorder, driver);
     const nemesis = this.#createExecutor(loop, recorder, pace);
     this.#executor = nemesis;
 
@@ -351,11 +362,38 @@ export class Execution {
       writtenOnce?.over.abort();
       stopProgress();
       stopChecks?.();
+      return stopTransitions();
     });
 
     if (end === null) return;
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
     await this.#collectors.afterFinalReads({ groups: end.groups, heal: this.#heal, history: recorder.history });
+  }
+
+  #removedNodes(): readonly NodeName[] {
+    return this.#executor?.removedNodes?.() ?? [];
+  }
+
+  /** Records the transitions of the system, if the run needs that. Returns a function that stops this. */
+  #watchTransitions(recorder: Recorder, driver: Driver): () => Promise<void> | undefined {
+    const transitions = createTransitionWatch(this.input, {
+      cluster: this.cluster,
+      runtime: this.#runtime,
+      recording: this.#recording,
+      statuses: this.#watch,
+      nowNs: () => driver.now(),
+      directory: this.folder?.directory.path,
+    });
+    if (transitions === null) return () => undefined;
+
+    this.#transitions = transitions;
+    recorder.subscribe((event) => transitions.see(event));
+    const over = new AbortController();
+    const watching = transitions.run(over.signal).catch((error: unknown) => this.#recording.cutByError(error));
+    return () => {
+      over.abort();
+      return watching;
+    };
   }
 
   /** Judges the history while it grows. Returns a function that stops this. */
@@ -495,6 +533,7 @@ export class Execution {
       subscribe: (listener) => recorder.subscribe(listener),
       askStatuses: () => this.cluster.nodes.forEach((node) => this.#watch.refresh(node)),
       pace,
+      transitions: this.#transitions ?? undefined,
       pointMemory: this.input.pointMemory,
       clients: loop.clients,
       // The executor gets `load` only if a fault must wait for operations. Otherwise the faults keep their exact times,

@@ -27,6 +27,10 @@ export interface StatusWatchOptions {
   readonly onSample: (sample: StatusSample) => void;
   /** Called once, as soon as the samples show that replicas have diverged. */
   readonly onDivergence: () => void;
+  /** The nodes that a lasting change of members has taken out of their groups. Default: none. */
+  readonly removedNodes?: () => readonly NodeName[];
+  /** Whether a fault may be waiting for a change of the statuses, other than for a new leader. */
+  readonly isUrgent?: () => boolean;
 }
 
 /**
@@ -63,7 +67,10 @@ export class StatusWatch {
   }
 
   readonly groups = (): readonly GroupLayout[] => this.#view.groups;
-  readonly leaderOf = (group: number): NodeName | null => this.#view.leaderOf(group, this.options.runtime.nowMs());
+  /** The groups without the nodes that a lasting change of members has taken out. */
+  readonly currentGroups = (): readonly GroupLayout[] => this.#view.groupsWithout(this.options.removedNodes?.() ?? []);
+  readonly leaderOf = (group: number): NodeName | null =>
+    this.#view.leaderOf(group, this.options.runtime.nowMs(), this.options.removedNodes?.());
   readonly latest = (node: NodeName): StatusSample | null => this.#latest.get(node) ?? null;
 
   readonly statusOf = (node: NodeName, group: number): GroupStatus | null => {
@@ -85,7 +92,7 @@ export class StatusWatch {
     const { runtime } = this.options;
     runtime.sample(
       (samples) => this.#onSamples(samples),
-      () => this.#isElecting(),
+      () => this.#isElecting() || this.options.isUrgent?.() === true,
     );
 
     const expectedGroups = nodeSetCountOf(plan, system) * groupsPerNodeSet(thresholdsIn(plan.thresholds));

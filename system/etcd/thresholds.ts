@@ -48,4 +48,8 @@ export const progressVariables = (version: string): Readonly<Record<string, stri
 });
 
 /** The log lines by which Minos sees that a member has taken a snapshot, or has received one from its leader. */
-export const snapshotLines = { taken: /"msg":"saved snapshot(?: to disk)?"/, received: /"msg":"applied snapshot"/ };
+export const snapshotLines = {
+  taken: /"msg":"saved snapshot(?: to disk)?"/,
+  receiving: /"msg":"receiving database snapshot"/,
+  received: /"msg":"applied snapshot"/,
+};

@@ -17,7 +17,7 @@ import { digest, localPrefix } from "./digest.js";
 import { createHousekeeper, snapshotThreshold } from "./housekeeping.js";
 import { groupOfKey, groupsOf, streamNameOf } from "./groups.js";
 import { membership } from "./membership.js";
-import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf } from "./monitoring.js";
+import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf, streamsInCatchUp } from "./monitoring.js";
 import { adminActions } from "./admin-actions.js";
 import { setUp } from "./set-up.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
@@ -74,7 +74,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     adminActions,
     thresholds: { groups: [8], [snapshotThreshold]: [10, 25, 60], [housekeepingThreshold]: [20, 60] },
     // NATS logs no line when it takes a snapshot. The leader logs this one when it has brought a replica up to one.
-    snapshotLines: { received: /Catchup for stream .* complete\b/ },
+    snapshotLines: { sent: /Catchup for stream '.*?(?:-(?<group>\d+))?' complete\b/ },
     groupOfKey,
     membership,
     refuses(nodes, replication) {
@@ -140,7 +140,10 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
 const statusWith =
   ({ catch_up }: NatsSettings): System["status"] =>
   async (admin, signal, { node, nodes, thresholds }) => {
-    const { meta, streams } = await jetStreamAt(admin, signal);
+    const [{ meta, streams }, inCatchUp] = await Promise.all([
+      jetStreamAt(admin, signal),
+      streamsInCatchUp(admin, signal),
+    ]);
     const isAlone = nodes.length === 1;
 
     const groups = groupsOf(thresholds).map((group) => {
@@ -150,7 +153,8 @@ const statusWith =
       const namedLeader = stream?.cluster?.replicas === undefined ? undefined : stream.cluster.leader;
       const leader = isAlone ? node : nodeOfServer(namedLeader, nodes);
       const decidedIndex = catch_up === "checked" ? (stream?.state.last_seq ?? 0) : undefined;
-      return { group, members: nodes, leader, decidedIndex };
+      const receivesSnapshot = inCatchUp.includes(streamNameOf(group)) || undefined;
+      return { group, members: nodes, leader, decidedIndex, receivesSnapshot };
     });
 
     // The meta group is JetStream's Raft group of all servers. A single server has none, so its health check decides.

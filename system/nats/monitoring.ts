@@ -44,6 +44,17 @@ export async function jetStreamAt(admin: Address, signal: AbortSignal) {
   };
 }
 
+/**
+ * The streams that the server is bringing up to a snapshot. No page of NATS says so directly, but the server has an
+ * internal queue for the stream's missing messages during exactly that time.
+ */
+export async function streamsInCatchUp(admin: Address, signal: AbortSignal): Promise<readonly string[]> {
+  const page = await fetch(`http://${textOf(admin)}/ipqueuesz?all=1&queues=snapshot`, { signal });
+  // Old servers lack this page.
+  const queues = page.ok ? Object.keys((await page.json()) as object) : [];
+  return queues.flatMap((queue) => /stream '(.+)' snapshot$/.exec(queue)?.[1] ?? []);
+}
+
 export const isHealthy = async (admin: Address, signal: AbortSignal): Promise<boolean> =>
   (await fetch(`http://${textOf(admin)}/healthz`, { method: "HEAD", signal })).ok;
 

@@ -68,6 +68,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     thresholds: { "auto-aof-rewrite-min-size": [16_384, 65_536], "repl-backlog-size": [16_384, 65_536] },
     snapshotLines: {
       taken: /Background (?:AOF rewrite|saving) terminated with success/,
+      receiving: /REPLICA sync: receiving /,
       received: /REPLICA sync: Finished with success/,
     },
     refuses(nodes, replication) {

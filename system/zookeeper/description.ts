@@ -64,7 +64,12 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     claimsDurability: settings.forceSync === "yes",
     // A follower gets a snapshot if it missed more than `commitLogCount` writes. ZooKeeper takes no less than 500.
     thresholds: { snapCount: [300, 600, 1_200], commitLogCount: [500, 750, 1_000], [housekeepingThreshold]: [20, 60] },
-    snapshotLines: { taken: /Snapshot taken in /, received: /Getting a snapshot from leader/ },
+    snapshotLines: {
+      taken: /Snapshot taken in /,
+      receiving: /Getting a snapshot from leader/,
+      // This line ends each kind of catch-up, once the follower has stored what it got and the leader knows that.
+      received: /Learner received UPTODATE message/,
+    },
     membership,
     // ZooKeeper uses the time of day only for the stamps in `Stat` (its Programmer's Guide, "Time in ZooKeeper").
     clockTolerance: { offsetMs: Infinity },

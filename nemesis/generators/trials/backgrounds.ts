@@ -3,5 +3,9 @@
 // `nemesis/executors/background.ts` how long a background fault lasts.
 import type { Background } from "./family.js";
 import { loadBackgrounds } from "./load.js";
+import { addSlowNode } from "./slow-node.js";
 
-export const backgrounds: readonly Background[] = [...loadBackgrounds];
+export const backgrounds: readonly Background[] = [
+  ...loadBackgrounds,
+  { name: "slow-node", chance: 0.3, addTo: addSlowNode },
+];

@@ -17,7 +17,12 @@ const takingAll: ScheduleLimits = {
   groups: [{ group: 0, members: nodeNames(3), spares: nodeNames(4).slice(3) }],
   kinds: kindsWith([ownKind]),
   workload: workloads.get("watch"),
-  system: systemWith({ claimsDurability: true, toleratesDamage: true, maxValueBytes: 2 ** 15 }),
+  system: systemWith({
+    claimsDurability: true,
+    toleratesDamage: true,
+    maxValueBytes: 2 ** 15,
+    snapshotLines: { received: /got a snapshot/ },
+  }),
 };
 const familiesOfTrials = (faults: readonly Fault[]) => [
   ...new Map(faults.map(({ trial, family }) => [trial, family])).values(),

@@ -26,8 +26,17 @@ import {
   powerCut,
   resizedGroup,
 } from "./kinds.js";
+import { lastingChange } from "./lasting-changes.js";
 import { quietElections, slowReaders } from "./load.js";
 import { restartOfAll, writesAfterDiskError } from "./restarts.js";
+import {
+  duringCatchUp,
+  duringElection,
+  duringShutdown,
+  duringSnapshotTransfer,
+  duringStart,
+  successiveLeaders,
+} from "./transitions.js";
 
 /** Draws a sequence that takes nodes out of their group. Two members serve only together, so they get none. */
 const outagesOf =
@@ -72,6 +81,13 @@ export const families: readonly Family[] = [
   { name: "slow-readers", weight: 2, draw: slowReaders },
   { name: "quiet-elections", weight: 1.5, draw: quietElections },
   { name: "member-changes", weight: 0.75, restarts: true, draw: changeOfMembers },
+  { name: "lasting-changes", weight: 0.7, restarts: true, draw: lastingChange },
+  { name: "elections", weight: 2, draw: duringElection },
+  { name: "catch-ups", weight: 4, draw: duringCatchUp },
+  { name: "snapshot-transfers", weight: 8, draw: duringSnapshotTransfer },
+  { name: "starts", weight: 2, restarts: true, draw: duringStart },
+  { name: "shutdowns", weight: 2, restarts: true, draw: duringShutdown },
+  { name: "successive-leaders", weight: 3, draw: successiveLeaders },
   { name: "orderly-stops", weight: 2.5, restarts: true, drawsPerTrial: 2, draw: orderlyStop },
   { name: "processes", weight: 1, restarts: true, drawsPerTrial: 2, draw: faultOfProcesses },
   { name: "partitions", weight: 1.5, draw: partitionOfAnyShape },

@@ -12,6 +12,9 @@ export function collectSnapshotCounts({ test, cluster, directory }: CollectorCon
   const patterns = test.system.snapshotLines;
   if (directory === undefined || test.plan.thresholds === undefined || patterns === undefined) return null;
 
+  // A snapshot that one node gets was sent by another, so any one of these lines counts as a snapshot that was sent.
+  const transferPattern = patterns.sent ?? patterns.receiving ?? patterns.received;
+
   let logs: readonly { readonly path: string; readonly fromByte: number }[] = [];
   return {
     // Some systems take and send snapshots while they boot, and those lines must not count.
@@ -22,18 +25,17 @@ export function collectSnapshotCounts({ test, cluster, directory }: CollectorCon
 
     async afterTeardown() {
       let taken = 0;
-      // A snapshot that one node has received was sent by another, so the lines about receiving are counted as sent.
       let sent = 0;
       for (const { path, fromByte } of logs) {
         for await (const { text } of readLines(path, fromByte)) {
           if (patterns.taken !== undefined && text.search(patterns.taken) !== -1) taken += 1;
-          if (patterns.received !== undefined && text.search(patterns.received) !== -1) sent += 1;
+          if (transferPattern !== undefined && text.search(transferPattern) !== -1) sent += 1;
         }
       }
       return {
         snapshots: {
           taken: patterns.taken === undefined ? null : taken,
-          sent: patterns.received === undefined ? null : sent,
+          sent: transferPattern === undefined ? null : sent,
         },
       };
     },

@@ -2,7 +2,7 @@
 // not accuse a node of what a fault has done to it, and they look hardest after a restart.
 import type { GroupLayout, System } from "../../../cluster/index.js";
 import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
-import { damageKinds, tiersOf } from "../../../nemesis/index.js";
+import { damageKinds, faultOf, tiersOf } from "../../../nemesis/index.js";
 
 /** What has happened to the nodes in some period. */
 export interface NodeChanges {
@@ -52,9 +52,15 @@ export class Aftermath {
     return tiers.some(({ members }) => members.every(test));
   }
 
-  #seeFault({ fault, stage, kind, targets }: FaultEvent): void {
+  #seeFault(event: FaultEvent): void {
+    const { fault, stage, kind, targets } = event;
     if (stage === "requested") this.#openFaults.add(fault);
     if (stage === "confirmed-off" || stage === "void") this.#openFaults.delete(fault);
+
+    // While a change of members lasts over later trials, the changed group is a healthy one.
+    const isLasting = "for_trials" in faultOf(event);
+    if (isLasting && stage === "confirmed-on") this.#openFaults.delete(fault);
+    if (isLasting && stage === "heal-requested") this.#openFaults.add(fault);
 
     for (const node of targets) {
       if (stage === "requested" && damageKinds.has(kind)) this.#damaged.add(node);

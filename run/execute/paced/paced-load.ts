@@ -27,6 +27,8 @@ export interface PacedLoadOptions {
   /** Whether the reads of a sweep must wait too. Default: they never do. */
   readonly isSweepHeld?: () => boolean;
   readonly serving: Serving;
+  /** The nodes that are outside of their groups for now, and so need not answer. Default: none. */
+  readonly removedNodes?: () => readonly NodeName[];
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   /** How long the system may take to serve again after a fault. */
   readonly boundMs: number;
@@ -95,7 +97,8 @@ export class PacedLoad implements Generator {
    */
   async untilServed(signal: AbortSignal): Promise<boolean> {
     const { serving, runtime, boundMs, onStall } = this.options;
-    const restarted = serving.answering.filter((node) => this.#restarted.has(node));
+    const removed = this.options.removedNodes?.() ?? [];
+    const restarted = serving.answering.filter((node) => this.#restarted.has(node) && !removed.includes(node));
     const requiredNodes = serving.onlyLeaderServes ? [] : restarted;
     this.#restarted.clear();
 

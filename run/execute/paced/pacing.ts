@@ -2,7 +2,7 @@
 // again. The nemesis gets a `Pace`, by which it waits for that. The load gets a sweep after each fault, which is one
 // read of each key (paced-load.ts). A run of trials also gets its looks (../looks/looks.ts).
 import { allowsStaleReads, isCrash } from "../../../checker/index.js";
-import type { ClientRequest, Driver, Runtime } from "../../../cluster/index.js";
+import type { ClientRequest, Driver, NodeName, Runtime } from "../../../cluster/index.js";
 import type { Recorder } from "../../../history/index.js";
 import { timingOf, type Pace } from "../../../nemesis/index.js";
 import { getsOf, type WorkloadRun } from "../../../workloads/index.js";
@@ -21,7 +21,7 @@ interface PacingContext extends Omit<WrittenOnceOptions, "writesRest"> {
   readonly changes: Pick<LoadChanges, "pause" | "paused">;
   readonly driver: Driver;
   readonly workloads: readonly RunningWorkload[];
-  readonly leaders: Leaders;
+  readonly leaders: Leaders & Pick<StatusWatch, "currentGroups">;
   readonly cluster: LooksOptions["cluster"];
   /** How long the first boot of the cluster took. */
   readonly bootMs: number;
@@ -30,6 +30,8 @@ interface PacingContext extends Omit<WrittenOnceOptions, "writesRest"> {
   readonly recording: Recording;
   /** Whether a check of the growing history has seen a violation. */
   readonly isViolated: () => boolean;
+  /** The nodes that a lasting change of members has taken out of their groups. */
+  readonly removedNodes: () => readonly NodeName[];
 }
 
 /**
@@ -66,7 +68,19 @@ interface Pacing {
 export function pacing(
   test: PreparedTest,
   run: WorkloadRun,
-  { workloads, leaders, runtime, recorder, recording, isViolated, cluster, bootMs, changes, ...clients }: PacingContext,
+  {
+    workloads,
+    leaders,
+    runtime,
+    recorder,
+    recording,
+    isViolated,
+    removedNodes,
+    cluster,
+    bootMs,
+    changes,
+    ...clients
+  }: PacingContext,
 ): Pacing {
   const { plan, system, on } = test;
   const isPaced = timingOf(plan.nemesis) === "paced";
@@ -87,6 +101,7 @@ export function pacing(
     workloads: workloads.map(sweptWorkloadOf),
     isSweepHeld: (): boolean => looks?.holdsSweep === true,
     serving: servingIn(test),
+    removedNodes,
     runtime,
     boundMs,
     paused: () => changes.paused,
@@ -107,7 +122,7 @@ export function pacing(
         cluster,
         runtime,
         recording,
-        watch: leaders,
+        watch: { groups: leaders.currentGroups, statusOf: leaders.statusOf },
         bootMs,
         writtenOnce,
         pauseLoad,

@@ -1,0 +1,77 @@
+// Keeps the changes of members that last over later trials (the field `for_trials`).
+//
+//   trial             5            6          7          8
+//   member-remove     |-- on, with for_trials: 2 --| undone
+//
+// Such a fault simply stays on, so the history shows for how long the node was outside of its group. It is undone at the
+// end of a trial, before the run looks at the system. That happens early if the time is up, or if the next trial needs
+// the whole group. So the final reads always meet the first members.
+import type { NodeName } from "../../cluster/index.js";
+import type { FaultAction } from "../faults/actions.js";
+import { definitionOf, needsOf, type Fault, type FaultKinds } from "../faults/index.js";
+import type { Pace } from "./pace.js";
+
+interface LastingChange {
+  readonly action: FaultAction;
+  /** The trial at whose end the change is undone. */
+  readonly lastTrial: number;
+  /** Heals the fault, and confirms that. */
+  readonly undo: () => Promise<unknown>;
+}
+
+export class LastingChanges {
+  readonly #changes = new Set<LastingChange>();
+
+  constructor(
+    private readonly faults: readonly Fault[],
+    private readonly kinds: FaultKinds,
+  ) {}
+
+  /** The nodes that are outside of their groups. Other faults leave them alone, and they need not serve. */
+  get removedNodes(): readonly NodeName[] {
+    return [...this.#changes].flatMap(({ action }) =>
+      "nodes" in action && action.changes?.how !== "add" ? action.nodes : [],
+    );
+  }
+
+  /** Takes over a confirmed fault whose time is up, if it is to last. Returns whether it is. */
+  keep(spec: Fault, action: FaultAction, undo: () => Promise<unknown>): boolean {
+    const forTrials = "for_trials" in spec ? spec.for_trials : undefined;
+    if (forTrials === undefined) return false;
+
+    this.#changes.add({ action, lastTrial: (spec.trial ?? Infinity) + forTrials, undo });
+    return true;
+  }
+
+  /** Undoes the changes whose last trial is this one or an earlier one. Returns whether there were any. */
+  async undoUpTo(trial: number): Promise<boolean> {
+    const due = [...this.#changes].filter(({ lastTrial }) => lastTrial <= trial);
+    for (const change of due) this.#changes.delete(change);
+    await Promise.all(due.map(({ undo }) => undo()));
+    return due.length > 0;
+  }
+
+  /** Returns a pace that undoes the due changes at the end of each trial, and lets the system serve after that. */
+  endingWithTrials(pace: Pace, nowMs: () => number): Pace {
+    return {
+      ...pace,
+      endTrial: async (mark, signal) => {
+        const undoesAll = nowMs() >= pace.timeLimitMs || this.#needsWholeGroupAfter(mark.trial);
+        const hasUndone = await this.undoUpTo(undoesAll ? Infinity : mark.trial);
+        if (hasUndone && !(await pace.untilServed(signal))) return false;
+        return (await pace.endTrial?.(mark, signal)) ?? true;
+      },
+    };
+  }
+
+  /** Whether the next trial changes members, damages a disk or needs a leader to be replaced, or no trial follows. */
+  #needsWholeGroupAfter(trial: number): boolean {
+    const nextTrial = this.faults.find((fault) => (fault.trial ?? 0) > trial)?.trial;
+    if (nextTrial === undefined) return true;
+
+    const needsWholeGroup = (fault: Fault): boolean =>
+      definitionOf(fault, this.kinds).tests?.some((id) => id === "membership-changes" || id === "damaged-disks") ===
+        true || needsOf(fault, this.kinds).includes("replace-leader");
+    return this.faults.some((fault) => fault.trial === nextTrial && needsWholeGroup(fault));
+  }
+}
