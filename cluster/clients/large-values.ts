@@ -74,6 +74,9 @@ function replaceTexts(value: JsonValue, replace: (text: string) => string): Json
   return Object.fromEntries(Object.keys(value).map((name, index) => [name, replaced[index] ?? null]));
 }
 
+/** A value that the system has shown, as the history has it: with the label in place of each large text. */
+export const withLabels = (value: JsonValue): JsonValue => replaceTexts(value, shorten);
+
 /** Wraps a driver, so that its clients get the texts in place of labels, and its callers the labels. */
 export function withLargeValues(driver: Driver): Driver {
   // Most runs write no large value, and their answers need not be searched.
@@ -88,7 +91,7 @@ export function withLargeValues(driver: Driver): Driver {
 
       driver.invoke(isExpanded ? { ...invocation, input } : invocation, {
         ...events,
-        done: (reply) => events.done(hasExpanded ? { ...reply, output: replaceTexts(reply.output, shorten) } : reply),
+        done: (reply) => events.done(hasExpanded ? { ...reply, output: withLabels(reply.output) } : reply),
       });
     },
   };

@@ -37,6 +37,20 @@ test("each client of the target node dies once: those under way at once, the oth
   expect(clients.counts(n2)).toMatchObject({ lost: 0, unanswered: 0 });
 });
 
+test("with a span of time, clients die at many moments within it, and only in writes", () => {
+  const momentsMs: (number | undefined)[] = [];
+  const clients = new ClientFaults({} as LoadControl, (_, afterMs) => void momentsMs.push(afterMs));
+  clients.trouble([n1], { how: "die", withinMs: 100 });
+
+  clients.called(0, n1, true);
+  expect(momentsMs).toEqual([]);
+
+  for (let write = 0; write < 200; write += 1) clients.called(0, n1);
+  expect(momentsMs.filter((ms = NaN) => !(ms >= 0 && ms <= 100))).toEqual([]);
+  expect(momentsMs).toContain(0);
+  expect(new Set(momentsMs).size).toBeGreaterThan(20);
+});
+
 test("an operation that was answered before its client died is not lost, nor is one after the heal", () => {
   const { clients } = faults();
   clients.trouble([n1], { how: "die" });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { nodeNames, servingOf, type NodeName } from "../../../cluster/index.js";
+import type { Paused } from "../../../nemesis/index.js";
 import { getsOf, type Generator } from "../../../workloads/index.js";
 import { PacedLoad } from "./paced-load.js";
 import { nodeEvent } from "../../../history/testing/node-events.js";
@@ -13,7 +14,11 @@ const puts: Generator = {
 };
 
 /** n2 has just restarted. `answers` gets operations such as "n2 get a". */
-async function afterRestart(answers: (what: string, nowMs: number) => boolean, onlyLeaderServes = false) {
+async function afterRestart(
+  answers: (what: string, nowMs: number) => boolean,
+  onlyLeaderServes = false,
+  paused: Paused | null = null,
+) {
   const sent = [] as string[];
   const stalls = [] as (readonly NodeName[])[];
   let nowMs = 0;
@@ -35,6 +40,7 @@ async function afterRestart(answers: (what: string, nowMs: number) => boolean, o
     serving: servingOf({ onlyLeaderServes }, nodeNames(2)),
     runtime: { nowMs: () => nowMs, delay },
     boundMs: 1_000,
+    paused: () => paused,
     onStall: (pendingServers) => stalls.push(pendingServers),
   });
   load.see(nodeEvent("started", "n2", 0));
@@ -61,4 +67,11 @@ test("a restarted standby need not answer", async () => {
 
 test("a system that only answers reads has not served", async () => {
   expect(await afterRestart((what) => what.includes("get"))).toMatchObject({ isServed: false, stalls: [[]] });
+});
+
+test("while a fault pauses the writes, the system must only answer the reads", async () => {
+  const onlyReads = (what: string): boolean => what.includes("get");
+
+  expect(await afterRestart(onlyReads, false, "writes")).toMatchObject({ isServed: true, stalls: [] });
+  expect(await afterRestart(() => false, false, "writes")).toMatchObject({ isServed: false });
 });

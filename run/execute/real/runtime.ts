@@ -3,8 +3,8 @@
 // this file, because it has a runtime of its own.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { connectRelayed, connectTo, sampleStatus, withLargeValues } from "../../../cluster/index.js";
-import type { Address, Client, Cluster, NodeName, Runtime, System } from "../../../cluster/index.js";
+import { connectRelayed, connectTo, sampleStatus, withLabels, withLargeValues } from "../../../cluster/index.js";
+import type { Address, Client, Cluster, Decision, NodeName, Runtime, System } from "../../../cluster/index.js";
 import { systemClock } from "../../../history/index.js";
 import { delayWithTimer } from "../../../nemesis/index.js";
 import type { Recording } from "../recording.js";
@@ -29,6 +29,12 @@ const longestStatusEveryMs = 500;
 const idleMs = 20;
 /** The time limit of one request for a page of a decided log. */
 const pageTimeoutMs = 5000;
+
+/** The judge compares a decided command with the history, which has only the labels of large values. */
+function withLabelsInCommand(decision: Decision): Decision {
+  const { command = null } = decision;
+  return command === null ? decision : { ...decision, command: { ...command, input: withLabels(command.input) } };
+}
 
 export function realRuntime(cluster: Cluster, system: System, directory: string, recording: Recording): Runtime {
   const { messages } = cluster;
@@ -86,8 +92,11 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
       lag.stop();
     },
     loadOver: () => lag?.loadOver(),
-    decisions: async (node, group, from) =>
-      (await system.decisions?.(cluster.adminAddress(node), group, from, AbortSignal.timeout(pageTimeoutMs))) ?? [],
+    async decisions(node, group, from) {
+      const signal = AbortSignal.timeout(pageTimeoutMs);
+      const decisions = (await system.decisions?.(cluster.adminAddress(node), group, from, signal)) ?? [];
+      return decisions.map(withLabelsInCommand);
+    },
     async end() {
       rmSync(addressesFile, { force: true });
       stop.abort();
