@@ -73,8 +73,11 @@ export async function runPaced(faults: readonly Fault[], options: PacedOptions):
   if (!(await pace.untilServed(stopped))) return;
 
   for (const entries of splitIntoTrials(faults)) {
-    const goesOn = await runTrial(entries, options).finally(() => backgrounds.endAll());
-    if (!goesOn) return;
+    try {
+      if (!(await runTrial(entries, options))) return;
+    } finally {
+      await backgrounds.endAll();
+    }
   }
 }
 
