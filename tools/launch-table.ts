@@ -25,7 +25,7 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
     harness: { file: "bench/harness.ts", description: "Minos itself, beside an earlier build", needsBuild: true },
     "hunt-speed": {
       file: "tools/yardstick/hunt-speed.ts",
-      description: "the elections, catch-ups and crash points of stored runs",
+      description: "the elections and catch-ups in the logs of stored runs",
     },
     interceptor: { file: "bench/interceptor.ts", description: "what an armed interceptor costs etcd" },
     "live-delay": { file: "bench/live-delay.ts", description: "how soon a run sees a violation" },

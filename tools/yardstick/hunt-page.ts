@@ -90,8 +90,8 @@ export function huntSections(results: readonly HuntResult[]): string {
   return [
     "## Published bugs that hunts find",
     `We knew these bugs when we built the search, so they do not show how often it finds others. The earlier \`deep\` found 11 of the 11 bugs
-that it was built for, but only 1 of these 8, for which it was not built (etcd-19179).`,
-    `Each hunt has a fresh results folder and no hint, and lasts up to ten minutes. The yardstick ends it when a run shows the
+that it was built for, but only 1 of 8 of these, for which it was not built (etcd-19179).`,
+    `Each hunt has a fresh results folder and no hint, and lasts up to five minutes; a time beyond that is from a hunt that had ten. The yardstick ends it when a run shows the
 bug's symptom. Times count from the start of the command; † marks one that shared the machine with another measurement. We keep no seeds of hunts.`,
     ...ofBugs("hunted", results),
     "## Bugs in two libraries for Raft",

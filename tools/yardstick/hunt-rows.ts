@@ -4,8 +4,10 @@ import * as symptoms from "./symptoms.js";
 export interface HuntRow {
   readonly name: string;
   readonly table: "hunted" | "unreported" | "newest" | "store-hunt";
-  /** All options of `minos hunt` but the results folder. */
+  /** All options of `minos hunt` but the results folder and the search time. */
   readonly options: string;
+  /** How long one hunt may last. Default: `defaultMinutes`. */
+  readonly minutes?: number;
   readonly hunts: number;
   readonly bug?: {
     /** Null if we have found no public report. */
@@ -15,6 +17,14 @@ export interface HuntRow {
     readonly missing?: string;
   };
 }
+
+const defaultMinutes = 5;
+/** A hunt that looks for no particular bug gets the time that `minos hunt` takes by default. */
+const minutesWithoutBug = 10;
+
+/** The options of `minos hunt` for a row, without the results folder. */
+export const huntOptionsOf = ({ options, minutes = defaultMinutes }: HuntRow): string =>
+  `${options} --search-time ${minutes}m`;
 
 function hunted(name: string, version: string, report: string, symptom: symptoms.Symptom, hunts = 1): HuntRow {
   const options = `--system ${name.split("-")[0]} --system-version ${version}`;
@@ -59,6 +69,8 @@ export const huntRows: readonly HuntRow[] = [
   hunted("etcd-19179", "3.5.16", "etcd-io/etcd/issues/19179", symptoms.deleteLostInRestart),
   hunted("etcd-15247", "3.4.23", "etcd-io/etcd/issues/15247", symptoms.revokedByOldLeader),
   hunted("etcd-20221", "3.5.16", "etcd-io/etcd/issues/20221", symptoms.eventBeforeStart),
+  hunted("etcd-17529", "3.5.12", "etcd-io/etcd/issues/17529", symptoms.compactionSkippedSilently),
+  hunted("zookeeper-4712", "3.9.2", "apache/zookeeper/pull/2154", symptoms.loggedAfterLeaving),
   hunted("nats-6944", "2.11.4", "nats-io/nats-server/pull/6944", symptoms.committedTruncated),
   hunted("nats-6943", "2.11.4", "nats-io/nats-server/pull/6943", symptoms.partialCatchUp),
   hunted("patroni-2787", "3.0.4", "patroni/patroni/pull/2787", symptoms.lockTakenBack),
@@ -78,7 +90,7 @@ export const huntRows: readonly HuntRow[] = [
   },
   ...newest.map(([system, version, settings]): HuntRow => {
     const options = `--system ${system} --system-version ${version}${settings === undefined ? "" : ` --set ${settings}`}`;
-    return { name: `${system}-hunt`, table: "newest", options, hunts: 1 };
+    return { name: `${system}-hunt`, table: "newest", options, minutes: minutesWithoutBug, hunts: 1 };
   }),
-  { name: "store-hunt", table: "store-hunt", options: "--on local", hunts: 1 },
+  { name: "store-hunt", table: "store-hunt", options: "--on local", minutes: minutesWithoutBug, hunts: 1 },
 ];

@@ -6,7 +6,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { groupBy, type Verdict } from "../../checker/index.js";
 import { exitCodes, jsonLines, readJsonLines, readStoredVerdict, type RunDirectory } from "../../run/index.js";
 import { runsBelow } from "./runs-below.js";
-import type { HuntRow } from "./hunt-rows.js";
+import { huntOptionsOf, type HuntRow } from "./hunt-rows.js";
 import { evidenceOf, type Circumstances } from "./results.js";
 
 /** It has no seed, because a hunt may have made somebody else's program crash. */
@@ -79,7 +79,7 @@ export async function performHunt(row: HuntRow, folder: string, stop: AbortSigna
   mkdirSync(dirname(folder), { recursive: true });
   const log = openSync(`${folder}.log`, "w");
   const beganMs = Date.now();
-  const args = [minos, "hunt", ...row.options.split(" "), "--results", folder];
+  const args = [minos, "hunt", ...huntOptionsOf(row).split(" "), "--results", folder];
   // In a process group of its own, it gets Ctrl-C only once.
   const child = spawn(process.execPath, args, { stdio: ["ignore", log, log], detached: true });
   closeSync(log);

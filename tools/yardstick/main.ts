@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { batch } from "../../campaign/index.js";
 import { exitCodes, writeText } from "../../run/index.js";
 import { inCompany } from "./company.js";
-import { huntRows, type HuntRow } from "./hunt-rows.js";
+import { huntOptionsOf, huntRows, type HuntRow } from "./hunt-rows.js";
 import { keepHunt, performHunt, readHunts } from "./hunts.js";
 import { readmeWithFinds, yardstickPage } from "./page.js";
 import { isFind, keepResult, lackOf, noVerdict, outcomeOf, readResults, type Outcome } from "./results.js";
@@ -33,7 +33,8 @@ const chosen = new Set(program.args.length === 0 ? allRows : program.args.flatMa
 const resultsOf = ({ name }: Row) => readResults().filter(({ row, again }) => row === name && again === undefined);
 const doneOf = (row: Row | HuntRow): number =>
   ("hunts" in row ? readHunts().filter((one) => one.row === row.name) : resultsOf(row)).length;
-const commandOf = (row: Row | HuntRow): string => ("hunts" in row ? `hunt ${row.options}` : `run ${optionsOf(row)}`);
+const commandOf = (row: Row | HuntRow): string =>
+  "hunts" in row ? `hunt ${huntOptionsOf(row)}` : `run ${optionsOf(row)}`;
 
 function missingIn(row: Row | HuntRow): string | null {
   if (!("hunts" in row))

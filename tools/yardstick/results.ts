@@ -89,9 +89,10 @@ const firstViolationNs = ({ violations }: Verdict): number =>
 export function evidenceOf(directory: RunDirectory, verdict: Verdict): Evidence {
   const events = readJsonLines(directory.faultsFile) as readonly FaultEvent[];
   const faultsBefore = (timeNs: number) =>
-    faultSpans(events).flatMap(({ fault, requested }) =>
-      requested !== null && requested < timeNs ? (events.findLast((event) => event.fault === fault) ?? []) : [],
-    );
+    faultSpans(events).flatMap(({ fault, requested }) => {
+      const last = events.findLast((event) => event.fault === fault);
+      return last === undefined || requested === null || requested >= timeNs ? [] : { ...last, beganNs: requested };
+    });
   const nodes = storedNodes(directory).map((name) => ({
     name,
     log: readFileSync(join(directory.path, "nodes", name, "log.txt"), "utf8"),
@@ -104,10 +105,9 @@ export function evidenceOf(directory: RunDirectory, verdict: Verdict): Evidence 
     faultsBefore,
     nodes,
     replaced: history.flatMap((event) => {
-      const node = event.type === "node" && event.what === "leader-change" ? event.detail.from : null;
-      return event.type === "node" && typeof node === "string" && node !== event.node
-        ? { node, timeNs: event.time }
-        : [];
+      if (event.type !== "node" || event.what !== "leader-change") return [];
+      const { from, group } = event.detail;
+      return from === event.node ? [] : { node: from, group, timeNs: event.time };
     }),
     interrupted: history.flatMap((event) =>
       event.type === "runner" && event.what === "broken-connection" ? (event.detail.arrived_during ?? []) : [],

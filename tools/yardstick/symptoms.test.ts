@@ -12,9 +12,10 @@ const fault = (kind: string, target: string, fields: object = {}) => ({
   kind,
   targets: [target],
   spec: { kind, ...fields },
+  beganNs: 55e9,
   time: 59e9,
 });
-const replaced = [{ node: "n1", timeNs: 58e9 }];
+const replaced = [{ node: "n1", group: 0, timeNs: 58e9 }];
 
 function runWith(one: Violation, logs: readonly string[], more: Partial<Evidence> = {}): Evidence {
   const nodes = ["n1", "n2"].map((name, at) => ({ name, log: logs[at] ?? "", samples: [] }));
@@ -28,8 +29,12 @@ function runWith(one: Violation, logs: readonly string[], more: Partial<Evidence
   };
 }
 
-function ofWatcher(name: string): Violation {
-  const rows = [{ label: "a watcher on n1", cells: [{ title: "revision 7", text: "delete e1" }] }];
+/** A watcher on n1 has missed a delete at revision 7, and has received `nextRevision`. */
+function ofWatcher(name: string, nextRevision = 8): Violation {
+  const rows = [
+    { label: "a writer", cells: [{ title: "revision 7", text: "delete e1" }] },
+    { label: "a watcher on n1", cells: [{ title: `revision ${nextRevision}`, text: "e1 = 5" }] },
+  ];
   return violation(name, { sideBySide: { rows } as unknown as NonNullable<Violation["sideBySide"]> });
 }
 
@@ -45,7 +50,10 @@ const runs = {
   "etcd-19179": runWith(ofWatcher("missed event"), [`restored last compact revision ${compacted}`]),
   "etcd-15247": runWith(violation("lease ended early"), [], { replaced, faults: [fault("slow-call", "n1")] }),
   "etcd-20221": runWith(ofWatcher("early event"), ['"applied snapshot"']),
+  "etcd-17529": runWith(ofWatcher("missed event", 900), ['"compact-revision":500}']),
+  "zookeeper-4712": runWith(violation("lost write"), [], { replaced, faults: [fault("slow-call", "n2")] }),
   "nats-6944": runWith(violation("lost write"), mismatch, {
+    faults: [fault("partition", "n1>n2")],
     replaced: [...replaced, ...replaced, ...replaced],
   }),
   "nats-6943": runWith(violation("replica divergence"), mismatch),
@@ -71,15 +79,24 @@ test("each bug of the hunts is told from all others", () => {
   expect(Object.values(runs).map(bugsIn)).toEqual(names.map((name) => [name]));
 });
 
-test("wrong answers beside a stale read do not hide its bug", () => {
-  const verdict = { violations: [staleAt(0), violation("wrong answer")], errors: [] };
+test("what other workloads make of stale answers does not hide the bug of a stale read", () => {
+  const verdict = { violations: [staleAt(0), violation("wrong answer"), violation("G-single-realtime")], errors: [] };
   expect(bugsIn({ ...runs.ratis, verdict })).toEqual(["ratis"]);
+});
+
+test("a kill speaks against a bug that needs none only if it came in the last two trials", () => {
+  const bugsAfterKillIn = (trial: number) => {
+    const faults = [fault("kill", "n1", { trial }), fault("partition", "n1>n2", { trial: 5 })];
+    return bugsIn({ ...runs["nats-6944"], faults });
+  };
+
+  expect([bugsAfterKillIn(3), bugsAfterKillIn(4)]).toEqual([["nats-6944"], []]);
 });
 
 test.each<readonly [string, Evidence]>([
   [
     "a stale read long after a change of the leader",
-    { ...runs["etcd-20418"], replaced: [{ node: "n1", timeNs: 9e9 }] },
+    { ...runs["etcd-20418"], replaced: [{ node: "n1", group: 0, timeNs: 9e9 }] },
   ],
   ["a stale read after a kill", { ...runs["etcd-20418"], faults: [fault("kill", "n1")] }],
   [
@@ -102,6 +119,18 @@ test.each<readonly [string, Evidence]>([
   ["a missed delete without a restart", runWith(ofWatcher("missed event"), [compacted])],
   ["a lease that ends during a slow call of a follower", { ...runs["etcd-15247"], faults: [fault("slow-call", "n2")] }],
   ["a watcher that goes back after a snapshot", runWith(ofWatcher("watch goes back"), ['"applied snapshot"'])],
+  [
+    "a missed event that no compaction has passed",
+    runWith(ofWatcher("missed event", 900), ['"compact-revision":901}']),
+  ],
+  [
+    "a loss after a slow call of the replaced leader",
+    { ...runs["zookeeper-4712"], faults: [fault("slow-call", "n1")] },
+  ],
+  [
+    "a loss after one change of the leader in each of three groups",
+    { ...runs["nats-6944"], replaced: [0, 1, 2].map((group) => ({ node: "n1", group, timeNs: 58e9 })) },
+  ],
   ["a loss after a kill", { ...runs["nats-6944"], faults: [fault("kill", "n1")] }],
   ["a lock that is taken back without a pause", { ...runs["patroni-2787"], faults: [] }],
 ])("%s is none of them", (_, run) => {

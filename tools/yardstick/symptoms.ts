@@ -1,18 +1,25 @@
 // Tells each published bug from any other violation, by what its report describes.
-import type { Verdict } from "../../checker/index.js";
+//
+// A run of a hunt has several workloads, and sooner or later every kind of fault. So a symptom of a hunted bug never
+// asks what the whole run lacks. "No server has died" is a claim about the trial of the violation and the one before
+// it (`recentFaults`), and a stale read may stand beside whatever the other workloads make of the same stale answers.
+import { groupBy, type Verdict } from "../../checker/index.js";
 import { callErrors, type StatusSample } from "../../cluster/index.js";
 import { type FaultEvent } from "../../history/index.js";
 import { faultOfKind } from "../../nemesis/index.js";
 
+/** The last event of a fault, with the time at which the fault began. */
+type SeenFault = Pick<FaultEvent, "kind" | "spec" | "targets" | "time"> & { readonly beganNs: number };
+
 /** What a run with a violation has left. */
 export interface Evidence {
   readonly verdict: Pick<Verdict, "violations" | "errors">;
-  /** The last event of each fault that began before the first violation. */
-  readonly faults: readonly Pick<FaultEvent, "kind" | "spec" | "targets" | "time">[];
+  /** The faults that began before the first violation. */
+  readonly faults: readonly SeenFault[];
   /** The same for a later violation, since a run may go on after its first. Default: `faults`. */
   faultsBefore?(timeNs: number): Evidence["faults"];
-  /** Each leader that was replaced, and when Minos saw its successor. */
-  readonly replaced: readonly { readonly node: string; readonly timeNs: number }[];
+  /** Each leader that was replaced, its group, and when Minos saw its successor. */
+  readonly replaced: readonly { readonly node: string; readonly group: number; readonly timeNs: number }[];
   /** The node of each operation, by its index. */
   readonly askedNodes: readonly (string | null)[];
   /** The indexes of the operations between whose requests a late request of an earlier one arrived. Default: none. */
@@ -34,6 +41,13 @@ const has = ({ verdict }: Evidence, classes: RegExp): boolean =>
 /** What clients do next decides as which class a loss shows. */
 const loss = /^(?:lost write|stale read|dirty read|forked CAS|incompatible orders|lost update|G.*)$/;
 const logs = ({ nodes }: Evidence, line: RegExp): boolean => nodes.some(({ log }) => line.test(log));
+
+/** The faults of the last trial before the first violation and of the trial before it, or all if there are no trials. */
+function recentFaults({ faults }: Evidence): readonly SeenFault[] {
+  const trialOf = ({ spec }: SeenFault): number => ("trial" in spec ? Number(spec.trial) : 0);
+  const lastTrial = Math.max(...faults.map(trialOf));
+  return faults.filter((fault) => trialOf(fault) >= lastTrial - 1);
+}
 
 /** The members that were asked to defragment during a fault at a crash point. */
 const defragmented = ({ faults }: Evidence): readonly string[] =>
@@ -69,14 +83,20 @@ export const answerBeforeLog: Symptom = {
   isReproduced: (seen) => seen.nodes.length === 1 && has(seen, loss) && defragmented(seen).length === 0,
 };
 
-/** The watchers that show a violation of this class: the log of each one's node, and the change that it has missed. */
+/**
+ * The watchers that show a violation of this class: the log of each one's node, the change that it has missed, and what
+ * it has received instead.
+ */
 function watchers({ verdict, nodes }: Evidence, name: Verdict["violations"][number]["class"]) {
   return verdict.violations.flatMap((one) => {
     const rows = (one.class === name ? one.sideBySide?.rows : undefined) ?? [];
     const node = nodes.find((candidate) => rows.at(-1)?.label.split(/\W/).includes(candidate.name));
-    return node === undefined ? [] : { log: node.log, missed: rows[0]?.cells.at(-1) };
+    return node === undefined ? [] : { log: node.log, missed: rows[0]?.cells.at(-1), next: rows.at(-1)?.cells.at(-1) };
   });
 }
+
+/** The revision in the title of a cell of a watcher's picture, or NaN. */
+const revisionOf = (cell?: { readonly title?: string } | null): number => Number(/\d+/.exec(cell?.title ?? "")?.[0]);
 
 export const replayAfterSnapshot: Symptom = {
   description: "a watcher goes back in time, on a member that has got a snapshot",
@@ -95,9 +115,25 @@ export const deleteCompactedAway: Symptom = {
   isReproduced: (seen) =>
     watchers(seen, "missed event").some(({ log, missed }) => {
       // The cell of a put shows `key = value`, and its title has the revision.
-      const revision = missed?.text.includes("=") === false ? /\d+/.exec(missed.title ?? "")?.[0] : undefined;
-      return revision !== undefined && new RegExp(`compact-revision":${revision}\\b`).test(log);
+      const isDelete = missed?.text.includes("=") === false;
+      return isDelete && compactionsIn(log).includes(revisionOf(missed));
     }),
+};
+
+/** The revisions at which a member of etcd has compacted. */
+const compactionsIn = (log: string): readonly number[] =>
+  [...log.matchAll(/(?:"compact-revision"|"compact tree index","revision"):(\d+)/g)].map(([, revision]) =>
+    Number(revision),
+  );
+
+export const compactionSkippedSilently: Symptom = {
+  description:
+    "a watcher jumps without an error from below a revision at which its member has compacted to that revision or beyond, and the first change that it misses is no delete at a compacted revision",
+  isReproduced: (seen) =>
+    !deleteCompactedAway.isReproduced(seen) &&
+    watchers(seen, "missed event").some(({ log, missed, next }) =>
+      compactionsIn(log).some((revision) => revisionOf(missed) < revision && revision <= revisionOf(next)),
+    ),
 };
 
 export const endedByLateRequest: Symptom = {
@@ -180,14 +216,13 @@ const hadFault = (seen: Evidence, kinds: RegExp, node: string, { timeNs }: Viola
       time >= (timeNs ?? NaN) - afterChangeNs.max,
   );
 
-/**
- * The violations of a run in which only reads are stale. A replica that has lost data shows others too.
- * On a key whose values repeat, a stale read may show as a wrong answer.
- */
-const onlyStaleReads = ({ verdict: { violations } }: Evidence): readonly Violation[] =>
-  violations.every((one) => ["stale read", "wrong answer"].includes(one.class))
-    ? violations.filter((one) => one.class === "stale read")
-    : [];
+/** The classes that an old answer cannot explain, in any workload: only a replica that has lost data shows them. */
+const lastingDamage =
+  /^(?:lost write|forked CAS|resurrected write|dirty read|replica divergence|incompatible orders|revision conflict|duplicate .*)$/;
+
+/** The stale reads of a run in which nothing is lost. */
+const onlyStaleReads = (seen: Evidence): readonly Violation[] =>
+  has(seen, lastingDamage) ? [] : seen.verdict.violations.filter((violation) => violation.class === "stale read");
 
 /** The node that gave the wrong answer. A read that is not in the history is known only by its sentence. */
 const readerOf = ({ askedNodes }: Evidence, { culprit, message }: Violation): string | undefined =>
@@ -255,17 +290,46 @@ const isCutBackToGap = ({ log }: Node): boolean =>
 
 export const gapPassedOn: Symptom = {
   description:
-    "a server gets transactions with a gap from its leader, and committed writes are missing; no file call has failed, and no power was cut",
+    "a server gets transactions with a gap from its leader, and committed writes are missing; in the last two trials, no file call has failed and no power was cut",
   isReproduced: (seen) =>
     hasDamage(seen) &&
     seen.nodes.some((node) => hasGap(node, seen.nodes) || isCutBackToGap(node)) &&
     // ZOOKEEPER-4882 leaves a gap too, after a failed write.
-    !seen.faults.some(
-      (event) =>
-        event.kind === "power-cut" ||
-        faultOfKind(event, "crash-point")?.power_cut === true ||
-        callErrors.some((how) => how === faultOfKind(event, "crash-point")?.how),
-    ),
+    !hadDiskFailure(seen),
+};
+
+/** Whether a file call has failed or the power was cut in the recent faults. */
+const hadDiskFailure = (seen: Evidence): boolean =>
+  recentFaults(seen).some(
+    (event) =>
+      event.kind === "power-cut" ||
+      faultOfKind(event, "crash-point")?.power_cut === true ||
+      callErrors.some((how) => how === faultOfKind(event, "crash-point")?.how),
+  );
+
+/** Minos sees the successor of a leader at most this long after the followers have given that leader up. */
+const successorSeenWithinNs = 2e9;
+
+/** Whether the node had a slow file call while another node was replaced as the leader. */
+const wasSlowInElection = ({ faults, replaced }: Evidence, { name }: Node): boolean =>
+  faults
+    .filter(({ kind, targets }) => kind === "slow-call" && targets.includes(name))
+    .some(({ beganNs, time: endedNs }) =>
+      replaced.some(
+        ({ node, timeNs }) => node !== name && timeNs >= beganNs && timeNs <= endedNs + successorSeenWithinNs,
+      ),
+    );
+
+/** ZooKeeper notices a transaction that is out of order when it appends to its log, or when it reads the log again. */
+const outOfOrder = /Current zxid \S+ is <= |\(highestZxid\) > /;
+
+export const loggedAfterLeaving: Symptom = {
+  description:
+    "servers hold different data or lose committed writes; a follower had a slow file call while its leader was replaced, or its log has transactions out of order; and in the last two trials, no file call has failed and no power was cut",
+  isReproduced: (seen) =>
+    hasDamage(seen) &&
+    seen.nodes.some((node) => wasSlowInElection(seen, node) || outOfOrder.test(node.log)) &&
+    !hadDiskFailure(seen),
 };
 
 export const deleteLostInRestart: Symptom = {
@@ -294,18 +358,26 @@ export const eventBeforeStart: Symptom = {
 };
 
 /** NATS has other bugs, and documented losses, that need the death of a server. */
-const hadDeath = ({ faults }: Evidence): boolean =>
-  faults.some(({ kind }) => /kill|crash-point|power-cut|member-/.test(kind));
+const hadDeath = (seen: Evidence): boolean =>
+  recentFaults(seen).some(({ kind }) => /kill|crash-point|power-cut|member-/.test(kind));
 const acknowledgedLoss = /^(?:lost write|forked CAS|duplicate id|duplicate offset|revision conflict)$/;
 
+/** The most changes of the leader that one group has had since the recent faults began. */
+function recentChangesOfLeader(seen: Evidence): number {
+  const sinceNs = Math.min(...recentFaults(seen).map(({ beganNs }) => beganNs));
+  const recent = seen.replaced.filter(({ timeNs }) => timeNs >= sinceNs);
+  return Math.max(0, ...[...groupBy(recent, ({ group }) => group).values()].map(({ length }) => length));
+}
+
 export const committedTruncated: Symptom = {
-  description: "an acknowledged write is lost after at least three changes of the leader, and no server has died",
-  isReproduced: (seen) => has(seen, acknowledgedLoss) && seen.replaced.length >= 3 && !hadDeath(seen),
+  description:
+    "an acknowledged write is lost; in the last two trials, the leader of one group has changed at least three times, and no server has died",
+  isReproduced: (seen) => has(seen, acknowledgedLoss) && recentChangesOfLeader(seen) >= 3 && !hadDeath(seen),
 };
 
 export const partialCatchUp: Symptom = {
   description:
-    'after the catch-up of a stream, a server logs "last sequence mismatch", and its replica differs, though no acknowledged write is lost and no server has died',
+    'after the catch-up of a stream, a server logs "last sequence mismatch", and its replica differs, though no acknowledged write is lost and no server has died in the last two trials',
   isReproduced: (seen) =>
     has(seen, /^(?:replica divergence|stale read|missed event)$/) &&
     !has(seen, acknowledgedLoss) &&

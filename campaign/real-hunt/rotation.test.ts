@@ -1,0 +1,149 @@
+// Which workloads, families and sizes the runs of a hunt get. The runs are made up: each gets through some trials.
+import { expect, test } from "vitest";
+import type { Shard } from "../record/shards.js";
+import { keyOfPair, nextTurn, type Choice, type EndedTurn, type Pair, type Turn } from "./rotation.js";
+
+const pairsOf = (workloads: readonly string[], families: readonly string[]): Pair[] =>
+  workloads.flatMap((workload) => families.map((family) => ({ workload, family })));
+
+const families = ["a", "b", "c", "d", "e", "f"];
+const keyValue = ["register", "set", "watch"];
+const oneSet: Choice[] = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, families) }];
+const twoSets: Choice[] = [...oneSet, { nodes: 3, weight: 1, pairs: pairsOf(["log"], families) }];
+
+interface Hunt {
+  readonly runs: number;
+  readonly choices?: readonly Choice[];
+  readonly parallel?: number;
+  readonly shard?: Shard;
+  readonly keepsFamilies?: boolean;
+  readonly slowFamilies?: readonly string[];
+  /** What becomes of a run. Default: it gets through all of its families. */
+  readonly end?: (turn: Turn) => EndedTurn;
+}
+
+/** A run that gets through its first `trials` families, and tries all their pairs. */
+function after(turn: Turn, trials = Infinity): EndedTurn {
+  const begunFamilies = turn.families.slice(0, trials);
+  return { ...turn, begunFamilies, triedPairs: pairsOf(turn.workloads, begunFamilies), blamed: null };
+}
+
+function hunt({ runs, parallel = 1, end = after, ...given }: Hunt): EndedTurn[] {
+  const rotation = { choices: oneSet, firstSeed: 7, shard: null, keepsFamilies: false, slowFamilies: [], ...given };
+  const ended: EndedTurn[] = [];
+  const underWay: Turn[] = [];
+  for (let run = 0; run < runs; run += 1) {
+    if (underWay.length === parallel) ended.push(...underWay.splice(0, 1).map((turn) => end(turn)));
+    underWay.push(nextTurn({ ...rotation, ended, underWay }, run));
+  }
+  return [...ended, ...underWay.map((turn) => end(turn))];
+}
+
+const triedIn = (runs: readonly EndedTurn[]): string[] => runs.flatMap(({ triedPairs }) => triedPairs.map(keyOfPair));
+const allPairs = twoSets.flatMap(({ pairs }) => pairs.map(keyOfPair)).toSorted();
+const afterTwoTrials = (turn: Turn): EndedTurn => after(turn, 2);
+
+test("a run has all workloads of its set, and all families", () => {
+  const [run] = hunt({ runs: 1, choices: twoSets });
+
+  expect([run?.workloads, run?.families.toSorted()]).toEqual([keyValue, families]);
+});
+
+test.each([1, 2])("with %i runs at a time, every pair is tried before any is repeated", (parallel) => {
+  const runs = hunt({ runs: 6, choices: twoSets, parallel, end: afterTwoTrials });
+
+  expect(triedIn(runs).toSorted()).toEqual(allPairs);
+});
+
+test("runs that start together on the same workloads begin with different families", () => {
+  const runs = hunt({ runs: 4, parallel: 4 });
+
+  expect(new Set(runs.map((run) => run.families[0])).size).toBe(4);
+});
+
+test("three shards that share no results try every pair once in their first runs", () => {
+  const shards = [1, 2, 3].map((index) => hunt({ runs: 1, shard: { index, of: 3 }, end: afterTwoTrials }));
+
+  expect(triedIn(shards.flat()).toSorted()).toEqual(pairsOf(keyValue, families).map(keyOfPair).toSorted());
+});
+
+test("shards that each get through one trial in a run divide two sets of workloads between them", () => {
+  const end = (turn: Turn): EndedTurn => after(turn, 1);
+  const shards = [1, 2, 3, 4].map((index) => hunt({ runs: 3, choices: twoSets, shard: { index, of: 4 }, end }));
+
+  expect(triedIn(shards.flat()).toSorted()).toEqual(allPairs);
+});
+
+test("a family whose faults are never confirmed gets a second chance, and then waits for its turn", () => {
+  const end = (turn: Turn): EndedTurn => {
+    const run = after(turn, 1);
+    return turn.families[0] === "c" ? { ...run, triedPairs: [] } : run;
+  };
+
+  const firsts = hunt({ runs: 13, end }).map((run) => run.families[0]);
+
+  expect(families.map((family) => firsts.filter((first) => first === family).length)).toEqual([2, 2, 3, 2, 2, 2]);
+});
+
+test("a set of workloads whose runs never begin a trial does not take the hunt over", () => {
+  const end = (turn: Turn): EndedTurn => after(turn, turn.workloads.includes("log") ? 0 : Infinity);
+
+  const runs = hunt({ runs: 21, choices: twoSets, end });
+
+  expect(runs.filter(({ workloads }) => workloads.includes("log"))).toHaveLength(11);
+});
+
+test("a family that slows its run down is tried at once, and then in every third run", () => {
+  const runs = hunt({ runs: 7, slowFamilies: ["c"] });
+
+  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, false, false, true, false, false, true]);
+});
+
+test("the sizes get their shares, and a single node gets only the families that it can take", () => {
+  const choices = [
+    { nodes: 3, weight: 3, pairs: pairsOf(keyValue, families) },
+    { nodes: 5, weight: 2, pairs: pairsOf(keyValue, families) },
+    { nodes: 1, weight: 1, pairs: pairsOf(keyValue, ["a", "b"]) },
+  ];
+
+  const runs = hunt({ runs: 30, choices, end: afterTwoTrials });
+
+  const ofSize = (size: number) => runs.filter(({ nodes }) => nodes === size);
+  expect([3, 5, 1].map((size) => Math.round(ofSize(size).length / 5))).toEqual([3, 2, 1]);
+  expect(new Set(ofSize(1).flatMap((run) => run.families))).toEqual(new Set(["a", "b"]));
+});
+
+/** Runs that end at once if they have the workload `watch` and come to the family `c`. `blamed` is what they report. */
+const withBug = (blamed: EndedTurn["blamed"]) => (turn: Turn) => {
+  const position = turn.families.indexOf("c");
+  return position >= 0 && turn.workloads.includes("watch") ? { ...after(turn, position + 1), blamed } : after(turn);
+};
+
+test("after a failure, its workload and its family both go on, but seldom in one run", () => {
+  const runs = hunt({ runs: 30, end: withBug({ workload: "watch", family: "c" }) });
+
+  const triesOf = (key: string): number => triedIn(runs).filter((tried) => tried === key).length;
+  expect(triesOf("watch c")).toBe(4);
+  expect(Math.min(triesOf("register c"), triesOf("watch a"), triesOf("watch f"))).toBeGreaterThan(12);
+});
+
+test("a failure that points to no workload leaves its family out for three runs, and no longer", () => {
+  const runs = hunt({ runs: 5, end: withBug({ workload: null, family: "c" }) });
+
+  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, false, false, false, true]);
+  expect(runs.map(({ workloads }) => workloads)).toEqual(runs.map(() => keyValue));
+});
+
+test("if the user has named the families, a failure leaves only its workload out", () => {
+  const [, second] = hunt({ runs: 2, keepsFamilies: true, end: withBug({ workload: "watch", family: "c" }) });
+
+  expect([second?.workloads, second?.families.toSorted()]).toEqual([["register", "set"], families]);
+});
+
+test("a hunt whose only pair fails goes on with it", () => {
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(["watch"], ["c"]) }];
+
+  const runs = hunt({ runs: 2, choices, end: withBug({ workload: "watch", family: "c" }) });
+
+  expect(triedIn(runs)).toEqual(["watch c", "watch c"]);
+});

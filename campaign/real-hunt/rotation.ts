@@ -1,0 +1,179 @@
+// Decides which workloads and which families of faults the next run of a hunt gets, and on how many nodes.
+//
+// Most bugs need one kind of fault to meet one kind of request, so a hunt goes through all *pairs* of a workload and a
+// family, and tries each before it repeats any. A run has many workloads at once, and changes its family with each
+// trial. But it may end before its last family, and some workloads cannot share a cluster. So the pairs stand in a
+// queue, those that were tried least at its head, and each run is built around the first:
+//
+//   queue      set+churn  register+churn  set+clocks  register+clocks  log+churn  …
+//   next run   the workloads set and register; first churn, then clocks, and so on
+//
+// Pairs that were tried equally often keep the order of a circle, which is the same in all shards of a job. Each shard
+// enters the circle at its own point, so the shards begin with different pairs although they share no results.
+//
+// A run ends at its first violation, so a frequent bug would hide all others. The pair that has led to a failure is
+// therefore left out for some runs. Its workload and its family both go on, but in different runs.
+import { createRandom } from "../../common/index.js";
+import type { Shard } from "../record/shards.js";
+
+/** A workload and a family of faults, by their names. */
+export interface Pair {
+  readonly workload: string;
+  readonly family: string;
+}
+
+/** One way to set a run up: a number of nodes, and a set of workloads that can share them. */
+export interface Choice {
+  readonly nodes: number;
+  /** The share of the runs that this number of nodes should get, relative to the others. */
+  readonly weight: number;
+  /** The workloads of the set, each with every family that works with it on this many nodes. */
+  readonly pairs: readonly Pair[];
+}
+
+/** What the rotation gives a run. The families are in the order of their first trials. */
+export interface Turn {
+  readonly nodes: number;
+  readonly workloads: readonly string[];
+  readonly families: readonly string[];
+}
+
+export interface EndedTurn extends Turn {
+  /** The families of which a trial has begun. */
+  readonly begunFamilies: readonly string[];
+  /** The pairs whose faults were confirmed and whose workload was judged. */
+  readonly triedPairs: readonly Pair[];
+  /** What led to the run's failure, or null if it had none. A part is null if the failure does not point to one. */
+  readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
+}
+
+export interface Rotation<C extends Choice> {
+  readonly choices: readonly C[];
+  /** The hunt's first seed, which orders the circle. */
+  readonly firstSeed: number;
+  readonly shard: Shard | null;
+  /** The runs that have ended, in the order of their ends. */
+  readonly ended: readonly EndedTurn[];
+  readonly underWay: readonly Turn[];
+  /** Whether the user has named the families, so that no run may lack one of them. */
+  readonly keepsFamilies: boolean;
+  /** The families that slow their whole run down, for example because each client needs a relay. */
+  readonly slowFamilies: readonly string[];
+}
+
+/** A pair is left out for this many runs after its first failure, and for as many more after each further one. */
+const runsLeftOutPerFailure = 3;
+/** The limit of that number. The blame may have hit an innocent pair, or the pair may show another bug too. */
+const maxRunsLeftOut = 12;
+
+/** Once it has been tried, a slow family comes only in one of this many rounds through the pairs. */
+const roundsPerSlowFamily = 3;
+
+export const keyOfPair = ({ workload, family }: Pair): string => `${workload} ${family}`;
+
+const distinct = (names: readonly string[]): string[] => [...new Set(names)];
+const workloadsIn = (pairs: readonly Pair[]): string[] => distinct(pairs.map(({ workload }) => workload));
+const familiesIn = (pairs: readonly Pair[]): string[] => distinct(pairs.map(({ family }) => family));
+const includesPair = (pairs: readonly Pair[], { workload, family }: Pair): boolean =>
+  pairs.some((pair) => pair.workload === workload && pair.family === family);
+
+/** The turn of the next run, with the choice from which it comes. `seed` is that run's own. */
+export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn & { readonly choice: C } {
+  const circle = circleOf(rotation);
+  const allowed = circle.filter((pair) => !isLeftOut(pair, rotation.ended));
+  // If every pair has led to a failure, nothing is left to hide.
+  const candidates = allowed.length > 0 ? allowed : circle;
+  const queue = candidates
+    .map((pair) => ({ ...pair, tries: triesOf(pair, rotation) }))
+    .toSorted((one, other) => one.tries - other.tries);
+
+  const [head] = queue;
+  if (head === undefined) throw new Error("a hunt has no pair of a workload and a family");
+  const choice = choiceFor(head, rotation, seed);
+  const leftOut = choice.pairs.filter((pair) => !includesPair(queue, pair));
+
+  // The run must have the pair at the head. A workload that is left out with that family cannot come along, and after
+  // that, neither can a family that is left out with one of the remaining workloads.
+  const blocksWorkload = ({ family }: Pair): boolean => rotation.keepsFamilies || family === head.family;
+  const blockedWorkloads = workloadsIn(leftOut.filter(blocksWorkload));
+  const workloads = workloadsIn(choice.pairs).filter(
+    (name) => name === head.workload || !blockedWorkloads.includes(name),
+  );
+
+  const isOfRun = (pair: Pair): boolean => workloads.includes(pair.workload) && includesPair(choice.pairs, pair);
+  const blockedFamilies = rotation.keepsFamilies ? [] : familiesIn(leftOut.filter(isOfRun));
+  const due = queue.filter(({ family, tries }) => !rotation.slowFamilies.includes(family) || tries < head.tries + 1);
+  const families = familiesIn(due.filter(isOfRun)).filter((name) => !blockedFamilies.includes(name));
+  return { choice, nodes: choice.nodes, workloads, families };
+}
+
+/** All pairs of some choices, each once. */
+export function pairsOf(choices: readonly Choice[]): readonly Pair[] {
+  return [...new Map(choices.flatMap(({ pairs }) => pairs.map((pair) => [keyOfPair(pair), pair]))).values()];
+}
+
+/**
+ * All pairs, beginning at this shard's point of the circle. The pairs of one set of workloads stand together, and among
+ * them those of one family, because one trial tries them all.
+ */
+function circleOf({ choices, firstSeed, shard }: Rotation<Choice>): readonly Pair[] {
+  const families = createRandom(firstSeed, "families").shuffle(familiesIn(pairsOf(choices)).toSorted());
+
+  const trials: Pair[][] = [];
+  for (const { pairs } of choices) {
+    const newPairs = pairs.filter((pair) => !includesPair(trials.flat(), pair));
+    const byFamily = families.map((name) => newPairs.filter(({ family }) => family === name));
+    trials.push(...byFamily.filter(({ length }) => length > 0));
+  }
+
+  const start = shard === null ? 0 : Math.floor(((shard.index - 1) / shard.of) * trials.length);
+  return [...trials.slice(start), ...trials.slice(0, start)].flat();
+}
+
+/** In how many runs a pair was tried, or probably will be. A try of a slow family counts several times. */
+function triesOf(pair: Pair, { ended, underWay, slowFamilies }: Rotation<Choice>): number {
+  const hasPair = ({ workloads, families }: Turn): boolean =>
+    workloads.includes(pair.workload) && families.includes(pair.family);
+
+  // A pair that did not work, for example because its faults found no target, gets one more chance at once. After that
+  // it waits for its turn, or it would stay at the head for ever. A run without any trial has used all of its pairs up.
+  const hasAttempted = ({ families, begunFamilies }: EndedTurn): boolean =>
+    begunFamilies.length === 0 || begunFamilies.includes(pair.family) || families[0] === pair.family;
+  const successes = ended.filter(({ triedPairs }) => includesPair(triedPairs, pair)).length;
+  const attempts = ended.filter((turn) => hasPair(turn) && hasAttempted(turn)).length;
+  const tries = Math.max(successes, attempts - 1) * (slowFamilies.includes(pair.family) ? roundsPerSlowFamily : 1);
+
+  // Nobody knows how far a run under way will get, but the earlier a family stands in its list, the likelier it comes.
+  // So a second run on the same workloads begins with the families that the first has last.
+  const chances = underWay.filter(hasPair).map(({ families }) => 1 / (1 + families.indexOf(pair.family)));
+  return chances.reduce((sum, chance) => sum + chance, tries);
+}
+
+/** Whether a pair has led to a failure so recently that runs should do without it. */
+function isLeftOut(pair: Pair, ended: readonly EndedTurn[]): boolean {
+  const blamesPair = ({ blamed }: EndedTurn): boolean => {
+    if (blamed === null || (blamed.workload ?? blamed.family) === null) return false;
+    return (blamed.workload ?? pair.workload) === pair.workload && (blamed.family ?? pair.family) === pair.family;
+  };
+
+  const failures = ended.filter(blamesPair).length;
+  const runsSince = ended.length - 1 - ended.findLastIndex(blamesPair);
+  return runsSince < Math.min(maxRunsLeftOut, failures * runsLeftOutPerFailure);
+}
+
+/**
+ * Among the choices that have a pair, the one whose number of nodes is furthest behind its share of the runs. A random
+ * part of the next run counts too, so that shards, and sets of workloads that take turns, do not all get the same sizes.
+ */
+function choiceFor<C extends Choice>(pair: Pair, { choices, ended, underWay }: Rotation<C>, seed: number): C {
+  const earlier = [...ended, ...underWay];
+  const usedShareOf = ({ nodes, weight }: Choice): number => {
+    const runs = earlier.filter((turn) => turn.nodes === nodes).length;
+    const partOfNextRun = createRandom(seed, `${nodes} nodes`).integer(50, 99) / 100;
+    return (runs + partOfNextRun) / weight;
+  };
+
+  return choices
+    .filter(({ pairs }) => includesPair(pairs, pair))
+    .reduce((best, choice) => (usedShareOf(choice) < usedShareOf(best) ? choice : best));
+}
