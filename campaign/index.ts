@@ -33,6 +33,7 @@ export type { CiResult } from "./repro/regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { assertRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, argsOfLoad } from "./hunt/hunt.js";
+export { reachOf, reachSoFar } from "./record/reach.js";
 export { realHuntOf, type RealHunt } from "./real-hunt/choices.js";
 export { realHuntRunner } from "./real-hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";

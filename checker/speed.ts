@@ -15,14 +15,19 @@
 import { nodeEvents, speedIn, type HistoryEvent, type RunSpeed } from "../history/index.js";
 import { causeOf, causes, ownerOf, unknownReason, type Cause } from "./common/causes.js";
 import type { PackedRun } from "./common/packed-run.js";
-import type { CheckerResult, JudgedSpeed, UnknownReason } from "./common/verdict.js";
+import type { CheckerResult, JudgedSpeed, UnknownReason, Violation } from "./common/verdict.js";
 import { starvedNodes } from "./strength/diagnosis.js";
 
 const cause = "needs-normal-speed";
 
 /** The reason that stands for a violation or a suspicion which the speed may have caused. */
-export function needsNormalSpeed({ factor }: RunSpeed, { message }: { readonly message: string }): UnknownReason {
-  return unknownReason(cause, `at speed ${factor}, this need not be the system's fault: ${message}`);
+export function needsNormalSpeed(
+  { factor }: RunSpeed,
+  { class: name, message, timeNs }: Pick<Violation, "class" | "message" | "timeNs">,
+  { dependsOnTime = true } = {},
+): UnknownReason {
+  const reason = unknownReason(cause, `at speed ${factor}, this need not be the system's fault: ${message}`);
+  return { ...reason, withheld: { class: name, timeNs, dependsOnTime } };
 }
 
 /** Turns the violations of a result into reasons for an unknown verdict, if the run's speed may have caused them. */
@@ -33,7 +38,7 @@ export function downgradeAtSpeed(result: CheckerResult, events: readonly History
 
   const advice = `${causes[cause].advice}; if the system is safe at any speed, state that (docs/speed.md#the-promise)`;
   const reasons = result.violations.map((violation) => ({
-    ...needsNormalSpeed(speed, violation),
+    ...needsNormalSpeed(speed, violation, { dependsOnTime: result.isBoundByTime === true }),
     ...(result.isBoundByTime === true ? {} : { advice }),
   }));
   return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...reasons] };
@@ -52,7 +57,8 @@ export function withoutSuspicionAtSpeed(
   if (speed === undefined || decisive === undefined || ownerOf(decisive) !== "system") return reasons;
 
   const { advice: _adviceAtNormalSpeed, ...suspicion } = decisive;
-  return [{ ...needsNormalSpeed(speed, suspicion), advice: causes[cause].advice }, suspicion, ...others];
+  const reason = needsNormalSpeed(speed, { class: causeOf(decisive), message: decisive.message, timeNs: null });
+  return [{ ...reason, advice: causes[cause].advice }, suspicion, ...others];
 }
 
 /** The causes that say that the nodes or Minos had too little time for the load. */

@@ -5,7 +5,17 @@
 // a minute. With --events, a program also gets a JSON object whenever a run starts or ends.
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { figuresLine, isSimulatedHunt, runsAsked, labelOf, type Labelled, type Tally } from "../campaign/index.js";
+import {
+  figuresLine,
+  isRealHunt,
+  isSimulatedHunt,
+  reachOf,
+  reachSoFar,
+  runsAsked,
+  labelOf,
+  type Labelled,
+  type Tally,
+} from "../campaign/index.js";
 import { maskedValue } from "../history/index.js";
 import { UsageError, formatDuration } from "../common/index.js";
 import { exitCodes, makeFolder } from "../run/index.js";
@@ -58,7 +68,8 @@ export class BatchProgress {
 
     // The runs of a simulated hunt end faster than anybody could read their titles, so the line shows their totals.
     const activity = isSimulatedHunt(tally.header) ? figuresLine(tally.figures()) : this.#describeRunning(nowMs);
-    return [progress, results, estimate, activity].filter(Boolean).join("  ");
+    const reach = isRealHunt(tally.header) && tally.runs > 0 ? reachSoFar(reachOf(tally)) : "";
+    return [progress, results, estimate, reach, activity].filter(Boolean).join("  ");
   }
 
   #describeRunning(nowMs: number): string {

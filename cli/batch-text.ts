@@ -26,10 +26,13 @@ const maxRowsOfHunt = 10;
 const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || row.error !== undefined;
 
 /** The runs of a hunt that the terminal names. */
-function rowsOfHunt({ results, finds, counts }: Summary): readonly SummaryRow[] {
-  // Suspects are printed elsewhere, in groups. So are the violations of a hunt on real nodes (`finds`).
+function rowsOfHunt({ results, finds, finds_at_speed: atSpeed, reached, counts }: Summary): readonly SummaryRow[] {
+  // Suspects are printed elsewhere, in groups. So are the finds and the failed boots of a hunt on real nodes.
   const ungrouped = results.filter((row) => suspicionOf(row) === null);
-  if (finds !== null) return ungrouped.filter((row) => row.valid !== false).slice(0, maxRowsOfHunt);
+  if (finds !== null) {
+    const grouped = new Set([...atSpeed, ...(reached?.failed_boots ?? [])].flatMap(({ runs }) => runs));
+    return ungrouped.filter((row) => row.valid !== false && !grouped.has(row.run)).slice(0, maxRowsOfHunt);
+  }
 
   const notable = results.filter(isNotable).slice(0, maxRowsOfHunt);
   const { valid = 0, unknown = 0 } = counts;

@@ -150,6 +150,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     coverage: result.coverage,
     sizes: result.sizes,
     states: result.states,
+    reached: result.reached,
     ...(result.frozen == null ? {} : { frozen: result.frozen }),
     ...(canary === null ? {} : { canary }),
     ...(copies === null ? {} : { synced_copies: copies }),

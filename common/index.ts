@@ -15,5 +15,4 @@ export * from "./script-text.js";
 export * from "./usage-error.js";
 export * from "./worker-file.js";
 export * from "./write-atomically.js";
-export { kindOfLine } from "./kind-of-line.js";
 export { isChatter, isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "./last-words.js";

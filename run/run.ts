@@ -3,7 +3,7 @@
 //   Test ──► prepare/ ──► PreparedTest ──► execute/ ──► RunRecord ──► judge/ ──► Verdict
 //
 // The plan and the history go to the run's folder while it runs, so the run can be judged even if this process dies.
-import { reachedAssertions, type Verdict } from "../checker/index.js";
+import type { Verdict } from "../checker/index.js";
 import { atSpeed, capabilitiesOf, nodesOn, type Cluster, type Plan } from "../cluster/index.js";
 import { messageOf, unknownName } from "../common/index.js";
 import { kindsWith, needsOf, PointMemory } from "../nemesis/index.js";
@@ -17,7 +17,8 @@ import { untilInterrupted } from "./interrupt.js";
 import type { Coverage } from "./judge/coverage.js";
 import { judgeRun } from "./judge/judge-run.js";
 import { withLoggedTimes } from "./judge/known-bugs.js";
-import { readMemory, remember, sizesOf, statesOfLogs, type Sizes } from "./judge/states.js";
+import { reachedBy, type Reached } from "./judge/reached.js";
+import { readMemory, remember, sizesOf, type Sizes } from "./judge/states.js";
 import { measureMachineLoad } from "./machine-load.js";
 import { prepare, withKindsLoaded } from "./prepare/prepare.js";
 import { isPrepared, type PreparedTest, type Test } from "./prepare/test.js";
@@ -46,8 +47,10 @@ export interface Run {
   readonly leftBehind: readonly string[];
   /** Which faults hit which operations. */
   readonly coverage: Coverage;
-  /** The crash points and kinds of log lines that a real run has reached. */
+  /** The crash points that a real run has come to, and those at which it has injected a fault. */
   readonly states: readonly string[];
+  /** Its trials, the workloads that were judged, and its elections, catch-ups, starts and shutdowns. */
+  readonly reached: Reached;
   /** How many operations and faults it had, and how long it took by the nodes' clock. */
   readonly sizes: Sizes;
   /** How busy the machine was meanwhile. */
@@ -136,10 +139,8 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
-  // What the run has reached: crash points, assertions and kinds of log lines (see judge/states.ts).
-  const states = [...pointMemory.states, ...reachedAssertions(record.history.others).map((id) => `assertion ${id}`)];
+  const states = [...pointMemory.states];
   try {
-    if (inside === undefined) states.push(...(await statesOfLogs(directory)));
     writeJson(directory.machineFile, machine, { durable: false });
     if (memory !== null) remember(memory, [...states, ...pointMemory.misses]);
   } catch (error) {
@@ -158,6 +159,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     leftBehind,
     coverage,
     states,
+    reached: reachedBy(verdict, record.history.others, plan.workload.name),
     sizes: sizesOf(verdict, record),
     machine,
     frozen,

@@ -1,6 +1,7 @@
 // `minos hunt` on real nodes, as a user runs it.
 import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
+import type { Summary } from "../campaign/index.js";
 import { documentOf, isolateCleaning, minos, temporaryFolder } from "./testing/minos.js";
 
 test(
@@ -17,5 +18,27 @@ test(
     const resumed = await minos(["hunt", "--resume", "latest", "--search-time", "2m", "--json"], { cwd });
     const { finds } = documentOf(resumed) as { finds: readonly { runs: number[]; report: string }[] };
     expect([resumed.code, finds.map(({ runs, report }) => [runs, existsSync(report)])]).toEqual([1, [[[1, 2], true]]]);
+  },
+);
+
+test(
+  "a hunt judges several workloads in one run, and a resume goes on with the untried families",
+  { timeout: 240_000 },
+  async () => {
+    isolateCleaning();
+    const cwd = temporaryFolder();
+    const options = "--on local --nodes 3 --time-limit 20s --runs 2 --parallel 1 --seed 1 --search-time 5s --json";
+
+    const first = documentOf(await minos(["hunt", ...options.split(" ")], { cwd })) as unknown as Summary;
+    const resumed = await minos(["hunt", "--resume", "latest", "--search-time", "2m", "--json"], { cwd });
+
+    const { reached, exit_code: exitCode } = documentOf(resumed) as unknown as Summary;
+    const triedCountOf = (reach: Summary["reached"]) =>
+      (reach?.possible_pairs ?? 0) - (reach?.untried_pairs.length ?? 0);
+    const familyCount = Object.keys(first.reached?.trials ?? {}).length;
+    expect([first.runs, exitCode], resumed.err).toEqual([1, 0]);
+    expect(triedCountOf(first.reached)).toBeGreaterThan(familyCount);
+    expect(triedCountOf(reached)).toBeGreaterThan(triedCountOf(first.reached));
+    expect(reached?.transitions.election.seen).toBeGreaterThan(0);
   },
 );

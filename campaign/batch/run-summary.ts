@@ -9,7 +9,15 @@ import {
   type Violation,
 } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
-import { exitCodes, failureOf, moduleErrorOf, type Coverage, type ExitCode, type Sizes } from "../../run/index.js";
+import {
+  exitCodes,
+  failureOf,
+  moduleErrorOf,
+  type Coverage,
+  type ExitCode,
+  type Reached,
+  type Sizes,
+} from "../../run/index.js";
 import type { MachineLoad } from "../../reports/index.js";
 
 /** The end of one run. A run in a process also has all other fields of `minos run --json`. */
@@ -48,9 +56,11 @@ export interface RunSummary {
   readonly sizes?: Sizes;
   /**
    * Short texts for the situations that the run has reached, by which a hunt measures its progress. In simulation they
-   * describe the phases of a group's members. On real nodes they name crash points and kinds of log lines.
+   * describe the phases of a group's members. On real nodes they name crash points.
    */
   readonly states?: readonly string[];
+  /** The run's trials, workloads, elections and catch-ups. Only a run in a process has this. */
+  readonly reached?: Reached;
   /** The names of the invariants that a simulated run in a thread broke. */
   readonly invariants?: readonly string[];
   /** Only in a hunt on real nodes: a key that is equal for the runs that ended in the same failure. */
@@ -71,7 +81,8 @@ export type Untested = Omit<NotTested, "message">;
 export type SeenViolation = Pick<
   Violation,
   "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine"
->;
+> &
+  Partial<Pick<Violation, "timeNs" | "workload">>;
 
 /** Copies the fields of a violation that a summary keeps. */
 export function withoutProof({ class: name, checker, fingerprint, message, documented, known }: SeenViolation) {

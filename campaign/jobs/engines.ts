@@ -49,8 +49,8 @@ const hourMs = 3_600_000;
 const lastRunMs = 1_800_000;
 /**
  * The fewest seeds that a shard of a hunt should get. A thousand simulated seeds take about two minutes, which makes
- * the start of a container worthwhile. On real nodes a hunt draws each run by the results of the earlier runs in its
- * shard, so a shard needs enough seeds to learn from.
+ * the start of a container worthwhile. On real nodes a shard leaves out what has failed in its own earlier runs, and
+ * follows up its own finds at normal speed, so it needs enough seeds for that.
  */
 const seedsOfShard = ({ on }: OptionValues): number => (isVirtualBackend(on) ? 1000 : 20);
 

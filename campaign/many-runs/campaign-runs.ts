@@ -19,7 +19,7 @@ import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson, f
 import { isStarved } from "../batch/parallel.js";
 import { runMinosCommand } from "../batch/process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
-import { failureKeyOf } from "../real-hunt/runner.js";
+import { failureKeyOf } from "../real-hunt/failure-key.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
 import { withPathsIn, runSchema, type BatchRecord } from "../record/record.js";

@@ -1,33 +1,55 @@
-// Works out what a hunt on real nodes can draw: the sizes of the cluster, the workloads, and the families of faults
-// (such as kills or partitions) that each combination supports. Every combination is prepared once here, so one that
-// the system refuses is dropped before it can cost a run. `draw.ts` then picks among them by their weights.
+// Works out what a hunt on real nodes can choose from: the sizes of the cluster, the sets of workloads that can share
+// one, the families of faults that each workload allows at each size, and the highest speed. Every combination is
+// prepared once here, so one that the system refuses is dropped before it can cost a run. `rotation.ts` then takes
+// them in turn.
 import { defaultIsolation, implies, isolationLevelNamed } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
-import { exploredFamilies, timingOf } from "../../nemesis/index.js";
+import { exploredFamilies, timingOf, type FaultFamily } from "../../nemesis/index.js";
 import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
-import { prepare, scheduleLimits, type OptionValues, type PreparedTest } from "../../run/index.js";
-import { formOf, type Workload } from "../../workloads/index.js";
+import {
+  highestSpeed,
+  prepare,
+  scheduleLimits,
+  workloadSets,
+  type OptionValues,
+  type PreparedTest,
+  type Test,
+} from "../../run/index.js";
+import { formOf, partsOf, type Workload } from "../../workloads/index.js";
+import type { Pair } from "../record/reach.js";
+import type { Choice } from "./rotation.js";
 
-/** One combination of a size and a workload that a hunt can draw. */
-interface Choice {
-  readonly size: Size;
-  /** The relative probability of drawing this size. */
-  readonly sizeWeight: number;
-  /** The name of the workload, or null if the user has chosen one for all runs. */
-  readonly workload: string | null;
-  /** The relative probability of drawing this workload. */
-  readonly workloadWeight: number;
-  /** The families of faults that work with this combination. Empty if the user has chosen a nemesis. */
-  readonly families: ReturnType<typeof exploredFamilies>;
+/** The fields of a plan that change with the size of the cluster. An absent one keeps the value of the plan. */
+interface Size {
+  readonly nodes?: number;
+  readonly replication?: number;
+  /** The number of clients for a run with a single workload. Several workloads get theirs by the number of nodes. */
+  readonly concurrency?: number;
+  readonly rate_per_s?: number;
 }
 
-/** What a hunt on real nodes can draw. */
+export interface HuntChoice extends Choice {
+  readonly size: Size;
+}
+
+/** What a hunt on real nodes can choose from. */
 export interface RealHunt {
-  /** The test with the user's options, before anything is drawn. */
+  /** The test with the user's options, before anything is chosen. */
   readonly prepared: PreparedTest;
-  readonly choices: readonly Choice[];
-  /** The range of the length of a run's load. All three are equal if the hunt may not change it. */
-  readonly timeLimits: { readonly minMs: number; readonly defaultMs: number; readonly maxMs: number };
+  /** The first choice has the system's default size and its default workload, if those work together. */
+  readonly choices: readonly HuntChoice[];
+  /** The options that the user has given, and that the hunt therefore leaves as they are. */
+  readonly pinned: Readonly<Record<"workload" | "nemesis" | "speed", boolean>>;
+  /** Whether the faults are trials. If not, the name of the user's nemesis stands for the only family. */
+  readonly hasTrials: boolean;
+  /** The families that slow their whole run down. */
+  readonly slowFamilies: readonly string[];
+  /** The user's speed, or else the highest one that the system allows. */
+  readonly speed: number;
+  /** Whether the system has promised to be safe at that speed. If not, no violation counts there. */
+  readonly isSpeedPromised: boolean;
+  /** The lengths of a run's load. All are equal if the hunt may not change it. */
+  readonly timeLimits: Readonly<Record<"minMs" | "defaultMs" | "maxMs" | "singleNodeMs", number>>;
   /** The range of the rate of operations, or null if the hunt may not change it. */
   readonly rates: { readonly minPerS: number; readonly defaultPerS: number } | null;
   /** Identifies the system's code or version, so that a resume can tell whether it has changed. */
@@ -39,72 +61,131 @@ export interface RealHunt {
  * test strength, such as a number of confirmed faults, and a valid verdict would mean less.
  */
 const minLoad = { timeLimitMs: 20_000, ratePerS: 100 } as const;
+/** A fast system gets through a trial of each family in this time, and has some left for the most valuable ones. */
+const usualTimeLimitMs = 60_000;
 const maxTimeLimitMs = 180_000;
+/** A run lasts at least this many election timeouts, so that a slow system gets through some trials too. */
+const electionTimeoutsPerRun = 12;
 
-/** Each of the user's `options` holds for all runs, and is not drawn. Throws what `minos run` would throw with them. */
+/** Each of the user's `options` holds for all runs. Throws what `minos run` would throw with them. */
 export async function realHuntOf(options: OptionValues, cluster: ClusterSettings = {}): Promise<RealHunt> {
   const test = await testOf({ flags: { nemesis: "explore", ...options }, file: null }, cluster);
   const prepared = await prepare(test);
-  const { plan, system } = prepared;
+  const { plan } = prepared;
 
-  // Paced faults begin whenever the system serves again, and so fit any time limit. Faults at fixed times need the
-  // limit for which they were scheduled, so the hunt must keep it.
-  // `fixedMs` is the length that every run must have, or null if the hunt may choose it.
-  const fixedMs = options.time_limit_ms ?? (timingOf(plan.nemesis) === "paced" ? null : plan.time_limit_ms);
-  const defaultMs =
-    fixedMs ?? Math.min(maxTimeLimitMs, Math.max(minLoad.timeLimitMs, 12 * system.timing.electionTimeoutMs));
-  const minMs = fixedMs ?? Math.max(minLoad.timeLimitMs, Math.round(defaultMs / 2));
-  const timeLimits = { minMs, defaultMs, maxMs: fixedMs ?? maxTimeLimitMs };
+  const hasTrials = plan.nemesis.faults.some(({ trial }) => trial !== undefined);
+  // Faults at fixed times were scheduled for the system's normal time-outs, so only trials get a higher speed.
+  const { factor: maxSpeed, isPromised: isSpeedPromised } = await highestSpeed(prepared);
+  const speed = options.speed ?? (hasTrials ? maxSpeed : 1);
+  const timeLimits = timeLimitsFor(prepared, options, speed);
+  const context = { test: { ...test, speed }, prepared, options, timeLimitMs: timeLimits.minMs };
 
-  const workloads = options.workload === undefined ? workloadsFor(prepared, options) : [[test.workload, 1] as const];
-  // Prepare a test for each combination of a size and a workload. A promise rejects if the system refuses that test.
-  const attempts = sizesFor(prepared, options).flatMap(([size, sizeWeight]) =>
-    workloads.map(async ([workload, workloadWeight]) => {
-      const { nodes = plan.nodes, replication = plan.replication, concurrency = plan.concurrency } = size;
-      const load = { ...test.load, concurrency, timeLimitMs: minMs };
-      const limits = await scheduleLimits(await prepare({ ...test, workload, nodes, replication, load }));
-      const families = options.nemesis === undefined ? exploredFamilies(limits) : [];
-      return {
-        size,
-        sizeWeight,
-        workload: options.workload === undefined ? workload.name : null,
-        workloadWeight,
-        families,
-      };
-    }),
+  const outcomes = await Promise.allSettled(
+    sizesFor(prepared, options).map(([size, weight]) => choicesOfSize(context, size, weight)),
   );
+  const choices = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? outcome.value : []));
+  const refusal = outcomes.find((outcome) => outcome.status === "rejected");
+  if (choices.length === 0) throw refusal?.reason;
 
-  const outcomes = await Promise.allSettled(attempts);
-  const choices = outcomes.filter((outcome) => outcome.status === "fulfilled").map(({ value }) => value);
-  // If all were refused, this throws the first reason.
-  if (choices.length === 0) await Promise.all(attempts);
-  const rates = ratesFor(prepared, options);
-  return { prepared, choices, timeLimits, rates, build: plan.build ?? plan.system_version ?? null };
+  return {
+    prepared,
+    choices,
+    pinned: {
+      workload: options.workload !== undefined,
+      nemesis: options.nemesis !== undefined,
+      speed: options.speed !== undefined,
+    },
+    hasTrials,
+    slowFamilies: [...new Set(choices.flatMap(({ slowFamilies }) => slowFamilies))],
+    speed,
+    isSpeedPromised,
+    timeLimits,
+    rates: ratesFor(prepared, options),
+    build: plan.build ?? plan.system_version ?? null,
+  };
 }
 
-/**
- * The workloads with their weights. The system's default workload gets 0.3. Similar workloads, which call the same
- * functions as the default one or read with `get`, share 0.15. All others share up to 0.55.
- */
-function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, options: OptionValues) {
-  const others = workloadsSupportedBy(system, defaultWorkload, options).filter(
-    ({ name }) => name !== defaultWorkload.name,
-  );
-  const alike = others.filter(
-    ({ functions }) => functions.includes("get") || functions.join() === defaultWorkload.functions.join(),
-  );
-  const rest = others.filter((workload) => !alike.includes(workload));
+function timeLimitsFor({ plan, system }: PreparedTest, options: OptionValues, speed: number): RealHunt["timeLimits"] {
+  // Paced faults begin whenever the system serves again, and so fit any time limit. Faults at fixed times need the
+  // limit for which they were scheduled, so the hunt must keep it.
+  const fixedMs = options.time_limit_ms ?? (timingOf(plan.nemesis) === "paced" ? null : plan.time_limit_ms);
+  if (fixedMs !== null) return { minMs: fixedMs, defaultMs: fixedMs, maxMs: fixedMs, singleNodeMs: fixedMs };
 
-  // The weight of each remaining workload grows with its number of pairs of functions, because each pair may reach
-  // other code of the system. A pair gets at most 0.04, so that a single remaining workload does not get all of the
-  // 0.55.
-  const functionPairsOf = ({ functions }: Workload): number => functions.length ** 2;
-  const perPair = Math.min(0.04, 0.55 / rest.reduce((sum, workload) => sum + functionPairsOf(workload), 0));
-  return [
-    [defaultWorkload, 0.3] as const,
-    ...alike.map((workload) => [workload, 0.15 / alike.length] as const),
-    ...rest.map((workload) => [workload, perPair * functionPairsOf(workload)] as const),
-  ];
+  // The times of the prepared system are those of the plan's speed.
+  const electionTimeoutMs = (system.timing.electionTimeoutMs * (plan.speed ?? 1)) / speed;
+  const neededMs = Math.min(maxTimeLimitMs, Math.round(electionTimeoutsPerRun * electionTimeoutMs));
+  return {
+    minMs: Math.max(minLoad.timeLimitMs, Math.round(neededMs / 2)),
+    defaultMs: Math.max(usualTimeLimitMs, neededMs),
+    maxMs: maxTimeLimitMs,
+    // A single node has no elections to wait for, and few families.
+    singleNodeMs: minLoad.timeLimitMs,
+  };
+}
+
+interface ChoiceContext {
+  /** The test with the user's options, at the speed of the hunt. */
+  readonly test: Test;
+  readonly prepared: PreparedTest;
+  readonly options: OptionValues;
+  /** The length for which the tests are prepared. */
+  readonly timeLimitMs: number;
+}
+
+/** One choice for each set of workloads that works at this size. Rejects if the system refuses every workload there. */
+async function choicesOfSize(context: ChoiceContext, size: Size, weight: number) {
+  const { test, prepared, options, timeLimitMs } = context;
+  const { nodes = prepared.plan.nodes, replication = prepared.plan.replication } = size;
+  const prepareWith = (workload: Workload): Promise<PreparedTest> => {
+    const concurrency = workload.parts === undefined ? size.concurrency : undefined;
+    const load = { ...test.load, ...(concurrency !== undefined && { concurrency }), timeLimitMs };
+    return prepare({ ...test, workload, nodes, replication, load });
+  };
+
+  // The families are found for each workload by itself, so that a run can leave any workload out and still be accepted.
+  const { system, workload: defaultWorkload } = prepared;
+  const others = options.workload === undefined ? workloadsSupportedBy(system, defaultWorkload, options) : [];
+  const candidates = [defaultWorkload, ...others.filter(({ name }) => name !== defaultWorkload.name)];
+  const attempts = candidates.map(
+    async (workload) => [workload, await familiesOf(await prepareWith(workload), options)] as const,
+  );
+  const accepted = (await Promise.allSettled(attempts)).flatMap((outcome) =>
+    outcome.status === "fulfilled" ? [outcome.value] : [],
+  );
+  // If all were refused, this throws the first reason.
+  if (accepted.length === 0) await Promise.all(attempts);
+
+  const familiesByWorkload = new Map(
+    accepted.flatMap(([workload, families]) => partsOf(workload).map(({ name }) => [name, families] as const)),
+  );
+  const choiceOf = (workload: Workload, ofSet: readonly Family[]) => {
+    const isOfSet = ({ name }: Family): boolean => ofSet.some((family) => family.name === name);
+    const pairsOf = ({ name }: Workload): readonly Pair[] =>
+      (familiesByWorkload.get(name) ?? []).filter(isOfSet).map((family) => ({ workload: name, family: family.name }));
+    const slowFamilies = ofSet.filter(({ slowsRun }) => slowsRun === true).map(({ name }) => name);
+    return { size, nodes, weight, pairs: partsOf(workload).flatMap(pairsOf), slowFamilies };
+  };
+  const alone = (workload: Workload) => choiceOf(workload, familiesByWorkload.get(workload.name) ?? []);
+
+  const workloads = accepted.map(([workload]) => workload);
+  const sets = options.workload === undefined ? workloadSets(workloads, { ...test, system }) : workloads;
+  const ofSets = sets.map(async (set) => {
+    // A set may be refused although each of its workloads is not, for example if --concurrency allows too few clients.
+    const ofSet = await prepareWith(set).catch(() => null);
+    return ofSet === null ? partsOf(set).map(alone) : [choiceOf(set, await familiesOf(ofSet, options))];
+  });
+  return (await Promise.all(ofSets)).flat();
+}
+
+type Family = Pick<FaultFamily, "name" | "slowsRun">;
+
+/** The families from which the hunt may choose for a test, or else those that the user's nemesis has. */
+async function familiesOf(test: PreparedTest, options: OptionValues): Promise<readonly Family[]> {
+  if (options.nemesis === undefined) return exploredFamilies(await scheduleLimits(test));
+
+  const { name, faults } = test.plan.nemesis;
+  const planned = new Set(faults.flatMap(({ family }) => family ?? []));
+  return planned.size === 0 ? [{ name }] : [...planned].map((family) => ({ name: family }));
 }
 
 /** The workloads that call only functions that the system has, and need no stronger isolation than it claims. */
@@ -138,18 +219,19 @@ function ratesFor({ plan: { rate_per_s: rate } }: PreparedTest, options: OptionV
   return isFixed ? null : { minPerS: minLoad.ratePerS, defaultPerS: rate };
 }
 
-/** The fields of a plan that change with the size of the cluster. An absent one keeps the value of the plan. */
-interface Size {
-  readonly nodes?: number;
-  readonly replication?: number;
-  readonly concurrency?: number;
-  readonly rate_per_s?: number;
-}
-
 /**
- * The sizes with their weights: the system's default, and five, four and one node. Five nodes let two fall behind at
- * once, a group of four can split in half, and systems often handle a single node with special code.
+ * The share of the runs that each number of nodes gets. Five nodes let two fall behind at once, and a group of four can
+ * split in half. Systems often handle a single node with special code, and such a run is short.
  */
+const weightsBySize: ReadonlyMap<number, number> = new Map([
+  [5, 2.5],
+  [1, 1.25],
+  [4, 1],
+]);
+/** The system's default size gets this weight, on top of any that it has above. */
+const weightOfDefaultSize = 3;
+
+/** The sizes with their weights, beginning with the system's default. */
 function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (readonly [Size, weight: number])[] {
   if (options.nodes !== undefined || sourceOf(options).fixesNodes) return [[{}, 1]];
   const { plan } = prepared;
@@ -168,8 +250,7 @@ function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (read
     };
   };
 
-  // The weights by the number of nodes. The default size gets 0.35, on top of any weight that it has here.
-  const weights: Record<number, number> = { 5: 0.4, 4: 0.15, 1: 0.1 };
-  weights[plan.nodes] = 0.35 + (weights[plan.nodes] ?? 0);
-  return Object.entries(weights).map(([nodes, weight]) => [sizeOf(Number(nodes)), weight]);
+  const weightOf = (nodes: number): number =>
+    (weightsBySize.get(nodes) ?? 0) + (nodes === plan.nodes ? weightOfDefaultSize : 0);
+  return [...new Set([plan.nodes, ...weightsBySize.keys()])].map((nodes) => [sizeOf(nodes), weightOf(nodes)]);
 }

@@ -1,49 +1,33 @@
-// What a hunt on real nodes draws, and how it goes on. No node starts: the tests make up the results.
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+// What the runs of a hunt on real nodes get, and what its summary says. No node starts: the tests make up the results.
 import { describe, expect, test } from "vitest";
-import { SystemFailed } from "../../cluster/index.js";
+import { unknownReason } from "../../checker/index.js";
+import { countTransitions } from "../../nemesis/index.js";
+import type { Reached } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
-import { campaignRunner } from "../many-runs/campaign-runs.js";
 import type { Cell } from "../record/header.js";
-import { performSession, timeIsUp } from "../record/session.js";
+import type { BatchRecord } from "../record/record.js";
+import { timeIsUp } from "../record/session.js";
 import { confidenceLines } from "../record/summary-text.js";
-import { summarise } from "../record/summary.js";
-import { Tally } from "../record/tally.js";
-import { resultsOfSummary } from "../results/of-runs.js";
+import { summarise, summaryOfFolders } from "../record/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
-import { workloadsSupportedBy, realHuntOf } from "./choices.js";
-import { drawRun } from "./draw.js";
-import { failureKeyOf, realHuntRunner } from "./runner.js";
+import { realHuntOf, workloadsSupportedBy, type HuntChoice, type RealHunt } from "./choices.js";
+import { realHuntRunner } from "./runner.js";
 
 const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
-const ofStore = await realHuntOf({ on: "local" });
-const sizes = { operations: 9, completed: 9, faults: 9, skipped_faults: 0, simulated_ms: 0 };
-
-function violation(name: string, logLine = ""): RunSummary {
-  const violations = [{ class: name, checker: "c", fingerprint: `${name}/c`, message: "why", logLine }];
-  return resultOf(1, { violations, directory: "/runs/one", find: failureKeyOf({ violations }) });
-}
-
-/** The draws of a hunt whose runs end as `resultFor` says. */
-function drawsOf(runs: number, resultFor: (cell: Cell, run: number) => RunSummary): readonly Cell[] {
-  const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
-  for (let run = 0; run < runs; run += 1) {
-    tally.drawn.set(run, { ...drawRun(ofStore, tally, run), time_limit_ms: 20_000 });
-    tally.ended(run, resultFor(tally.cellOf(run), run), true);
-  }
-  return [...tally.drawn.values()];
-}
-
-const shareOf = (cells: readonly Cell[], has: (cell: Cell) => boolean): number =>
-  cells.filter(has).length / cells.length;
-const hasChurn = ({ nemesis }: Cell): boolean => nemesis?.includes("churn") === true;
+const ofStore = await realHuntOf({ on: "local", nodes: 3 });
 
 describe("the choices", () => {
-  test("are the workloads that the system's functions allow, without those that bring faults", () => {
-    const names = ofStore.choices.map(({ workload }) => workload);
-    expect(names).toEqual(expect.arrayContaining(["register", "set", "list-append"]));
-    expect(names.filter((name) => ["watch", "bank", "scenario-1"].includes(name ?? ""))).toEqual([]);
+  test("put the workloads that the system's functions allow into one run, the default one first", () => {
+    const [first] = ofStore.choices;
+    const names = [...new Set(first?.pairs.map(({ workload }) => workload))];
+
+    expect(names[0]).toBe("register");
+    expect(names).toEqual(expect.arrayContaining(["set", "list-append"]));
+    expect(names.filter((name) => ["watch", "bank", "scenario-1"].includes(name))).toEqual([]);
+  });
+
+  test("have the highest speed that the system allows", () => {
+    expect(ofStore.speed).toBe(ofStore.prepared.system.maxSpeed);
   });
 
   test("require no more than the system claims, by its isolation level or by a default workload of its own", () => {
@@ -60,228 +44,383 @@ describe("the choices", () => {
   });
 
   test("leave out the sizes that would be refused, and keep what the user gives", async () => {
-    const { choices, timeLimits } = await realHuntOf({
-      on: "local",
-      workload: "set",
-      nemesis: "explore,churn",
-      time_limit_ms: 5_000,
-    });
-    expect(choices.map(({ size, workload, families }) => [size.nodes, size.replication, workload, families])).toEqual([
-      [4, 4, null, []],
-      [5, 5, null, []],
-      [6, undefined, null, []],
-    ]);
-    expect(timeLimits).toEqual({ minMs: 5_000, defaultMs: 5_000, maxMs: 5_000 });
+    const options = { on: "local", workload: "set,register", nemesis: "explore,churn", time_limit_ms: 5_000 };
+
+    const { choices, timeLimits } = await realHuntOf(options);
+
+    const pairs = ["set", "register"].map((workload) => ({ workload, family: "churn" }));
+    expect(choices.map((choice) => [choice.nodes, choice.pairs])).toEqual([6, 5, 4].map((nodes) => [nodes, pairs]));
+    expect(new Set(Object.values(timeLimits))).toEqual(new Set([5_000]));
+  });
+
+  test("keep the normal speed for faults that are no trials", async () => {
+    const hunt = await realHuntOf({ on: "local", nodes: 3, workload: "register", nemesis: "standard" });
+
+    expect([hunt.hasTrials, hunt.speed]).toEqual([false, 1]);
   });
 });
 
-describe("the draw", () => {
-  test("keeps to the weights, and tries each size and family in a short hunt", () => {
-    const cells = drawsOf(100, () => resultOf(0));
-    expect(shareOf(cells, ({ nodes }) => nodes === 5)).toBeCloseTo(0.4, 1);
-    expect(new Set(cells.slice(0, 20).map(({ nodes }) => nodes))).toEqual(new Set([1, 4, 5, 6]));
-    const families = new Set(ofStore.choices.flatMap((one) => one.families.map(({ name }) => name)));
-    expect(new Set(cells.slice(0, 20).flatMap(({ nemesis }) => nemesis?.split(",").slice(1)))).toEqual(families);
+const workloads = ["register", "set"];
+const families = ["absence", "churn", "recovery"];
+
+function choiceOf(nodes: number): HuntChoice {
+  const pairs = workloads.flatMap((workload) => families.map((family) => ({ workload, family })));
+  return { size: { nodes }, nodes, weight: 1, pairs };
+}
+
+/** A hunt with two workloads and three families, on three nodes, at speed 4. */
+const smallHunt: RealHunt = { ...ofStore, choices: [choiceOf(3)], slowFamilies: [], speed: 4 };
+
+const familiesOf = ({ nemesis }: Cell): string[] => nemesis?.split(",").slice(1) ?? families;
+
+/** What a run reaches that gets through this many trials. Trial 1 begins at 1 s, trial 2 at 2 s, and so on. */
+function reachedBy(cell: Cell, trialCount: number, { judged = true, confirmed = true } = {}): Reached {
+  const names = familiesOf(cell);
+  const trials = Array.from({ length: trialCount }, (_, index) => ({
+    trial: index + 1,
+    family: names[index % names.length] ?? "",
+    begin_ns: (index + 1) * 1e9,
+    confirmed,
+  }));
+  const transitions = { ...countTransitions([]), election: { seen: 4, interrupted: 1 } };
+  return { trials, workloads: (cell.workload?.split(",") ?? workloads).map((name) => ({ name, judged })), transitions };
+}
+
+const sizes = { operations: 900, completed: 800, faults: 9, skipped_faults: 0, simulated_ms: 0 };
+const validAfter =
+  (trialCount: number, more: Partial<RunSummary> = {}) =>
+  (cell: Cell): RunSummary =>
+    resultOf(0, { sizes, reached: reachedBy(cell, trialCount), ...more });
+
+/** A stale read of the workload `set` in the second trial of three. */
+function staleRead(cell: Cell): RunSummary {
+  const violation = {
+    class: "stale read",
+    checker: "c",
+    fingerprint: "f",
+    message: "why",
+    workload: "set",
+    timeNs: 2.5e9,
+  };
+  return resultOf(1, { sizes, violations: [violation], reached: reachedBy(cell, 3), directory: "/runs/one" });
+}
+
+/** A find of the workload `set` in the second trial, which counts only at normal speed. */
+const findAtSpeed =
+  (name: string, dependsOnTime: boolean) =>
+  (cell: Cell): RunSummary => {
+    const withheld = { class: name, timeNs: 2.5e9, dependsOnTime };
+    const reason = { ...unknownReason("needs-normal-speed", "too fast"), workload: "set", withheld };
+    return resultOf(2, { sizes, unknown: [reason], reached: reachedBy(cell, 3, { judged: false }) });
+  };
+
+/** Opens a session. `begin` returns what a run has got, and `make` also ends the run. */
+function sessionOf(hunt = smallHunt, record: BatchRecord = newRecord(newResultsFolder(), work)) {
+  const runner = realHuntRunner(hunt, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
+  let nextRun = record.tally.runs;
+
+  const begin = (leftMs = Infinity): Cell | null => {
+    const run = nextRun;
+    nextRun += 1;
+    return runner.requestOf(run, leftMs) && record.tally.cellOf(run);
+  };
+  const make = (resultFor: (cell: Cell) => RunSummary): Cell => {
+    const run = nextRun;
+    begin();
+    const cell = record.tally.cellOf(run);
+    const result = resultFor(cell);
+    record.ended(run, runner.collect?.(run, result) ?? result, true);
+    return cell;
+  };
+  return { record, begin, make, summary: () => summarise(record.tally, timeIsUp) };
+}
+
+describe("a run", () => {
+  test("gets all workloads, all families and the highest speed", () => {
+    const cell = sessionOf().make(validAfter(3));
+
+    expect([cell.workload, familiesOf(cell).toSorted(), cell.speed]).toEqual(["register,set", families, 4]);
   });
 
-  test("soon avoids the family whose runs all end in one bug", () => {
-    const before = shareOf(
-      drawsOf(40, () => resultOf(0)),
-      hasChurn,
-    );
-    const after = shareOf(
-      drawsOf(40, (cell) => (hasChurn(cell) ? violation("crash") : resultOf(0))),
-      hasChurn,
-    );
-    expect(after).toBeLessThan(before / 3);
+  test("begins with the family that the run beside it has last", () => {
+    const { begin } = sessionOf();
+
+    const [first, second] = [begin(), begin()].map((cell) => cell && familiesOf(cell));
+
+    expect(second?.[0]).toBe(first?.at(-1));
   });
 
-  test("prefers a family while its runs hit new crash points, but not for new kinds of log lines", () => {
-    const hasPoints = ({ nemesis }: Cell): boolean => nemesis?.includes("crash-points") === true;
-    // A run that is not valid is never repeated, so all are unknown here.
-    const shareWith = (kind: string): number => {
-      const statesOf = (run: number) => Array.from({ length: 9 }, (_, at) => `${kind}: write ${run}.${at}`);
-      const resultFor = (cell: Cell, run: number) =>
-        resultOf(2, { sizes, states: hasPoints(cell) ? statesOf(run) : [] });
-      return shareOf(drawsOf(100, resultFor), hasPoints);
-    };
-    expect(shareWith("fault")).toBeGreaterThan(1.3 * shareWith("log"));
+  test("begins after a resume with the family to which the earlier session has not come", () => {
+    const { record, make } = sessionOf();
+    const first = make(validAfter(2));
+
+    const second = sessionOf(smallHunt, reopened(record)).make(validAfter(2));
+
+    expect(familiesOf(second)[0]).toBe(familiesOf(first)[2]);
   });
 
-  test("spends fewer runs on faults with restarts where a start is slow, but still some", () => {
-    const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
-    const [quick = 0, slow = 0] = [5_000, 30_000].map((overheadMs) => {
-      const cells = Array.from({ length: 200 }, (_, seed) => drawRun(ofStore, tally, seed, overheadMs));
-      return shareOf(cells, ({ nemesis, nodes }) => nodes !== 1 && nemesis?.includes("recovery") === true);
-    });
-    expect(slow).toBeGreaterThan(0);
-    expect(slow).toBeLessThan(quick / 2);
+  test("never has both the family and the workload of the violation before it", () => {
+    const { make } = sessionOf();
+    const blamedFamily = familiesOf(make(staleRead))[1] ?? "";
+
+    const later = [make(validAfter(3)), make(validAfter(3))];
+
+    const contents = later.map((cell) => `${cell.workload} ${familiesOf(cell).includes(blamedFamily)}`);
+    expect(contents.toSorted()).toEqual(["register true", "register,set false"]);
   });
 
-  test("repeats a run that alone has reached a state, with a new seed", () => {
-    const cells = drawsOf(60, (_, run) => resultOf(0, { sizes, states: run === 3 ? ["common", "rare"] : ["common"] }));
-    const isRepeat = (cell: Cell) => JSON.stringify({ ...cell, seed: 3 }) === JSON.stringify(cells[3]);
-    expect(shareOf(cells, isRepeat)).toBeGreaterThan(0.1);
+  test("lacks the family of a violation if the user has pinned the workloads", () => {
+    const { make } = sessionOf({ ...smallHunt, pinned: { ...smallHunt.pinned, workload: true } });
+    const blamedFamily = familiesOf(make(staleRead))[1];
+
+    const later = [make(validAfter(3)), make(validAfter(3))];
+
+    expect(later.flatMap(familiesOf)).not.toContain(blamedFamily);
+  });
+
+  test("leaves the options that the user has pinned to the user", () => {
+    const pinned = { workload: true, nemesis: true, speed: true };
+    const { make } = sessionOf({ ...smallHunt, pinned });
+    make(validAfter(3, { speed: { factor: 4, by: "clock", isPromised: true, keptUp: false } }));
+
+    expect(make(validAfter(3))).toMatchObject({ workload: null, nemesis: null, speed: 4 });
+  });
+
+  test("has the normal speed until one run was valid, if the system promises nothing about speed", () => {
+    const { make } = sessionOf({ ...smallHunt, isSpeedPromised: false });
+
+    const cells = [staleRead, validAfter(3), validAfter(3)].map((resultFor) => make(resultFor));
+
+    expect(cells.map(({ speed }) => speed)).toEqual([1, 1, 4]);
+  });
+
+  test("is short on a single node", () => {
+    expect(sessionOf({ ...smallHunt, choices: [choiceOf(1)] }).begin()?.time_limit_ms).toBe(20_000);
+  });
+
+  test("is shortened to the time that is left, and does not start if that is too short, unless it is the first", () => {
+    const { begin, make } = sessionOf();
+    const overheadMs = 10_000;
+    const first = sessionOf().begin(1_000);
+    for (let run = 0; run < 2; run += 1) make(validAfter(3, { duration_ms: 60_000 + overheadMs }));
+
+    const cells = [first, begin(overheadMs + 25_000), begin(overheadMs + 19_000)];
+
+    expect(cells.map((cell) => cell?.time_limit_ms)).toEqual([20_000, 25_000, undefined]);
+  });
+
+  test("is longer after slow boots, and longer again after a run that was too small", () => {
+    const { make } = sessionOf();
+    const slowBoot = (cell: Cell) => validAfter(3, { duration_ms: (cell.time_limit_ms ?? 0) + 30_000 })(cell);
+
+    const cells = [slowBoot, slowBoot, () => unknownFor("vacuous"), slowBoot].map((resultFor) => make(resultFor));
+
+    expect(cells.map((cell) => cell.time_limit_ms)).toEqual([60_000, 60_000, 90_000, 135_000]);
   });
 });
 
-describe("the runner", () => {
-  function started(ofWork = work) {
-    const record = newRecord(newResultsFolder(), ofWork);
-    const runner = realHuntRunner(ofStore, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
-    const lengthOf = (run: number, leftMs: number) =>
-      runner.requestOf(run, leftMs) && record.tally.cellOf(run).time_limit_ms;
-    return { record, runner, lengthOf };
-  }
+describe("on a slow machine", () => {
+  const machineAt = (busyShare: number) => ({ name: "a", processors: 2, busy_share: busyShare, load_average: 1 });
 
-  test("shortens the last run, and starts none that is too short, unless it is the first", () => {
-    const { runner, lengthOf } = started();
-    expect(lengthOf(0, 1_000)).toBe(20_000);
-    for (const run of [0, 0]) runner.collect?.(run, resultOf(0, { duration_ms: 60_000 }));
-    const overheadMs = 40_000;
-    expect([lengthOf(1, overheadMs + 25_000), lengthOf(2, overheadMs + 19_000)]).toEqual([25_000, null]);
-  });
+  test("the rate falls to what the requirements need, and rises again", () => {
+    const { make } = sessionOf({ ...smallHunt, rates: { minPerS: 100, defaultPerS: 200 } });
 
-  test("makes longer runs after a slow boot, and after a run that was too small", () => {
-    const { record, runner, lengthOf } = started();
-    for (const run of [0, 1])
-      runner.collect?.(run, resultOf(0, { duration_ms: (lengthOf(run, Infinity) ?? 0) + 20_000 }));
-    expect(lengthOf(2, Infinity)).toBe(60_000);
-    record.ended(2, unknownFor("vacuous"), true);
-    expect(lengthOf(3, Infinity)).toBe(90_000);
-  });
-
-  test("lowers the rate while the machine is saturated, down to what the requirements need, and raises it again", () => {
-    const record = newRecord(newResultsFolder(), work);
-    const hunt = { ...ofStore, choices: ofStore.choices.filter(({ size }) => size.nodes === 6) };
-    const rates = { minPerS: 100, defaultPerS: 200 } as const;
-    const runner = realHuntRunner({ ...hunt, rates }, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
-    const drawn = [0.8, 0.99, 0.99, 0.8, 0.5, 0.5, 0.5].map((share, run) => {
-      runner.requestOf(run, Infinity);
-      runner.collect?.(run, resultOf(0, { machine: { name: "a", processors: 2, busy_share: share, load_average: 1 } }));
-      return record.tally.cellOf(run).rate_per_s;
-    });
-    expect(drawn).toEqual([undefined, undefined, 120, 100, 100, 167, undefined]);
-  });
-
-  test("names an option once in the command of a find, if the user has given it too", () => {
-    const { record, lengthOf } = started({ ...work, load_words: ["--time-limit", "20s"] });
-    lengthOf(0, 1_000);
-    record.ended(0, violation("stale read"), true);
-    expect(summarise(record.tally, null).finds?.[0]?.again?.match(/--time-limit \S+/g)).toEqual(["--time-limit 20s"]);
-  });
-
-  test("leaves each draw in the record, and the summary groups the finds with their commands", () => {
-    const { record, lengthOf } = started();
-    const lines = ["gap at 0x1f", "cannot read the log", "gap at 0x2a"];
-    [violation("lost write"), ...lines.map((line) => violation("crash", line)), violation("stale read")].forEach(
-      (result, run) => {
-        lengthOf(run, Infinity);
-        record.ended(run, result, true);
-      },
+    const cells = [0.8, 0.99, 0.99, 0.8, 0.5, 0.5, 0.5].map((share) =>
+      make(validAfter(3, { machine: machineAt(share) })),
     );
-    const { tally } = reopened(record);
-    expect(tally.drawn).toEqual(record.tally.drawn);
-    const summary = summarise(tally, null);
-    expect(summary.finds?.map(({ classes, runs }) => [classes, runs])).toEqual([
-      [
-        ["lost write", "stale read"],
-        [1, 5],
-      ],
-      [["crash"], [2, 4]],
-      [["crash"], [3]],
+
+    expect(cells.map((cell) => cell.rate_per_s)).toEqual([undefined, undefined, 120, 100, 100, 167, undefined]);
+  });
+
+  test("the speed falls after each run that has not kept up, and rises when the processors have time to spare", () => {
+    const { make } = sessionOf();
+    const tooFast = validAfter(3, { speed: { factor: 4, by: "clock", isPromised: true, keptUp: false } });
+    const relaxed = validAfter(3, { machine: machineAt(0.5) });
+
+    const cells = [tooFast, tooFast, validAfter(3), relaxed, relaxed, relaxed, relaxed].map((resultFor) =>
+      make(resultFor),
+    );
+
+    expect(cells.map(({ speed }) => speed)).toEqual([4, 3, 2, 2, 3, 4, 4]);
+  });
+
+  test("nodes that refuse a faster clock get the normal speed, and that does not fail the hunt", () => {
+    const { make, summary } = sessionOf();
+    const refused = () => resultOf(254, { error: { code: "usage", message: "the highest speed is 1" } });
+    const relaxed = validAfter(3, { machine: machineAt(0.5) });
+
+    const cells = [refused, relaxed, relaxed].map((resultFor) => make(resultFor));
+
+    expect([cells.map(({ speed }) => speed), summary().exit_code]).toEqual([[4, 1, 1], 0]);
+  });
+});
+
+describe("a find at speed", () => {
+  const earlyLease = findAtSpeed("lease ended early", true);
+
+  test("is followed up at normal speed, with only its family and its workload, until ten trials were quiet", () => {
+    const { make, summary } = sessionOf();
+    const family = familiesOf(make(earlyLease))[1];
+
+    const later = [make(validAfter(6)), make(validAfter(6)), make(validAfter(6))];
+
+    const followUp = { workload: "set", nemesis: `explore,${family}`, speed: 1, follows_up: 1 };
+    expect(later).toMatchObject([followUp, followUp, { speed: 3 }]);
+    expect(summary().exit_code).toBe(0);
+    expect(confidenceLines(summary())).toContain(
+      "  result it did not show at normal speed, in 2 runs with 12 judged trials",
+    );
+  });
+
+  test("keeps the hunt from passing until it has been followed up, which a resume does first", () => {
+    const { record, make, summary } = sessionOf();
+    for (const resultFor of [validAfter(3), validAfter(3), earlyLease]) make(resultFor);
+    const before = summary();
+
+    const resumed = sessionOf(smallHunt, reopened(record));
+    const followUp = resumed.make(validAfter(12));
+
+    expect([before.exit_code, before.violation_rate_below]).toEqual([2, null]);
+    expect([followUp.follows_up, resumed.summary().exit_code]).toEqual([3, 0]);
+  });
+
+  test("stays open if its follow-ups come to no verdict, and gets three of them at most", () => {
+    const { make, summary } = sessionOf();
+    make(earlyLease);
+
+    const later = [1, 2, 3].map(() => make(() => unknownFor("starved")));
+    later.push(...[1, 2, 3, 4].map(() => make(validAfter(3))));
+
+    expect(later.filter((cell) => cell.follows_up === 1)).toHaveLength(3);
+    expect(summary().exit_code).toBe(2);
+  });
+
+  test("becomes a find of the hunt if the follow-up fails too", () => {
+    const { make, summary } = sessionOf();
+
+    const cells = [earlyLease, staleRead, validAfter(3)].map((resultFor) => make(resultFor));
+
+    expect(cells.map((cell) => cell.follows_up)).toEqual([undefined, 1, undefined]);
+    expect(summary()).toMatchObject({ exit_code: 1, finds: [{ runs: [2] }], finds_at_speed: [{ failed_in: 2 }] });
+  });
+
+  test("that does not depend on time stays open after quiet follow-ups, and all later runs have the normal speed", () => {
+    const { make, summary } = sessionOf({ ...smallHunt, isSpeedPromised: false });
+    make(validAfter(3));
+    make(findAtSpeed("lost write", false));
+
+    const later = [1, 2, 3].map(() => make(validAfter(12)));
+
+    expect([later.map(({ speed }) => speed), summary().exit_code]).toEqual([[1, 1, 1], 2]);
+  });
+});
+
+describe("the summary", () => {
+  const linesAbout = (label: string, lines: readonly string[]) => lines.filter((line) => line.startsWith(label));
+
+  test("counts trials and elections, names the untried pairs, and says that more time would help", () => {
+    const { record, make } = sessionOf();
+    const untried = familiesOf(make(validAfter(2)))[2];
+
+    // The summary is read from the folder, as `minos merge` does.
+    const lines = confidenceLines(summaryOfFolders([record.folder]));
+
+    expect(lines.slice(0, 10)).toEqual([
+      "from seed 10: 900 operations, 9 faults",
+      "reached  2 trials, faults at 0 crash points",
+      "  elections              4, and a fault interrupted 1",
+      "  catch-ups              none seen",
+      "  catch-ups by snapshot  none seen",
+      "  starts                 none seen",
+      "  shutdowns              none seen",
+      "pairs    4 of 6 of a workload and a family of faults were tried",
+      `  untried  ${untried} with register, set`,
+      "time     more time would help this hunt: it has 2 pairs left to try",
     ]);
-    expect(confidenceLines(summary).slice(0, 4)).toEqual([
-      "found    lost write, stale read in 2 runs, first in run 1",
+  });
+
+  test("promises nothing of more time once every pair is tried and no new crash point comes", () => {
+    const { record, make, summary } = sessionOf();
+    make(validAfter(3, { states: ["fault: write wal", "serving: write wal"] }));
+    record.tally.spend(60_000, 0);
+    make(validAfter(3, { states: ["fault: write wal"] }));
+
+    expect(summary().reached).toMatchObject({ crash_points: 1, untried_pairs: [] });
+    expect(linesAbout("time", confidenceLines(summary()))).toEqual([
+      "time     more time would only repeat these pairs, with other timings",
+    ]);
+  });
+
+  test("says that more time would help while faults still come at new crash points", () => {
+    const { record, make, summary } = sessionOf();
+    make(validAfter(3, { states: ["fault: write wal"] }));
+    record.tally.spend(60_000, 0);
+    make(validAfter(3, { states: ["fault: rename snap"] }));
+
+    expect(linesAbout("time", confidenceLines(summary())).join()).toMatch(/would help.* 1 new crash point$/);
+  });
+
+  test.each([
+    ["its faults were not confirmed", { confirmed: false }],
+    ["its workload was not judged", { judged: false }],
+  ])("does not count a pair if %s, and a hunt without any pair does not pass", (_, flaw) => {
+    const { make, summary } = sessionOf();
+
+    for (let run = 0; run < 2; run += 1) make((cell) => resultOf(0, { sizes, reached: reachedBy(cell, 3, flaw) }));
+
+    expect([summary().reached?.untried_pairs.length, summary().exit_code]).toEqual([6, 2]);
+    expect(confidenceLines(summary()).join("\n")).not.toContain("would help");
+  });
+
+  test("does not give a pair up because the machine was too busy for its runs", () => {
+    const { make, summary } = sessionOf();
+
+    for (let run = 0; run < 2; run += 1)
+      make((cell) => unknownFor("starved", { sizes, reached: reachedBy(cell, 3, { judged: false }) }));
+
+    expect(confidenceLines(summary())).toContain("time     more time would help this hunt: it has 6 pairs left to try");
+  });
+
+  test("names the trial, the family and the workload of a find, and the commands that repeat and shrink it", () => {
+    const { make, summary } = sessionOf();
+    const cell = make(staleRead);
+
+    const lines = confidenceLines(summary());
+
+    const start = lines.findIndex((line) => line.startsWith("found"));
+    expect(lines.slice(start, start + 5)).toEqual([
+      "found    stale read in 1 run, first in run 1",
       "  why",
-      expect.stringMatching(
-        /^ {2}again {2}minos run --workload \S+ --nemesis explore,\S+ --nodes .* --seed 10 --on local$/,
-      ),
+      `  in     trial 2, family ${familiesOf(cell)[1]}, workload set`,
+      `  again  minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --time-limit 60s --seed 10 --on local`,
       expect.stringMatching(/^ {2}shrink minos shrink .*runs\/one$/),
     ]);
   });
-});
 
-test("a known bug is a find of its own, and hides no other violation of its run", () => {
-  const [crash = [], loss = []] = ["crash", "lost write"].map((name) => violation(name).violations);
-  const known = loss.map((violation) => ({
-    ...violation,
-    known: { title: "a gap", link: "https://x", isAccepted: true },
-  }));
-  const finds = [known, loss, crash, [...known, ...crash]].map((violations) => failureKeyOf({ violations }));
-  expect(finds.map((find) => finds.indexOf(find))).toEqual([0, 1, 2, 2]);
-});
+  test("names an option once in the command of a find, if the user has given it too", () => {
+    const record = newRecord(newResultsFolder(), { ...work, load_words: ["--time-limit", "20s"] });
+    const { make, summary } = sessionOf(smallHunt, record);
+    make(staleRead);
 
-test("a violation that the system documents is a find of its own, and hides no other", () => {
-  const { violations: loss = [] } = violation("lost write");
-  const documented = loss.map((violation) => ({
-    ...violation,
-    documented: { message: "It syncs later.", source: "https://x" },
-  }));
-  const finds = [documented, loss, [...documented, ...loss]].map((violations) => failureKeyOf({ violations }));
-  expect(finds).toEqual(["It syncs later.", "loss", "loss"]);
-});
+    expect(summary().finds?.[0]?.again?.match(/--time-limit \S+/g)).toEqual(["--time-limit 20s"]);
+  });
 
-test("a hunt goes on after a node has failed to boot, but not after three in a row", async () => {
-  const record = newRecord(newResultsFolder(), work);
-  const requestOf = (): never => {
-    throw new SystemFailed("n1 ended while it booted");
-  };
-  const session = { record, runner: { requestOf, isFinal: () => false }, workers: 2, untilMs: Infinity };
-  const stopped = await performSession(session, { signal: new AbortController().signal });
-  expect([stopped, summarise(record.tally, stopped).exit_code]).toEqual(["3 runs in a row came to no verdict", 2]);
-});
+  const failedBoot = () => resultOf(2, { summary: "n1 ended", error: { code: "system", message: "n1 ended" } });
 
-test("a documented violation is not counted to the known bug beside it", () => {
-  const { violations: loss = [] } = violation("lost write");
-  const known = loss.map((violation) => ({
-    ...violation,
-    known: { title: "a gap", link: "https://x", isAccepted: true },
-  }));
-  const documented = loss.map((violation) => ({
-    ...violation,
-    documented: { message: "It syncs later.", source: "https://x" },
-  }));
-  expect(failureKeyOf({ violations: [...known, ...documented] })).toBe("It syncs later.");
-});
+  test("shows a cluster that did not start, also if the hunt passes", () => {
+    const { make, summary } = sessionOf();
+    for (const resultFor of [failedBoot, validAfter(3), validAfter(3)]) make(resultFor);
 
-function tallyOf(results: readonly RunSummary[]): Tally {
-  const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
-  for (const [run, result] of results.entries()) tally.ended(run, result, true);
-  return tally;
-}
+    expect(summary().exit_code).toBe(0);
+    expect(confidenceLines(summary())).toContain(
+      "no boot  a cluster of 3 nodes did not start in 1 run, first in run 1",
+    );
+  });
 
-test.each([true, false])("a known bug gets a command to shrink it only if it is not accepted: %s", (isAccepted) => {
-  const result = violation("crash");
-  const known = { title: "a gap", link: "https://x", isAccepted };
-  const violations = (result.violations ?? []).map((one) => ({ ...one, known }));
-  const { finds } = summarise(tallyOf([{ ...result, violations }]), null);
-  expect(finds?.map(({ shrink }) => shrink === undefined)).toEqual([isAccepted]);
-});
+  test("does not pass a hunt in which no cluster has started", () => {
+    const { make, summary } = sessionOf();
+    make(failedBoot);
 
-test("a violation that a resume has recovered joins the runs with the same failure", async () => {
-  const record = newRecord(newResultsFolder(), work);
-  record.ended(0, violation("crash", "the log has a gap"), true);
-  record.drew(1, record.tally.cellOf(1));
-  const folder = join(record.folder.directory, "run-0002", "20260101T000000.000Z");
-  mkdirSync(folder, { recursive: true });
-  const { violations } = violation("crash", "the log has a gap");
-  writeFileSync(join(folder, "verdict.json"), JSON.stringify({ valid: false, violations }));
-  // A resume asks this program to clean the machine, so it must not be Minos.
-  const executable = join(record.folder.directory, "nothing.cjs");
-  writeFileSync(executable, "");
-  await campaignRunner({ plans: [], words: {} }, { record, executable, note: () => undefined }).cleanUp?.();
-  expect(summarise(record.tally, null).finds?.map(({ runs }) => runs)).toEqual([[1, 2]]);
-});
-
-test.each([
-  ["system", timeIsUp, 0],
-  ["system", "3 runs in a row came to no verdict", 2],
-  ["killed", timeIsUp, 2],
-  ["module", timeIsUp, 2],
-] as const)("two valid runs and an error of the kind %s, until %s, end with %i", (code, stopped, exitCode) => {
-  const failed = resultOf(2, { error: { code, message: "n1 ended while it booted" } });
-  const summary = summarise(tallyOf([resultOf(0), failed, resultOf(0)]), stopped);
-  const hasFailedCase = resultsOfSummary(summary, null).cases.some(({ state }) => state === "failed");
-  expect([summary.exit_code, hasFailedCase]).toEqual([exitCode, exitCode !== 0]);
+    expect(summary().exit_code).toBe(2);
+  });
 });

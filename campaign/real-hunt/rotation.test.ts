@@ -1,7 +1,8 @@
 // Which workloads, families and sizes the runs of a hunt get. The runs are made up: each gets through some trials.
 import { expect, test } from "vitest";
+import { keyOfPair, type Pair } from "../record/reach.js";
 import type { Shard } from "../record/shards.js";
-import { keyOfPair, nextTurn, type Choice, type EndedTurn, type Pair, type Turn } from "./rotation.js";
+import { nextTurn, type Choice, type EndedTurn, type Turn } from "./rotation.js";
 
 const pairsOf = (workloads: readonly string[], families: readonly string[]): Pair[] =>
   workloads.flatMap((workload) => families.map((family) => ({ workload, family })));
@@ -16,7 +17,6 @@ interface Hunt {
   readonly choices?: readonly Choice[];
   readonly parallel?: number;
   readonly shard?: Shard;
-  readonly keepsFamilies?: boolean;
   readonly slowFamilies?: readonly string[];
   /** What becomes of a run. Default: it gets through all of its families. */
   readonly end?: (turn: Turn) => EndedTurn;
@@ -29,7 +29,7 @@ function after(turn: Turn, trials = Infinity): EndedTurn {
 }
 
 function hunt({ runs, parallel = 1, end = after, ...given }: Hunt): EndedTurn[] {
-  const rotation = { choices: oneSet, firstSeed: 7, shard: null, keepsFamilies: false, slowFamilies: [], ...given };
+  const rotation = { choices: oneSet, firstSeed: 7, shard: null, slowFamilies: [], ...given };
   const ended: EndedTurn[] = [];
   const underWay: Turn[] = [];
   for (let run = 0; run < runs; run += 1) {
@@ -134,8 +134,8 @@ test("a failure that points to no workload leaves its family out for three runs,
   expect(runs.map(({ workloads }) => workloads)).toEqual(runs.map(() => keyValue));
 });
 
-test("if the user has named the families, a failure leaves only its workload out", () => {
-  const [, second] = hunt({ runs: 2, keepsFamilies: true, end: withBug({ workload: "watch", family: "c" }) });
+test("a failure that points to no family leaves only its workload out", () => {
+  const [, second] = hunt({ runs: 2, end: withBug({ workload: "watch", family: null }) });
 
   expect([second?.workloads, second?.families.toSorted()]).toEqual([["register", "set"], families]);
 });

@@ -14,13 +14,8 @@
 // A run ends at its first violation, so a frequent bug would hide all others. The pair that has led to a failure is
 // therefore left out for some runs. Its workload and its family both go on, but in different runs.
 import { createRandom } from "../../common/index.js";
+import { keyOfPair, type Pair } from "../record/reach.js";
 import type { Shard } from "../record/shards.js";
-
-/** A workload and a family of faults, by their names. */
-export interface Pair {
-  readonly workload: string;
-  readonly family: string;
-}
 
 /** One way to set a run up: a number of nodes, and a set of workloads that can share them. */
 export interface Choice {
@@ -55,8 +50,6 @@ export interface Rotation<C extends Choice> {
   /** The runs that have ended, in the order of their ends. */
   readonly ended: readonly EndedTurn[];
   readonly underWay: readonly Turn[];
-  /** Whether the user has named the families, so that no run may lack one of them. */
-  readonly keepsFamilies: boolean;
   /** The families that slow their whole run down, for example because each client needs a relay. */
   readonly slowFamilies: readonly string[];
 }
@@ -68,8 +61,6 @@ const maxRunsLeftOut = 12;
 
 /** Once it has been tried, a slow family comes only in one of this many rounds through the pairs. */
 const roundsPerSlowFamily = 3;
-
-export const keyOfPair = ({ workload, family }: Pair): string => `${workload} ${family}`;
 
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 const workloadsIn = (pairs: readonly Pair[]): string[] => distinct(pairs.map(({ workload }) => workload));
@@ -94,14 +85,14 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
 
   // The run must have the pair at the head. A workload that is left out with that family cannot come along, and after
   // that, neither can a family that is left out with one of the remaining workloads.
-  const blocksWorkload = ({ family }: Pair): boolean => rotation.keepsFamilies || family === head.family;
-  const blockedWorkloads = workloadsIn(leftOut.filter(blocksWorkload));
+  const blockedWorkloads = workloadsIn(leftOut.filter(({ family }) => family === head.family));
+  const waitingWorkloads = workloadsIn(queue);
   const workloads = workloadsIn(choice.pairs).filter(
-    (name) => name === head.workload || !blockedWorkloads.includes(name),
+    (name) => waitingWorkloads.includes(name) && !blockedWorkloads.includes(name),
   );
 
   const isOfRun = (pair: Pair): boolean => workloads.includes(pair.workload) && includesPair(choice.pairs, pair);
-  const blockedFamilies = rotation.keepsFamilies ? [] : familiesIn(leftOut.filter(isOfRun));
+  const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
   const due = queue.filter(({ family, tries }) => !rotation.slowFamilies.includes(family) || tries < head.tries + 1);
   const families = familiesIn(due.filter(isOfRun)).filter((name) => !blockedFamilies.includes(name));
   return { choice, nodes: choice.nodes, workloads, families };
@@ -135,13 +126,14 @@ function triesOf(pair: Pair, { ended, underWay, slowFamilies }: Rotation<Choice>
   const hasPair = ({ workloads, families }: Turn): boolean =>
     workloads.includes(pair.workload) && families.includes(pair.family);
 
-  // A pair that did not work, for example because its faults found no target, gets one more chance at once. After that
-  // it waits for its turn, or it would stay at the head for ever. A run without any trial has used all of its pairs up.
+  // A pair that did not work, for example because its faults found no target, gets one more chance after the untried
+  // pairs. Then it waits for its turn, or it would stay at the head for ever. A run without any trial has attempted all
+  // of its pairs.
   const hasAttempted = ({ families, begunFamilies }: EndedTurn): boolean =>
     begunFamilies.length === 0 || begunFamilies.includes(pair.family) || families[0] === pair.family;
   const successes = ended.filter(({ triedPairs }) => includesPair(triedPairs, pair)).length;
   const attempts = ended.filter((turn) => hasPair(turn) && hasAttempted(turn)).length;
-  const tries = Math.max(successes, attempts - 1) * (slowFamilies.includes(pair.family) ? roundsPerSlowFamily : 1);
+  const tries = Math.max(successes, attempts - 0.5) * (slowFamilies.includes(pair.family) ? roundsPerSlowFamily : 1);
 
   // Nobody knows how far a run under way will get, but the earlier a family stands in its list, the likelier it comes.
   // So a second run on the same workloads begins with the families that the first has last.

@@ -1,104 +1,212 @@
-// Makes the runs of a hunt on real nodes. This runner draws each run (`draw.ts`), and fits its length and its rate to
-// what it has learnt about the system and the machine. Starting the run is left to a campaign's runner.
-import { causeOf } from "../../checker/index.js";
-import { kindOfCrash } from "../../common/index.js";
-import { exitCodes, knownBugsIn, trimData } from "../../run/index.js";
-import { isOnlySmall, suspicionOf, type RunSummary } from "../batch/run-summary.js";
+// Makes the runs of a hunt on real nodes. Starting a run is left to a campaign's runner; this one says what it gets.
+//
+// A find that counts only at normal speed is followed up first (`../record/finds-at-speed.ts`). Any other run gets the
+// next turn of the rotation (`rotation.ts`), at the speed and the rate that the machine allows (`machine-fit.ts`). Both
+// decisions read only the hunt's record, so a resumed hunt goes on where it has stopped.
+import { unknownReason } from "../../checker/index.js";
+import { isFaultAtPoint } from "../../nemesis/index.js";
+import { exitCodes, trimData } from "../../run/index.js";
+import { isOnlySmall, type RunSummary } from "../batch/run-summary.js";
+import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
 import type { Cell } from "../record/header.js";
+import { findAtSpeedOf, originOf } from "../record/origin.js";
+import { triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";
-import { distributionOf } from "../record/tally.js";
-import { signatureOf } from "../repro/signature.js";
-import type { RealHunt } from "./choices.js";
-import { drawRun } from "./draw.js";
+import type { DrawnRun, Tally } from "../record/tally.js";
+import type { HuntChoice, RealHunt } from "./choices.js";
+import { failureKeyOf } from "./failure-key.js";
+import { MachineFit } from "./machine-fit.js";
+import { nextTurn, pairsOf, type EndedTurn, type Turn } from "./rotation.js";
 
 /**
  * The nodes' data can take hundreds of megabytes. So only the first this many runs of each distinct failure keep it.
  * Each cause in the system counts as one such failure, and so do all other unknown runs together.
  */
 const maxRunsKeepingData = 2;
-/**
- * The length of the load for runs whose boot and end take `overheadMs`. The load is three times the overhead, so that
- * little time is wasted. But a hunt also needs many runs, so the load is cut to a minute. It is never cut to less than
- * 1.5 times the overhead.
- */
-const loadMsFor = (overheadMs: number): number => Math.max(1.5 * overheadMs, Math.min(60_000, 3 * overheadMs));
-/**
- * Shares of the processors' time. If they were busier than `saturated` during a run, faults and elections had to wait
- * for them. Later runs are then limited to that run's rate times `rateStep`. After a run in which they were less busy
- * than `relaxed`, the limit is divided by `rateStep`, and so rises again.
- */
-const busyShares = { saturated: 0.93, relaxed: 0.75 } as const;
-const rateStep = 0.6;
+/** The load lasts at least this many times as long as the boot and the end of a run, so that little time is wasted. */
+const loadPerOverhead = 3;
 
-/**
- * A key that is equal for runs with the same failure, and empty for a run without one. A violation that is a known bug,
- * or that the system's documentation allows, decides the key only if the run has no other.
- */
-export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unknown">): string {
-  const suspicion = suspicionOf(run);
-  if (suspicion !== null) return [causeOf(suspicion), ...knownBugsIn([suspicion])].join();
-
-  const { violations = [] } = run;
-  // The worst violation that is neither a known bug nor allowed by the system's documentation.
-  const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
-  const documentedMessage = violations.find(({ known }) => known === undefined)?.documented?.message;
-  if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
-  const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
-  // A signature describes a failure by its classes, and all crashes have the same class. So the key also has the kind
-  // of the log line that reported the crash. Lost data shows under many classes, and so gets a single key.
-  return isLoss ? "loss" : `${fingerprints.join()} ${kindOfCrash(worst.logLine ?? "")}`;
-}
-
-/** Extends `campaignRunner`, which starts the runs, by the drawing of each run. `record` logs draws and results. */
+/** Extends `campaignRunner`, which starts the runs, by the choice of each run. `record` logs choices and results. */
 export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunner: Runner): Runner {
   const { tally } = record;
-  const { system } = hunt.prepared;
-  const { minMs, defaultMs, maxMs } = hunt.timeLimits;
-  const runsWithFailure = (find?: string) => tally.listed().filter((run) => tally.state(run).last?.find === find);
-  /** The rate of a drawn run, or 0 if the hunt may not change the rate. */
-  const rateOf = (cell: Cell): number => (hunt.rates === null ? 0 : (cell.rate_per_s ?? hunt.rates.defaultPerS));
-  /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
-  const overheadsMs = [10_000 + 2 * system.timing.electionTimeoutMs];
+  const machine = new MachineFit(hunt);
+  /** The runs that this process has begun and that have not ended. */
+  const underWay = new Map<number, Cell>();
   /** True until the first run of this process has been requested. */
   let isFirst = true;
-  /** The limit of the rate that this machine's load has called for (see `busyShares`). */
-  let maxRatePerS = Infinity;
+  if (hunt.hasTrials) record.canTry(pairsOf(hunt.choices));
 
   return {
     ...campaignRunner,
     requestOf(run, leftMs) {
-      const overheadMs = distributionOf(overheadsMs).median;
-      const tooSmall = tally.listed().filter((listed) => isOnlySmall(tally.state(listed).last ?? {})).length;
-      // The more runs had too few operations or faults for a verdict, the longer the next one is: up to three times.
-      const wantedMs = Math.max(defaultMs, loadMsFor(overheadMs)) * (1 + (2 * tooSmall) / Math.max(4, tally.runs));
-      // Shorten the load to whole seconds, to the time that the hunt has left, and to the longest allowed length.
-      const fittedMs = Math.min(maxMs, Math.floor(Math.min(wantedMs, leftMs - overheadMs) / 1000) * 1000);
       // The first run is made even if the time is short, so that no hunt ends without one.
-      if (leftMs - overheadMs < minMs && !isFirst) return null;
+      const loadLeftMs = leftMs - machine.overheadMs;
+      if (loadLeftMs < hunt.timeLimits.minMs && !isFirst) return null;
       isFirst = false;
 
-      const cell = drawRun(hunt, tally, tally.cellOf(run).seed ?? run, overheadMs);
-      const slower = rateOf(cell) > maxRatePerS ? { rate_per_s: maxRatePerS } : {};
-      record.drew(run, { ...cell, ...slower, time_limit_ms: Math.max(minMs, fittedMs) });
-      return campaignRunner.requestOf(run, leftMs);
+      const seed = tally.cellOf(run).seed ?? run;
+      const others = [...underWay.values()];
+      const chosen =
+        followUpCell(hunt, tally, others) ?? rotatedCell(hunt, record, { seed, underWay: others, machine });
+      const wantedMs = wantedLengthMs(hunt, tally, chosen, machine.overheadMs);
+      const timeLimitMs = Math.min(wantedMs, Math.max(hunt.timeLimits.minMs, wholeSecondsOf(loadLeftMs)));
+
+      const cell = { ...chosen, ...machine.lowerRateFor(chosen), seed, time_limit_ms: timeLimitMs };
+      record.drew(run, cell);
+      const request = campaignRunner.requestOf(run, leftMs);
+      underWay.set(run, cell);
+      return request;
     },
+
     collect(run, summary) {
+      underWay.delete(run);
+      const cell = tally.cellOf(run);
+      const collected = campaignRunner.collect?.(run, summary) ?? summary;
+
+      // Only the boot shows whether the nodes' programs can follow a faster clock, and refuses the run if they cannot.
+      const isSpeedRefused = collected.error?.code === "usage" && (cell.speed ?? 1) > 1 && !hunt.pinned.speed;
+      if (isSpeedRefused) machine.refuseSpeed();
+
       const result: RunSummary = {
-        ...(campaignRunner.collect?.(run, summary) ?? summary),
-        find: failureKeyOf(summary),
+        ...(isSpeedRefused ? withoutBlameForUsage(collected) : collected),
+        states: collected.states?.filter(isFaultAtPoint) ?? [],
+        find: failureKeyOf(collected),
       };
-      const { exit_code: code, duration_ms: tookMs, directory } = result;
+      machine.learnFrom(cell, result);
 
-      const busyShare = result.machine?.busy_share ?? busyShares.relaxed;
-      if (busyShare > busyShares.saturated)
-        maxRatePerS = Math.max(hunt.rates?.minPerS ?? 0, Math.round(rateStep * rateOf(tally.cellOf(run))));
-      else if (busyShare < busyShares.relaxed) maxRatePerS = Math.round(maxRatePerS / rateStep);
-
-      if (code === exitCodes.valid) overheadsMs.push(Math.max(0, tookMs - (tally.cellOf(run).time_limit_ms ?? 0)));
-      else if (typeof directory === "string" && runsWithFailure(result.find).length >= maxRunsKeepingData)
-        void trimData(directory, system.filesToCollect);
+      const { exit_code: code, directory, find } = result;
+      const sameFailures = tally.listed().filter((listed) => tally.state(listed).last?.find === find);
+      if (code !== exitCodes.valid && typeof directory === "string" && sameFailures.length >= maxRunsKeepingData)
+        void trimData(directory, hunt.prepared.system.filesToCollect);
       return result;
     },
+
+    // A find at speed may never come again, so its run is not replaced, even if the machine was too busy.
+    isFinal: (run, result, interrupted) =>
+      findAtSpeedOf(result) !== undefined || campaignRunner.isFinal(run, result, interrupted),
   };
+}
+
+/** The hunt has chosen the speed, and not the user. So a run that refuses it is unknown, and no mistake of usage. */
+function withoutBlameForUsage({ error: _error, ...result }: RunSummary): RunSummary {
+  const summary = `${result.summary}. The hunt goes on at normal speed`;
+  const unknown = [unknownReason("needs-normal-speed", summary)];
+  return { ...result, exit_code: exitCodes.unknown, valid: "unknown", summary, unknown };
+}
+
+const wholeSecondsOf = (ms: number): number => Math.floor(ms / 1000) * 1000;
+
+/** How long the load of a run should last, if the hunt has time enough. */
+function wantedLengthMs({ timeLimits }: RealHunt, tally: Tally, { nodes }: Cell, overheadMs: number): number {
+  const usualMs =
+    nodes === 1
+      ? timeLimits.singleNodeMs
+      : Math.max(timeLimits.defaultMs, wholeSecondsOf(loadPerOverhead * overheadMs));
+  // The more runs had too few operations or faults for a verdict, the longer the next one is: up to three times.
+  const tooSmall = tally.listed().filter((run) => isOnlySmall(tally.state(run).last ?? {})).length;
+  const longerMs = usualMs * (1 + (2 * tooSmall) / Math.max(4, tally.runs));
+  return Math.min(timeLimits.maxMs, Math.max(usualMs, wholeSecondsOf(longerMs)));
+}
+
+/** The options of `minos run` for a turn. What the user has pinned is left to the user's own options. */
+function cellOfTurn({ pinned }: RealHunt, { size }: HuntChoice, { workloads, families }: Turn, speed: number): Cell {
+  const { concurrency, ...sizeOfAny } = size;
+  return {
+    ...sizeOfAny,
+    ...(concurrency !== undefined && workloads.length === 1 && { concurrency }),
+    workload: pinned.workload ? null : workloads.join(","),
+    nemesis: pinned.nemesis ? null : ["explore", ...families].join(","),
+    speed,
+    settings: null,
+    seed: null,
+  };
+}
+
+/** Reads a turn back from its cell. A pinned option stands for all that the hunt has. */
+function turnOfCell({ choices, prepared }: RealHunt, { nodes = prepared.plan.nodes, workload, nemesis }: Cell): Turn {
+  const pairs = pairsOf(choices.filter((choice) => choice.nodes === nodes));
+  return {
+    nodes,
+    workloads: workload?.split(",") ?? [...new Set(pairs.map((pair) => pair.workload))],
+    families: nemesis?.split(",").slice(1) ?? [...new Set(pairs.map((pair) => pair.family))],
+  };
+}
+
+function endedTurnOf(hunt: RealHunt, { cell, result }: DrawnRun): EndedTurn {
+  // No run can do without what the user has pinned, so the other half of the pair takes all the blame.
+  const origin = originOf(result);
+  const blamed = origin && {
+    workload: hunt.pinned.workload ? null : origin.workload,
+    family: hunt.pinned.nemesis ? null : origin.family,
+  };
+
+  return {
+    ...turnOfCell(hunt, cell),
+    begunFamilies: result.reached?.trials.map(({ family }) => family) ?? [],
+    triedPairs: triedPairsOf(result.reached),
+    blamed,
+  };
+}
+
+interface NextRun {
+  readonly seed: number;
+  /** The cells of the other runs that this process has under way. */
+  readonly underWay: readonly Cell[];
+  readonly machine: MachineFit;
+}
+
+function rotatedCell(
+  hunt: RealHunt,
+  { header, shard, tally }: BatchRecord,
+  { seed, underWay, machine }: NextRun,
+): Cell {
+  const rotation = {
+    choices: hunt.choices,
+    firstSeed: header.work.kind === "hunt" ? header.work.first_seed : seed,
+    shard,
+    ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run)),
+    underWay: underWay.map((cell) => turnOfCell(hunt, cell)),
+    slowFamilies: hunt.slowFamilies,
+  };
+  const { choice, ...turn } = nextTurn(rotation, seed);
+
+  const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn.nodes);
+  return cellOfTurn(hunt, choice, turn, speed);
+}
+
+/**
+ * If the system promises nothing about speed, even a lost write counts only at normal speed. So a faster run is of use
+ * only once a valid run has shown that no bug lies in the open, and only until such a violation has shown.
+ */
+function needsNormalSpeed({ isSpeedPromised, pinned }: RealHunt, { counts, endedRuns }: Tally): boolean {
+  if (isSpeedPromised || pinned.speed) return false;
+  return counts[exitCodes.valid] === 0 || findsAtSpeed(endedRuns).some((find) => !find.depends_on_time);
+}
+
+/**
+ * The run that follows up the first find at speed that needs one, or null. It has the size of the run with the find, and
+ * of its workloads and families only those in which the find showed.
+ */
+function followUpCell(hunt: RealHunt, { endedRuns }: Tally, underWay: readonly Cell[]): Cell | null {
+  const isUnderWay = ({ runs }: FindAtSpeed): boolean => underWay.some((cell) => cell.follows_up === runs[0]);
+  const find = findsAtSpeed(endedRuns).find((candidate) => needsFollowUp(candidate) && !isUnderWay(candidate));
+  const found = endedRuns.findLast(({ run }) => run + 1 === find?.runs[0]);
+  if (find === undefined || found === undefined) return null;
+
+  const { nodes, workloads, families } = turnOfCell(hunt, found.cell);
+  const { workload = null, family = null } = find.origin ?? {};
+  const choice = hunt.choices.find(
+    (candidate) => candidate.nodes === nodes && candidate.pairs.some((pair) => workloads.includes(pair.workload)),
+  );
+  if (choice === undefined) return null;
+
+  // Some families need a certain workload beside the one that has shown the find, so that one may not suffice alone.
+  const sufficesAlone = choice.pairs.some((pair) => pair.workload === workload && pair.family === family);
+  const turn = {
+    nodes,
+    workloads: workload !== null && sufficesAlone && !hunt.pinned.workload ? [workload] : workloads,
+    families: family === null ? families : [family],
+  };
+  return { ...cellOfTurn(hunt, choice, turn, 1), follows_up: found.run + 1 };
 }

@@ -1,5 +1,5 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
-// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which failures
+// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/failure-key.ts` decides which failures
 // are the same, and each run stores that key in its field `find`.
 //
 // The runs that are unknown for a reason in the system, the *suspects*, are grouped too: by their cause.
@@ -8,6 +8,7 @@ import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
+import { describeOrigin, originOf, type Origin } from "./origin.js";
 import type { SummaryRow } from "./summary.js";
 
 /** One distinct failure. Apart from `classes` and `runs`, the fields describe its first run. */
@@ -17,6 +18,8 @@ export interface Find {
   /** The numbers of the runs that ended in it, counted from 1. */
   readonly runs: readonly number[];
   readonly summary: string;
+  /** The trial, the family of faults and the workload in which it showed. Null if the run has not said. */
+  readonly origin: Origin | null;
   /** The paths of the run's folder and of its report, unless its files are lost. */
   readonly directory: string | undefined;
   readonly report: string | undefined;
@@ -49,6 +52,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
       classes: [...new Set(sameRuns.flatMap(classesOf))],
       runs: sameRuns.map(({ run }) => run),
       summary: source === undefined ? summary : `The system documents this (${source}). ${summary}`,
+      origin: originOf(first),
       directory,
       report,
       again,
@@ -85,6 +89,7 @@ export function suspectGroupsOf(rows: readonly SummaryRow[]): readonly SuspectGr
       cause,
       runs: [],
       summary,
+      origin: originOf(row),
       advice,
       directory,
       report,
@@ -97,15 +102,16 @@ export function suspectGroupsOf(rows: readonly SummaryRow[]): readonly SuspectGr
 }
 
 /** The terminal lines of a find. */
-export function findLines({ classes, runs, summary, report, again, shrink }: Find): readonly string[] {
+export function findLines({ classes, runs, summary, origin, report, again, shrink }: Find): readonly string[] {
   const heading = `found    ${classes.join(", ")} in ${describeRuns(runs)}`;
-  return [heading, `  ${summary}`, ...detailLines({ report, again, shrink })];
+  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), report, again, shrink })];
 }
 
 /** The terminal lines of a group of suspects. */
-export function suspectLines({ cause, runs, summary, advice, report, logs, again }: SuspectGroup): readonly string[] {
+export function suspectLines(group: SuspectGroup): readonly string[] {
+  const { cause, runs, summary, origin, advice, report, logs, again } = group;
   const heading = `suspect  ${cause} in ${describeRuns(runs)}`;
-  return [heading, `  ${summary}`, ...detailLines({ advice, report, logs, again })];
+  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), advice, report, logs, again })];
 }
 
 const describeRuns = (runs: readonly number[]): string => `${plural(runs.length, "run")}, first in run ${runs[0]}`;

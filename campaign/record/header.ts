@@ -22,8 +22,8 @@ export const shardSchema = v.pipe(
   v.check(({ index, of }) => index <= of),
 );
 
-/** The options for the size of the cluster and for the load, which a hunt on real nodes may draw for each run. */
-const sizeOptions = ["nodes", "replication", "concurrency", "rate_per_s", "time_limit_ms"] as const;
+/** The options for the size of the cluster, its speed and the load, which a hunt on real nodes may draw for each run. */
+const sizeOptions = ["nodes", "replication", "speed", "concurrency", "rate_per_s", "time_limit_ms"] as const;
 
 /** The stored form of a `Cell`. A field that is null or absent is taken from the plan. */
 export const cellSchema = v.object({
@@ -38,16 +38,30 @@ export const cellSchema = v.object({
   entry: v.exactOptional(runNumber),
   /** Makes the run a canary: Minos falsifies some answers in this way, to show that the checkers notice. */
   canary: v.exactOptional(v.picklist(canaryNames)),
-  /** Only a hunt on real nodes varies the size and the load. */
+  /** Only a hunt on real nodes varies the size, the speed and the load. */
   ...v.entriesFromList(sizeOptions, v.exactOptional(number)),
+  /** In such a hunt, the run (counted from 1) whose find this one tries at normal speed (`finds-at-speed.ts`). */
+  follows_up: v.exactOptional(runNumber),
 });
 
 /** One run of a campaign: the options in which it differs from its plan. `minos run` gets them as flags. */
 export type Cell = Readonly<v.InferOutput<typeof cellSchema>>;
 
+/** Shortens a list of more than two names with commas between them, as in `5 workloads`. */
+function countedList(list: string | null, noun: string): string | null {
+  const count = list?.split(",").length ?? 0;
+  return count > 2 ? `${count} ${noun}` : list;
+}
+
 /** Names a run, as in `register standard bug=M14 seed 3`. */
-export function cellTitle({ workload, nemesis, settings, on, nodes, seed, canary }: Cell): string {
-  const named = Object.entries({ on, nodes, seed, canary })
+export function cellTitle(cell: Cell): string {
+  const { settings, on, nodes, speed, seed, canary } = cell;
+  // Only a hunt on real nodes gives each cell a length. Its lists are too long for a title, so they are counted.
+  const isDrawn = cell.time_limit_ms !== undefined;
+  const workload = isDrawn ? countedList(cell.workload, "workloads") : cell.workload;
+  const nemesis = isDrawn ? countedList(cell.nemesis?.replace(/^explore,/, "") ?? null, "families") : cell.nemesis;
+
+  const named = Object.entries({ on, nodes, speed: speed === 1 ? null : speed, seed, canary })
     .filter(([, value]) => value != null)
     .map(([name, value]) => `${name} ${value}`);
   return [workload, nemesis, settings, ...named].filter((part) => part !== null).join(" ") || "default plan";
@@ -154,6 +168,9 @@ export const isJob = ({ shards, shard }: Header): boolean => shards !== null && 
 
 /** Whether the runs are those of a hunt in virtual time: many, brief, and without folders. */
 export const isSimulatedHunt = ({ work }: Header): boolean => work.kind === "hunt" && work.words === undefined;
+
+/** Whether the runs are those of a hunt on real nodes, which draws each by the results of the earlier ones. */
+export const isRealHunt = ({ work }: Header): boolean => work.kind === "hunt" && work.words !== undefined;
 
 /** Whether the run is one of a campaign's canaries, which are numbered after its ordinary runs. */
 export const isCanaryRun = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;

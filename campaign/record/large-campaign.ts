@@ -3,7 +3,7 @@
 import { groupBy, runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
 import { exitLabels, labelOf, withoutProof, type RunSummary } from "../batch/run-summary.js";
-import { isCanaryRun, type Header } from "./header.js";
+import { isCanaryRun, isRealHunt, type Header } from "./header.js";
 import type { SummaryRow } from "./summary.js";
 
 /**
@@ -21,11 +21,23 @@ const briefFields: ReadonlySet<string> = new Set(
   "exit_code duration_ms summary valid error seed counts unknown directory report coverage machine".split(" "),
 );
 
-/** What is kept of a run's result. Only a large campaign drops anything, and not for its few canary runs. */
+/** The fields that a hunt on real nodes keeps of a valid run. */
+const fieldsOfValidHuntRun: ReadonlySet<string> = new Set(
+  "exit_code duration_ms summary valid sizes states warnings reached".split(" "),
+);
+
+const withOnly = (fields: ReadonlySet<string>, result: RunSummary): RunSummary =>
+  Object.fromEntries(Object.entries(result).filter(([name]) => fields.has(name))) as RunSummary;
+
+/**
+ * What is kept of a run's result. A large campaign drops much, except for its few canary runs. So does a hunt on real
+ * nodes, for its valid runs.
+ */
 export function retainedResult(header: Header, run: number, result: RunSummary): RunSummary {
+  if (isRealHunt(header) && result.exit_code === exitCodes.valid) return withOnly(fieldsOfValidHuntRun, result);
   if (!isLarge(header) || isCanaryRun(header, run)) return result;
   return {
-    ...(Object.fromEntries(Object.entries(result).filter(([name]) => briefFields.has(name))) as RunSummary),
+    ...withOnly(briefFields, result),
     violations: (result.violations ?? []).map(withoutProof),
     // A run's measures of test strength include how far its runner, the process that drives clients and faults, fell
     // behind schedule. Keep only such a measure that is over its limit, because `isStarved` tells by it that the

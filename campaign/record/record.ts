@@ -2,14 +2,14 @@
 // a campaign or a hunt. Each of its JSON lines lists the runs that have started or ended since the line before, and is
 // synced at once. After any crash, a new session reads all records into a `Tally`, and makes the runs that are missing.
 //
-// A simulated hunt ends many runs in a second. So the valid runs of a hunt are stored in a short form, and are
-// collected for up to a second before their line is written.
+// A simulated hunt ends many runs in a second. So its valid runs are stored in a short form, and are collected for up to
+// a second before their line is written.
 import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { unknownCodes } from "../../checker/index.js";
-import { maskedValue, maxBytesOf } from "../../history/index.js";
+import { maskedValue, maxBytesOf, transitionKinds } from "../../history/index.js";
 import {
   DamagedFile,
   exitCodes,
@@ -23,8 +23,9 @@ import {
 import type { RunSummary, Untested } from "../batch/run-summary.js";
 import { untestedInBoth } from "./coverage.js";
 import type { BatchFolder } from "./folder.js";
-import { cellSchema, isJob, runNumber, type Cell, type Header } from "./header.js";
+import { cellSchema, isJob, isSimulatedHunt, runNumber, type Cell, type Header } from "./header.js";
 import { retainedResult } from "./large-campaign.js";
+import { keyOfPair, type Pair } from "./reach.js";
 import type { Shard } from "./shards.js";
 import { resultWithoutDetails, Tally } from "./tally.js";
 
@@ -38,6 +39,13 @@ const untested = v.optional(
 );
 /** What the canary `stale-read` has measured (see `run/canary/staleness.ts`). */
 const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught: number })) });
+
+/** What a run has reached (see `run/judge/reached.ts`). */
+const reached = v.object({
+  trials: v.array(v.object({ trial: number, family: text, begin_ns: number, confirmed: v.boolean() })),
+  workloads: v.array(v.object({ name: text, judged: v.boolean() })),
+  transitions: v.object(v.entriesFromList(transitionKinds, v.object({ seen: number, interrupted: number }))),
+});
 
 /** Checks the fields of a run's verdict or JSON output that summaries rely on. */
 export const runSchema = (extraFields: v.ObjectEntries): v.GenericSchema =>
@@ -56,6 +64,7 @@ export const runSchema = (extraFields: v.ObjectEntries): v.GenericSchema =>
       canary: v.optional(v.object({ caught: v.boolean(), falsified: number, staleness: v.nullish(staleness) })),
       sizes: v.optional(v.object(v.entriesFromList(sizeNames, number))),
       states: v.optional(v.array(text)),
+      reached: v.optional(reached),
       not_tested: untested,
       ...extraFields,
     }),
@@ -77,11 +86,13 @@ const lineSchema = v.object({
   started: v.array(v.object({ run: runNumber, pid: processId, session_pid: v.optional(processId) })),
   /** What a hunt on real nodes has drawn for these runs. */
   drawn: v.optional(v.array(v.object({ run: runNumber, cell: cellSchema }))),
+  /** The pairs of a workload and a family of faults that such a hunt can try on this machine. */
+  possible_pairs: v.optional(v.array(v.object({ workload: text, family: text }))),
   /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
   /**
-   * The valid runs of a hunt, in short form. Each has the run's number, its sizes in the order of `sizeNames`, and the
-   * states that it was the first or the second to reach (`tally.ts` explains states).
+   * The valid runs of a simulated hunt, in short form. Each has the run's number, its sizes in the order of `sizeNames`,
+   * and the states that it was the first or the second to reach (`tally.ts` explains states).
    */
   valid: v.array(v.tuple([runNumber, v.pipe(v.array(number), v.length(sizeNames.length)), v.array(text)])),
   /** What no valid run so far has tested. Only a line that changes this list has it. */
@@ -133,6 +144,7 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
 }
 
 function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
+  for (const pair of line.possible_pairs ?? []) tally.possiblePairs.set(keyOfPair(pair), pair);
   for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
   for (const { run, pid, session_pid } of line.started) tally.started(run, pid, session_pid);
   for (const { run, final, result } of line.ended) tally.ended(run, withPathsIn(folder.directory, result), final);
@@ -165,7 +177,7 @@ export function withPathsIn(campaignFolder: string, result: RunSummary): RunSumm
 }
 
 /**
- * The valid runs of a hunt are collected for up to this long before they are written. If the process is killed, the
+ * The valid runs of a simulated hunt are collected for up to this long before they are written. If the process is killed, the
  * results that are not yet written are lost, and a resume repeats their runs.
  */
 const writeEveryMs = 1_000;
@@ -212,6 +224,12 @@ export class BatchRecord {
     this.#line.drawn.push({ run, cell });
   }
 
+  /** Notes the pairs that a hunt on real nodes can try, so that any later summary can name the untried ones. */
+  canTry(pairs: readonly Pair[]): void {
+    for (const pair of pairs) this.tally.possiblePairs.set(keyOfPair(pair), pair);
+    this.#line.possible_pairs = [...pairs];
+  }
+
   started(run: number, pid: number): void {
     this.tally.started(run, pid, process.pid);
     this.#line.started.push({ run, pid, session_pid: process.pid });
@@ -219,7 +237,8 @@ export class BatchRecord {
   }
 
   /**
-   * Records the result of a run, and returns when it is on the disk. Only a valid run of a hunt may be written later.
+   * Records the result of a run, and returns when it is on the disk. Only a valid run of a simulated hunt
+   * may be written later.
    * A result that is not `final` makes the next session repeat the run.
    */
   ended(run: number, fullResult: RunSummary, final: boolean): void {
@@ -241,7 +260,7 @@ export class BatchRecord {
     const states = result.states?.filter((state) => this.tally.timesSeen(state) <= 2);
     const { sizes } = result;
     // Whether the run is stored in the short form, in the line's field `valid`.
-    const isBrief = this.header.work.kind === "hunt" && sizes !== undefined && result.exit_code === exitCodes.valid;
+    const isBrief = isSimulatedHunt(this.header) && sizes !== undefined && result.exit_code === exitCodes.valid;
     if (isBrief) this.#line.valid.push([run, sizeNames.map((name) => sizes[name]), states ?? []]);
     else this.#line.ended.push({ run, final, result: states === undefined ? result : { ...result, states } });
     if (!isBrief || performance.now() - this.#lastWrite.atMs >= writeEveryMs) this.#write();

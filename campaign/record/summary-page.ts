@@ -5,6 +5,7 @@ import { campaignPage, type CampaignPageRun } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
 import { canaryRows } from "./canary-summary.js";
+import { originOf } from "./origin.js";
 import { describeMissingShards } from "./shards.js";
 import { confidenceLines, describeSummary, headingOf } from "./summary-text.js";
 import type { Summary, SummaryRow } from "./summary.js";
@@ -26,7 +27,10 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
     valid: summary.valid,
     heading: headingOf(summary),
     headline: sentences.filter(Boolean).join(" "),
-    runs: summary.results.map((row) => pageRun(row, directory)),
+    runs: summary.results.map((row) => ({
+      ...pageRun(row, directory),
+      ...(summary.reached === null ? {} : gridPositionOfOrigin(row)),
+    })),
     ...(listsAll ? {} : { allRuns: summary.runs }),
     combinations: (combinations ?? []).map((combination) => ({
       ...gridPositionOf(combination),
@@ -55,6 +59,12 @@ function gridPositionOf({
     ...(on === null ? [] : [`on ${on}`]),
   ];
   return { row: rowParts.join(" "), column: nemesis ?? "default" };
+}
+
+/** A run of a hunt on real nodes has many workloads and families. It stands under those in which it has failed. */
+function gridPositionOfOrigin(row: SummaryRow) {
+  const origin = originOf(row);
+  return { row: origin?.workload ?? "any", column: origin?.family ?? "any" };
 }
 
 function pageRun(row: SummaryRow, directory: string): CampaignPageRun {

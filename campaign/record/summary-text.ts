@@ -3,7 +3,9 @@
 import { adviceLines } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { coverageLines } from "./coverage.js";
+import { findAtSpeedLines } from "./finds-at-speed.js";
 import { findLines, suspectLines } from "./finds.js";
+import { failedBootLines, hasTriedNoPair, reachLines } from "./reach.js";
 import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
 
@@ -52,21 +54,20 @@ function damageLines({ damaged, kind }: Summary): readonly string[] {
 
 const formatCount = (number: number): string => Math.round(number).toLocaleString("en-US");
 
-/** One line about how far a hunt has come, and whether its runs still reach new states (see `tally.ts`). */
-export function figuresLine(figures: HuntFigures, isSimulated = true): string {
-  const { simulated_ms: simulatedMs, elapsed_ms: elapsedMs, processor_ms: processorMs } = figures;
-  const parts: string[] = [];
-  // `void` counts the valid runs that had too few operations or faults to show a bug.
-  if (figures.void > 0) parts.push(`${figures.void} inconclusive`);
+/** `void` counts the valid runs that had too few operations or faults to show a bug. */
+const inconclusivePart = (figures: HuntFigures): readonly string[] =>
+  figures.void > 0 ? [`${figures.void} inconclusive`] : [];
 
-  if (isSimulated) {
-    const speed = formatCount(simulatedMs / (elapsedMs || 1));
-    const speedPerCpu = formatCount(simulatedMs / (processorMs || 1));
-    parts.push(`${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`);
-    parts.push(`${speed} simulated s/s (${speedPerCpu} per CPU)`);
-  } else {
-    parts.push(`${formatCount(figures.faults)} faults`);
-  }
+/** One line about how far a simulated hunt has come, and whether its runs still reach new states (see `tally.ts`). */
+export function figuresLine(figures: HuntFigures): string {
+  const { simulated_ms: simulatedMs, elapsed_ms: elapsedMs, processor_ms: processorMs } = figures;
+  const speed = formatCount(simulatedMs / (elapsedMs || 1));
+  const speedPerCpu = formatCount(simulatedMs / (processorMs || 1));
+  const parts = [
+    ...inconclusivePart(figures),
+    `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
+    `${speed} simulated s/s (${speedPerCpu} per CPU)`,
+  ];
 
   // A system whose nodes report no status never has a state. The count of states would always be 0, so it is left out.
   const lacksStates = figures.states === 0 && simulatedMs > 0;
@@ -96,7 +97,7 @@ function growthLines(statesOverTime: readonly number[], chanceOfNewState: number
   return [`  states over time ${plot}  ${formatCount(inLastThird)} came in the last third: ${advice}`];
 }
 
-/** The sizes of a run that a hunt shows: the field, its title, and the number by which its value is divided. */
+/** The sizes of a run that a simulated hunt shows: the field, its title, and the number by which its value is divided. */
 const sizeRows = [
   ["operations", "operations", 1],
   ["completed", "operations answered", 1],
@@ -107,27 +108,35 @@ const sizeRows = [
 
 /** The lines that say what the runs have covered, and so how much it means if they found no violation. */
 export function confidenceLines(summary: Summary): readonly string[] {
-  const { hunt } = summary;
+  const { hunt, reached } = summary;
   const covered = findingLines(summary);
-  if (hunt?.per_run == null) return covered;
+  if (hunt === null) return covered;
+
+  const warnings = hunt.warnings.map((warning) => `warning  ${warning}`);
+  if (reached !== null) {
+    const totals = [
+      ...inconclusivePart(hunt),
+      `${formatCount(hunt.operations)} operations`,
+      `${formatCount(hunt.faults)} faults`,
+    ];
+    return [`from seed ${hunt.first_seed}: ${totals.join(", ")}`, ...reachLines(reached), ...covered, ...warnings];
+  }
 
   const { per_run: perRun } = hunt;
-  // Only a hunt on real nodes has a list of finds.
-  const isSimulated = summary.finds === null;
+  if (perRun === null) return covered;
   const sizeLines = sizeRows.map(([name, title, unit]) => {
     const percentiles = Object.values(perRun[name]).map((size) => formatCount(size / unit));
-    const label = name === "simulated_ms" && !isSimulated ? "seconds" : title;
-    return `  ${label}: ${percentiles.join(" / ")}`;
+    return `  ${title}: ${percentiles.join(" / ")}`;
   });
   const hasViolation = (summary.counts.violation ?? 0) > 0;
 
   return [
-    `from seed ${hunt.first_seed}: ${figuresLine(hunt, isSimulated)}`,
+    `from seed ${hunt.first_seed}: ${figuresLine(hunt)}`,
     ...growthLines(hunt.states_over_time, hunt.chance_of_news),
     // The sizes of the runs say how much a clean result is worth. Beside a violation, they would only distract.
     ...(hasViolation ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
     ...covered,
-    ...hunt.warnings.map((warning) => `warning  ${warning}`),
+    ...warnings,
   ];
 }
 
@@ -141,7 +150,7 @@ function untestedLines({ not_tested: entries }: Summary): readonly string[] {
 
 /** The lines that campaigns and hunts share: known bugs, finds, suspects, what is untested, coverage, and damage. */
 function findingLines(summary: Summary): readonly string[] {
-  const { hunt, pairs, runs, damaged, accepted, suspects } = summary;
+  const { hunt, reached, pairs, runs, damaged, accepted, suspects } = summary;
   const { valid = 0, violation = 0 } = summary.counts;
   // The valid runs that were large enough to have shown a bug.
   const clean = valid - (hunt?.void ?? 0);
@@ -155,9 +164,15 @@ function findingLines(summary: Summary): readonly string[] {
     );
   }
 
+  lines.push(
+    ...summary.finds_at_speed.flatMap(findAtSpeedLines),
+    ...(reached === null ? [] : failedBootLines(reached)),
+  );
+
   if (violation <= accepted) lines.push(...untestedLines(summary));
+  const hasOpenFind = summary.finds_at_speed.some((find) => !find.is_settled);
   // A damaged record may have held a violation, and a suspect may have met one. The valid runs then give no bound.
-  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted === 0;
+  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted === 0 && !hasOpenFind;
   lines.push(...coverageLines(pairs, givesBound ? clean : 0, violation), ...damageLines(summary));
 
   const hasNoNewViolation = violation === accepted;
@@ -167,6 +182,8 @@ function findingLines(summary: Summary): readonly string[] {
     lines.push(
       `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`,
     );
+  } else if (hasNoNewViolation && reached !== null && hasTriedNoPair(reached)) {
+    lines.push("unknown  no run has judged a workload under the faults of a trial, so this hunt proves too little");
   }
   return lines;
 }

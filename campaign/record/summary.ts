@@ -13,10 +13,22 @@ import {
   type CanarySummary,
 } from "./canary-summary.js";
 import { sumCoverage, type CampaignCoverage } from "./coverage.js";
+import { findsAtSpeed, type FindAtSpeed } from "./finds-at-speed.js";
 import { findsOf, suspectGroupsOf, type Find, type SuspectGroup } from "./finds.js";
 import type { BatchFolder } from "./folder.js";
-import { cellFlags, cellTitle, isJob, isCanaryRun, isSimulatedHunt, runsOf, shardsOf, type Cell } from "./header.js";
+import {
+  cellFlags,
+  cellTitle,
+  isJob,
+  isCanaryRun,
+  isRealHunt,
+  isSimulatedHunt,
+  runsOf,
+  shardsOf,
+  type Cell,
+} from "./header.js";
 import { combinationsOf, isLarge, rowsToList, type Combination } from "./large-campaign.js";
+import { hasTriedNoPair, reachOf, type HuntReach } from "./reach.js";
 import { tallyOf } from "./record.js";
 import { timeIsUp } from "./session.js";
 import { allShards, shardSize, type Shard } from "./shards.js";
@@ -94,7 +106,7 @@ export interface Summary {
   readonly results: readonly SummaryRow[];
   /** Only for a large campaign: the counts of the runs that differ only in their seeds. */
   readonly combinations: readonly Combination[] | null;
-  /** Which faults have met which operations (see `coverage.ts`). */
+  /** Only for a campaign: which faults have met which operations (see `coverage.ts`). */
   readonly pairs: CampaignCoverage;
   /** What none of the valid runs has tested. */
   readonly not_tested: readonly Untested[];
@@ -109,6 +121,10 @@ export interface Summary {
   readonly elapsed_ms: number;
   /** Only for a hunt on real nodes: its distinct failures. */
   readonly finds: readonly Find[] | null;
+  /** What such a hunt has seen at more than normal speed, and what came of it at normal speed. */
+  readonly finds_at_speed: readonly FindAtSpeed[];
+  /** Only for a hunt on real nodes: its trials, elections, catch-ups and untried pairs. */
+  readonly reached: HuntReach | null;
   readonly hunt: HuntSummary | null;
 }
 
@@ -213,19 +229,26 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
   const clean = cleanRunsOf(tally);
   const seenCodes = Object.values(exitCodes).filter((code) => counts[code] > 0);
 
+  const reached = isRealHunt(header) ? reachOf(tally) : null;
+  const atSpeed = findsAtSpeed(tally.endedRuns);
+  const hasOpenFind = atSpeed.some((find) => !find.is_settled);
+
   const hasTooFewCleanRuns = clean <= 0 || isMostlyInconclusive(clean, runs);
-  const provesTooLittle = isIncomplete(tally, stopped, notRun) || hasTooFewCleanRuns || missing.length > 0;
+  const hasLookedTooLittle = hasTooFewCleanRuns || (reached !== null && hasTriedNoPair(reached));
+  const provesTooLittle = isIncomplete(tally, stopped, notRun) || hasLookedTooLittle || missing.length > 0;
   // The exit code of any single run carries over to the whole, with two exceptions. An unknown run matters only as a
   // suspect, or by its effect on `provesTooLittle`. Violations carry over only if some of them are not accepted known bugs.
   const carriesOver = (code: ExitCode): boolean =>
     code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted);
   // A suspect may have met a bug, so the other runs then give no bound on the rate of bugs.
   const mayHaveBug =
-    counts[exitCodes.violation] + tally.suspects + tally.acceptedSuspects > 0 || tally.damaged.length > 0;
+    counts[exitCodes.violation] + tally.suspects + tally.acceptedSuspects > 0 ||
+    hasOpenFind ||
+    tally.damaged.length > 0;
   const exitCode = combineExitCodes([
     ...seenCodes.filter(carriesOver),
     provesTooLittle ? exitCodes.unknown : exitCodes.valid,
-    tally.suspects > 0 ? exitCodes.unknown : exitCodes.valid,
+    tally.suspects > 0 || hasOpenFind ? exitCodes.unknown : exitCodes.valid,
     // A damaged line of a record may have held a violation, even if its run was repeated and is valid by now.
     tally.damaged.length > 0 ? exitCodes.unknown : exitCodes.valid,
     canary === null ? exitCodes.valid : canaryExitCode(canary),
@@ -250,12 +273,15 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     starved: rows.filter((row) => isStarved(row)).length,
     results: isLarge(header) ? rowsToList(rows) : rows,
     combinations: isLarge(header) ? combinationsOf(rows) : null,
-    pairs: sumCoverage(rows.map(({ coverage }) => coverage).filter((coverage) => coverage !== undefined)),
+    // A hunt lists only the runs that are not valid, and their coverage would understate it.
+    pairs: sumCoverage(isHunt ? [] : rows.flatMap(({ coverage }) => coverage ?? [])),
     not_tested: tally.notTested ?? [],
     violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,
     elapsed_ms: tally.spent.elapsedMs,
     finds: isHunt && work.words !== undefined ? findsOf(rows, work.words) : null,
+    finds_at_speed: atSpeed,
+    reached,
     hunt: isHunt
       ? { first_seed: work.first_seed, ...tally.figures(), per_run: tally.perRun(), warnings: tally.warnings() }
       : null,

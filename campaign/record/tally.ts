@@ -5,17 +5,19 @@
 // runs that are not valid, it keeps the details of only the first ones.
 //
 // A hunt also counts the states that its runs reach, to tell when more runs would find nothing new. A state is a short
-// text: the roles and phases of a simulated group, or a crash point or a kind of log line of real nodes. (`RunState`
+// text: the roles and phases of a simulated group, or a crash point of real nodes at which a fault came. (`RunState`
 // is something else: it says how far one run has come.)
+//
+// A hunt on real nodes has few runs, and chooses each by the earlier ones. So its tally keeps what each has reached.
 //
 // The working time is the wall time that all processes together have spent on making the runs.
 import { getOrCreate } from "../../checker/index.js";
-import { isFaultAtPoint } from "../../nemesis/index.js";
 import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
 import { cellOf, isSimulatedHunt, shardsOf, type Cell, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
+import type { Pair } from "./reach.js";
 import type { Shard } from "./shards.js";
 
 /** What is known about one run, which may have been attempted several times. */
@@ -32,6 +34,16 @@ export interface RunState {
   readonly final: boolean;
   /** The first result that was unknown because the machine was overloaded, if another result counts in its place. */
   readonly starvedBefore?: RunSummary;
+}
+
+/** A run of a hunt on real nodes that has ended. */
+export interface DrawnRun {
+  readonly run: number;
+  /** What was drawn for it. */
+  readonly cell: Cell;
+  readonly result: RunSummary;
+  /** The working time at which its result was recorded, or null until then. */
+  endedMs: number | null;
 }
 
 /** The sums over the runs of a hunt. The fields of `Sizes` are the totals of all runs. */
@@ -97,8 +109,10 @@ export class Tally {
   notTested: readonly Untested[] | null = null;
   /** The options that a hunt on real nodes has drawn for each run. They depend on earlier results, so must be kept. */
   readonly drawn = new Map<number, Cell>();
-  /** For each run, the number of crash points (places where Minos can kill a node) that it was the first to hit. */
-  readonly newPoints = new Map<number, number>();
+  /** The runs of such a hunt in the order of their ends. A run that was made again is listed again. */
+  readonly endedRuns: DrawnRun[] = [];
+  /** The pairs of a workload and a family of faults that such a hunt can try, by `keyOfPair`. */
+  readonly possiblePairs = new Map<string, Pair>();
   readonly #runStates = new Map<number, RunState>();
   /** The runs of a hunt that are not valid and keep their details, by their label, such as "violation". */
   readonly #listedByLabel = new Map<string, number[]>();
@@ -108,8 +122,6 @@ export class Tally {
   readonly #timesSeen = new Map<string, number>();
   /** For each state, in the order in which they were first reached: the working time at that moment. */
   readonly #firstSeenMs: number[] = [];
-  /** The states that only one run has reached, each with that run. */
-  readonly #runOfRareState = new Map<string, number>();
   /** How many runs have had each warning. */
   readonly #warnings = new Map<string, number>();
   readonly #shardOf: (run: number) => number;
@@ -141,16 +153,12 @@ export class Tally {
     return this.#timesSeen.get(state) ?? 0;
   }
 
-  /** Adds to the working time. The states that are new since the last call count as first seen at the new time. */
+  /** Adds to the working time. The states and the ended runs that are new since the last call get the new time. */
   spend(elapsedMs: number, processorMs: number): void {
     this.spent.elapsedMs += elapsedMs;
     this.spent.processorMs += processorMs;
     while (this.#firstSeenMs.length < this.#timesSeen.size) this.#firstSeenMs.push(this.spent.elapsedMs);
-  }
-
-  /** For each state that only one run has reached, that run. A run with several such states is listed as often. */
-  runsOfRareStates(): readonly number[] {
-    return [...this.#runOfRareState.values()];
+    for (const run of this.endedRuns) run.endedMs ??= this.spent.elapsedMs;
   }
 
   started(run: number, pid: number, sessionPid?: number): void {
@@ -160,6 +168,9 @@ export class Tally {
 
   /** Adds the result of a run. It replaces an earlier result, unless that one is final and at least as bad. */
   ended(run: number, { states = [], ...result }: RunSummary, final: boolean): void {
+    const cell = this.drawn.get(run);
+    if (cell !== undefined) this.endedRuns.push({ run, cell, result, endedMs: null });
+
     const before = this.state(run);
     // Two workers can make the same run, and a later result must not hide a violation. So results are ranked: a
     // violation is worst, and any label that is not listed here, for which `indexOf` gives -1, is least bad.
@@ -178,7 +189,7 @@ export class Tally {
     if (keepsEarlier || !this.#isCounted(run)) return;
 
     this.#count(last, 1);
-    if (before.last === null) this.#measure(run, last, states);
+    if (before.last === null) this.#measure(last, states);
     else this.#count(before.last, -1);
     if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last);
   }
@@ -231,7 +242,7 @@ export class Tally {
   #count(result: RunSummary, step: number): void {
     this.counts[result.exit_code] += step;
     // An error may have hidden a violation, and so makes a hunt unknown. The exception is a real system that fails to
-    // start, which can happen once by chance.
+    // start, which can happen once by chance. The summary lists those runs (`failed_boots` in `reach.ts`).
     const isTolerated = result.error?.code === "system" && !isSimulatedHunt(this.header);
     if (result.error !== undefined && !isTolerated) this.runsWithErrors += step;
 
@@ -245,7 +256,7 @@ export class Tally {
   }
 
   /** Adds the warnings, sizes and states of a run's first result. */
-  #measure(run: number, { exit_code: code, sizes, warnings = [] }: RunSummary, states: readonly string[]): void {
+  #measure({ exit_code: code, sizes, warnings = [] }: RunSummary, states: readonly string[]): void {
     if (sizes === undefined) return;
 
     for (const warning of new Set(warnings)) {
@@ -257,13 +268,7 @@ export class Tally {
       size.all.push(sizes[size.name]);
     }
 
-    for (const state of states) {
-      const times = this.timesSeen(state);
-      if (times === 0) this.#runOfRareState.set(state, run);
-      else this.#runOfRareState.delete(state);
-      if (times === 0 && isFaultAtPoint(state)) this.newPoints.set(run, (this.newPoints.get(run) ?? 0) + 1);
-      this.#timesSeen.set(state, times + 1);
-    }
+    for (const state of states) this.#timesSeen.set(state, this.timesSeen(state) + 1);
 
     const { work } = this.header;
     const isSmall =

@@ -200,6 +200,14 @@ export interface UnknownReason {
   readonly advice?: string;
   /** The entry in the user's list of known bugs that explains this reason, as in `Violation`. */
   readonly known?: NonNullable<Violation["known"]>;
+  /** With the cause `needs-normal-speed`: the violation or the suspicion that would have counted at normal speed. */
+  readonly withheld?: {
+    /** The class of the violation, or the cause of the suspicion. */
+    readonly class: string;
+    readonly timeNs: number | null;
+    /** False if it was withheld only because the system has promised nothing about speed. */
+    readonly dependsOnTime: boolean;
+  };
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */

@@ -1,7 +1,7 @@
 // The part of `minos hunt` for a system that cannot be simulated.
 //
 // Such a hunt starts each run as a campaign does, as a process of `minos run`. But it has no list of runs: each one's
-// size, workload and faults are drawn when it is about to start (campaign/real-hunt/).
+// size, workloads, faults and speed are chosen when it is about to start (campaign/real-hunt/).
 import { join, relative } from "node:path";
 import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaign/index.js";
 import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/index.js";
@@ -17,7 +17,7 @@ import { performShrink } from "./shrink.js";
 /** The options of `minos run` that only a hunt on real nodes takes. */
 // prettier-ignore
 export const optionsForRealNodes = [
-  "on", "client", "compose", "profile", "targets", "serve", "exclude", "allow", "system_version", "thresholds",
+  "on", "client", "compose", "profile", "targets", "serve", "exclude", "allow", "system_version", "thresholds", "speed",
   "nodes", "replication", "convergence", "keys", "operation_timeout_ms", "recovery_bound_ms",
   "checker_time_ms", "checker_memory_mb",
 ] as const;
@@ -37,7 +37,9 @@ export async function beginRealHunt(flags: HuntFlags) {
   const runOptions = runOptionsOf({ ...flags, rate: flags.rate?.toString() });
   const hunt = await prepareRealHunt(runOptions);
   const load = { system: hunt.prepared.plan.system, settings: flags.set };
-  return { hunt, words: runOptions, load, load_words: argsOfOptions(runOptions), build: hunt.build };
+  // Each run states its own speed, because one that follows up a find has the normal speed whatever the user has given.
+  const { speed: _speed, ...ofEveryRun } = runOptions;
+  return { hunt, words: runOptions, load, load_words: argsOfOptions(ofEveryRun), build: hunt.build };
 }
 
 /** A hunt whose folder is open. */
@@ -55,7 +57,8 @@ interface OpenHunt {
 export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: Terminal): Promise<ExitCode> {
   const { record, work, hunt, leftMs } = openHunt;
   const { results, parallel, shrinkTime } = flags;
-  const words = { ...work.words, memory: memoryFileOf(openHunt) };
+  const { speed: _speed, ...ofEveryRun } = work.words ?? {};
+  const words = { ...ofEveryRun, memory: memoryFileOf(openHunt) };
 
   /**
    * With --shrink-time, shrinks one run of each kind of violation that the hunt has found (`finds`). A find that cannot

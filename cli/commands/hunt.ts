@@ -78,7 +78,9 @@ const fixedAtStart = [
 /** The help for the options of `minos run` that have other defaults in a hunt. */
 const helpInHunt: Readonly<Record<string, string>> = {
   on: "where the nodes run (default: in simulation if the system allows it, else as for minos run)",
-  nodes: "the number of nodes (default: random)",
+  nodes: "the number of nodes (default: several sizes in turn)",
+  speed:
+    "let the system live so many times as fast (default: the highest speed that is safe and that the machine keeps up with)",
 };
 
 export function registerHunt(command: Command, session: Session): void {
@@ -86,7 +88,9 @@ export function registerHunt(command: Command, session: Session): void {
     flagOf(name).helpGroup("For real nodes:").conflicts("resume"),
   );
   command
-    .description("make short runs, each with its own workload, size and faults; simulate them if the system allows it")
+    .description(
+      "search for bugs with many kinds of faults, workloads and sizes; simulate the system if it allows that",
+    )
     .addOption(numberOption("--seed <n>", "the first seed (default: random, and printed)", [0, largestSeed]))
     .addOption(numberOption("--runs <n>", "end the search after this many seeds", [1]))
     .addOption(
@@ -117,15 +121,18 @@ export function registerHunt(command: Command, session: Session): void {
     .option("--node-count <n>", "with --program: the number of nodes (default: random)")
     .option("--concurrency <n>", "on real nodes or with --program: the number of clients; 2n means two per node")
     .option("--key-count <n>", "with --program: the number of keys in use at a time (default: random)")
-    .option("--nemesis <faults>", "on real nodes or with --program: the faults of every run (default: random)")
+    .option(
+      "--nemesis <faults>",
+      "on real nodes or with --program: the faults of every run (default: all that the system takes)",
+    )
     .option(
       "--set <name=value>",
       "fix a setting of the system; in simulation, the other settings are random in each run",
       joinRepeated,
     )
     .option(
-      "-w, --workload <name>",
-      "what the clients do (default: random on real nodes; in simulation, the workload of the system or the mutant, else register; lin-kv for a program)",
+      "-w, --workload <names>",
+      "what the clients do (default: all that fit on real nodes; in simulation, the workload of the system or the mutant, else register; lin-kv for a program)",
     )
     .option("--consistency <model>", "what the system promises, as for minos run")
     .option("--mutant <id>", "test a store with a known bug (docs/mutants.md)")

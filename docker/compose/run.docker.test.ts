@@ -83,7 +83,8 @@ await describeWithCompose("minos run --compose", () => {
     const memory = execFileSync("sh", ["-c", "cat store/memory/*"], { cwd, encoding: "utf8" });
     expect(memory).toMatch(/"tier names: write notes"/);
     expect(memory).toMatch(/"fault: write notes"/);
-    expect(memory).toContain("log: threshold reached");
+    const log = readFileSync(join(cwd, "store/hunts/latest/latest/nodes/names/log.txt"), "utf8");
+    expect(log).toContain("threshold reached");
   });
 
   test("a threshold that the file does not use is refused, but not one that Compose converts", async () => {

@@ -1,37 +1,15 @@
-// Collects the states that a run has reached, so that a search through many runs can tell whether its runs still find
-// anything new.
+// Counts how much a run has done, and keeps the memory of crash points that the runs of one system share.
 //
-// A state is a short text for something that happened: a crash point that a node came to, an assertion that it reached,
-// or a kind of line in its log. The kind of a line is its first plain words, so "Elected leader at term 7" and "Elected
-// leader at term 9" are one state. A memory is a file that counts how many runs have reached each state.
-import { dirname, join } from "node:path";
+// A state is a short text for something that happened, such as a crash point that a node came to, or a fault at that
+// point (nemesis/faults/points/memory.ts). A memory is a file that counts how many runs have reached each state.
+import { dirname } from "node:path";
 import * as v from "valibot";
 import type { Verdict } from "../../checker/index.js";
-import { logFile } from "../../cluster/index.js";
-import { kindOfLine } from "../../common/index.js";
-import { readLines } from "../read-lines.js";
 import type { RunRecord } from "../run-record.js";
 import { DamagedFile, orDamage, readStored } from "../stored-runs/damage.js";
-import { makeFolder, storedNodes, writeJson, type RunDirectory } from "../stored-runs/results-folder.js";
+import { makeFolder, writeJson } from "../stored-runs/results-folder.js";
 
-/** Only the start of each node's log is looked at. */
-const maxLogBytes = 8 * 2 ** 20;
-const maxKindsInRun = 1_000;
 const maxStatesInMemory = 20_000;
-
-/** A state for each kind of line in the nodes' logs. */
-export async function statesOfLogs(directory: RunDirectory): Promise<readonly string[]> {
-  const kinds = new Set<string>();
-  for (const node of storedNodes(directory)) {
-    for await (const { text, endByte } of readLines(join(directory.path, "nodes", node, logFile), 0)) {
-      if (endByte > maxLogBytes || kinds.size >= maxKindsInRun) break;
-      kinds.add(kindOfLine(text));
-    }
-  }
-
-  kinds.delete("");
-  return [...kinds].map((kind) => `log: ${kind}`);
-}
 
 /** How much a run has done. The summary of many runs adds these numbers up. */
 export type Sizes = {

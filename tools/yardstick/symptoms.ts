@@ -44,7 +44,7 @@ const logs = ({ nodes }: Evidence, line: RegExp): boolean => nodes.some(({ log }
 
 /** The faults of the last trial before the first violation and of the trial before it, or all if there are no trials. */
 function recentFaults({ faults }: Evidence): readonly SeenFault[] {
-  const trialOf = ({ spec }: SeenFault): number => ("trial" in spec ? Number(spec.trial) : 0);
+  const trialOf = ({ spec }: SeenFault): number => spec.trial ?? 0;
   const lastTrial = Math.max(...faults.map(trialOf));
   return faults.filter((fault) => trialOf(fault) >= lastTrial - 1);
 }

@@ -32,8 +32,6 @@ export interface FaultFamily {
   readonly name: string;
   /** The family's share of the time, relative to the others, once each has had its first trial. */
   readonly weight: number;
-  /** Its faults restart nodes, and so take as long as the system needs to start. */
-  readonly restarts?: true;
   /**
    * The family makes its whole run slower, because each node needs a loop disk or a traced clock, or each client a
    * relay. A hunt does well to give it to only some of its runs.

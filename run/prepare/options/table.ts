@@ -149,7 +149,7 @@ export const optionTable = {
     help: "with off, the replicas need not agree after recovery, and a model that allows stale reads may also lose writes",
   },
   nemesis: {
-    type: text("faults", /^[a-z][a-z0-9,-]{0,127}$/, "a preset or kinds of faults, separated by commas"), default: "standard",
+    type: text("faults", /^[a-z][a-z0-9,-]{0,511}$/, "a preset or kinds of faults, separated by commas"), default: "standard",
     group: "Workload and faults", inPlan: "elsewhere",
     help: 'a preset, or kinds of faults; for example "none" or "kill,partition" (docs/faults.md); for a single node that elects itself leader, the default is "kill"',
   },

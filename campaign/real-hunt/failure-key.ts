@@ -1,0 +1,25 @@
+// Decides which runs of a hunt on real nodes have ended in the same failure, and so form one find.
+import { causeOf } from "../../checker/index.js";
+import { kindOfCrash } from "../../common/index.js";
+import { knownBugsIn } from "../../run/index.js";
+import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
+import { signatureOf } from "../repro/signature.js";
+
+/**
+ * A key that is equal for runs with the same failure, and empty for a run without one. A violation that is a known bug,
+ * or that the system's documentation allows, decides the key only if the run has no other.
+ */
+export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unknown">): string {
+  const suspicion = suspicionOf(run);
+  if (suspicion !== null) return [causeOf(suspicion), ...knownBugsIn([suspicion])].join();
+
+  const { violations = [] } = run;
+  // The worst violation that is neither a known bug nor allowed by the system's documentation.
+  const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
+  const documentedMessage = violations.find(({ known }) => known === undefined)?.documented?.message;
+  if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
+  const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
+  // A signature describes a failure by its classes, and all crashes have the same class. So the key also has the kind
+  // of the log line that reported the crash. Lost data shows under many classes, and so gets a single key.
+  return isLoss ? "loss" : `${fingerprints.join()} ${kindOfCrash(worst.logLine ?? "")}`;
+}

@@ -1,0 +1,202 @@
+// Adds up what the runs of a hunt on real nodes have reached, and says whether more time would help.
+//
+// "No violation" is worth only as much as what the system was made to do. So the summary counts that in the user's
+// terms: trials, elections, catch-ups, starts and shutdowns, and the *pairs* of a workload and a family of faults:
+//
+//   reached  84 trials, 41 crash points
+//            212 elections (31 interrupted by a fault), 96 catch-ups (22), 40 by snapshot (11), …
+//   pairs    62 of 65 pairs of a workload and a family of faults; untried: clocks with set, mutex and watch
+//   more     more time would help: 3 pairs have not had their turn
+import { groupBy } from "../../checker/index.js";
+import { formatDuration, plural } from "../../common/index.js";
+import { transitionKinds, type TransitionKind } from "../../history/index.js";
+import type { TransitionCount, TransitionCounts } from "../../nemesis/index.js";
+import type { Reached } from "../../run/index.js";
+import { isStarved } from "../batch/parallel.js";
+import type { DrawnRun, Tally } from "./tally.js";
+
+/** A workload and a family of faults, by their names. */
+export interface Pair {
+  readonly workload: string;
+  readonly family: string;
+}
+
+export const keyOfPair = ({ workload, family }: Pair): string => `${workload} ${family}`;
+
+/** The field `reached` of a summary. */
+export interface HuntReach {
+  /** How many trials of each family had a fault that was seen to take effect. */
+  readonly trials: Readonly<Record<string, number>>;
+  readonly transitions: TransitionCounts;
+  /** At how many distinct crash points a fault came, and at how many of them first in the last third of the time. */
+  readonly crash_points: number;
+  readonly late_crash_points: number;
+  /** How many pairs the system allows. It is 0 if the faults are no trials. */
+  readonly possible_pairs: number;
+  /** The pairs that no run has tried. `attempts` counts the runs in which the pair's trial began, without success. */
+  readonly untried_pairs: readonly (Pair & { readonly attempts: number })[];
+  /** The working time after which every pair had been tried, or null if that has not happened. */
+  readonly all_pairs_after_ms: number | null;
+  /** The runs whose cluster did not start, by the number of its nodes. `summary` is that of the first. */
+  readonly failed_boots: readonly {
+    readonly nodes: number | null;
+    readonly runs: readonly number[];
+    readonly summary: string;
+  }[];
+}
+
+/** The pairs that a run has tried: each workload that was judged, with each family that had a confirmed trial. */
+export function triedPairsOf(reached: Reached | undefined): readonly Pair[] {
+  if (reached === undefined) return [];
+  const judged = reached.workloads.filter((workload) => workload.judged);
+  const families = new Set(reached.trials.filter(({ confirmed }) => confirmed).map(({ family }) => family));
+  return judged.flatMap(({ name }) => [...families].map((family) => ({ workload: name, family })));
+}
+
+const hasBegun = ({ workload, family }: Pair, { result: { reached } }: DrawnRun): boolean =>
+  reached !== undefined &&
+  reached.workloads.some(({ name }) => name === workload) &&
+  reached.trials.some((trial) => trial.family === family);
+
+export function reachOf(tally: Tally): HuntReach {
+  const { endedRuns, possiblePairs } = tally;
+  const reached = endedRuns.flatMap(({ result }) => result.reached ?? []);
+  const confirmedTrials = reached.flatMap(({ trials }) => trials.filter(({ confirmed }) => confirmed));
+  const trialsByFamily = groupBy(confirmedTrials, ({ family }) => family);
+
+  const untried = new Map(possiblePairs);
+  let allPairsAfterMs: number | null = null;
+  for (const { result, endedMs } of endedRuns) {
+    for (const pair of triedPairsOf(result.reached)) untried.delete(keyOfPair(pair));
+    if (possiblePairs.size > 0 && untried.size === 0) allPairsAfterMs ??= endedMs ?? tally.spent.elapsedMs;
+  }
+
+  // A run on an overloaded machine does not show that its pairs cannot work.
+  const fairRuns = endedRuns.filter(({ result }) => !isStarved(result));
+
+  // In a hunt on real nodes, the states are the crash points at which a fault came.
+  const { states: crashPoints, states_over_time: pointsOverTime } = tally.figures();
+  const pointsAfterTwoThirds = pointsOverTime.at(-1 - pointsOverTime.length / 3) ?? 0;
+
+  return {
+    trials: Object.fromEntries([...trialsByFamily].map(([family, { length }]) => [family, length])),
+    transitions: sumTransitions(reached),
+    crash_points: crashPoints,
+    late_crash_points: crashPoints - pointsAfterTwoThirds,
+    possible_pairs: possiblePairs.size,
+    untried_pairs: [...untried.values()].map((pair) => ({
+      ...pair,
+      attempts: fairRuns.filter((run) => hasBegun(pair, run)).length,
+    })),
+    all_pairs_after_ms: allPairsAfterMs,
+    failed_boots: failedBootsOf(endedRuns),
+  };
+}
+
+function sumTransitions(runs: readonly Reached[]): TransitionCounts {
+  const sumOf = (kind: TransitionKind, field: keyof TransitionCount): number =>
+    runs.reduce((sum, { transitions }) => sum + transitions[kind][field], 0);
+  const sums = transitionKinds.map((kind) => [
+    kind,
+    { seen: sumOf(kind, "seen"), interrupted: sumOf(kind, "interrupted") },
+  ]);
+  return Object.fromEntries(sums) as TransitionCounts;
+}
+
+function failedBootsOf(endedRuns: readonly DrawnRun[]): HuntReach["failed_boots"] {
+  const failed = endedRuns.filter(({ result }) => result.error?.code === "system");
+  return [...groupBy(failed, ({ cell }) => cell.nodes ?? null)].map(([nodes, runs]) => ({
+    nodes,
+    runs: runs.map(({ run }) => run + 1),
+    summary: runs[0]?.result.summary ?? "",
+  }));
+}
+
+/** Whether the hunt has pairs, and has tried none of them. It has then looked at nothing, whatever its runs say. */
+export const hasTriedNoPair = ({ possible_pairs: possible, untried_pairs: untried }: HuntReach): boolean =>
+  possible > 0 && untried.length === possible;
+
+const trialCountOf = ({ trials }: HuntReach): number => Object.values(trials).reduce((sum, count) => sum + count, 0);
+const triedCountOf = (reach: HuntReach): number => reach.possible_pairs - reach.untried_pairs.length;
+
+/** The part of the progress line that says how far the runs that have ended have come. */
+export function reachSoFar(reach: HuntReach): string {
+  const { election, "catch-up": catchUp } = reach.transitions;
+  const transitions = [plural(election.seen, "election"), plural(catchUp.seen, "catch-up")];
+  if (reach.possible_pairs === 0) return transitions.join(", ");
+  return [
+    plural(trialCountOf(reach), "trial"),
+    ...transitions,
+    `${triedCountOf(reach)}/${reach.possible_pairs} pairs`,
+  ].join(", ");
+}
+
+const transitionTitles: Readonly<Record<TransitionKind, string>> = {
+  election: "elections",
+  "catch-up": "catch-ups",
+  "snapshot-transfer": "catch-ups by snapshot",
+  start: "starts",
+  shutdown: "shutdowns",
+};
+
+/** The lines of a summary that say what the hunt has reached, and whether more time would help. */
+export function reachLines(reach: HuntReach): readonly string[] {
+  const totals = [`${plural(trialCountOf(reach), "trial")}`, `faults at ${plural(reach.crash_points, "crash point")}`];
+  const transitions = transitionKinds.map((kind) => {
+    const { seen, interrupted } = reach.transitions[kind];
+    const counts = seen === 0 ? "none seen" : `${seen}, and a fault interrupted ${interrupted}`;
+    return `  ${transitionTitles[kind].padEnd(22)} ${counts}`;
+  });
+  return [`reached  ${totals.join(", ")}`, ...transitions, ...pairLines(reach), ...moreTimeLines(reach)];
+}
+
+/** After this many attempts, a pair is not expected to work in a later run either. */
+const maxAttempts = 2;
+
+function pairLines(reach: HuntReach): readonly string[] {
+  const { possible_pairs: possible, untried_pairs: untried, all_pairs_after_ms: allAfterMs } = reach;
+  if (possible === 0) return [];
+
+  const subject = "of a workload and a family of faults were tried";
+  if (allAfterMs !== null) return [`pairs    all ${possible} ${subject}, after ${formatDuration(allAfterMs)}`];
+
+  const waiting = untried.filter(({ attempts }) => attempts < maxAttempts);
+  const failed = untried.filter(({ attempts }) => attempts >= maxAttempts);
+  const why = "the faults showed no effect, or the workload got no verdict";
+  return [
+    `pairs    ${triedCountOf(reach)} of ${possible} ${subject}`,
+    ...describePairs(waiting).map((pairs) => `  untried  ${pairs}`),
+    ...describePairs(failed).map((pairs) => `  in vain  ${pairs}: ${why}`),
+  ];
+}
+
+/** Describes pairs in few lines, as in `churn, clocks with set, watch`. Families with the same workloads share one. */
+function describePairs(pairs: readonly Pair[]): readonly string[] {
+  const byFamily = [...groupBy(pairs, ({ family }) => family)];
+  const byWorkloads = groupBy(byFamily, ([, ofFamily]) => ofFamily.map(({ workload }) => workload).join(", "));
+  return [...byWorkloads].map(
+    ([workloads, families]) => `${families.map(([family]) => family).join(", ")} with ${workloads}`,
+  );
+}
+
+function moreTimeLines({ untried_pairs: untried, late_crash_points: latePoints, possible_pairs: possible }: HuntReach) {
+  const waitingCount = untried.filter(({ attempts }) => attempts < maxAttempts).length;
+  const reasons = [
+    ...(waitingCount > 0 ? [`it has ${plural(waitingCount, "pair")} left to try`] : []),
+    ...(latePoints > 0 ? [`the last third of its time still reached ${plural(latePoints, "new crash point")}`] : []),
+  ];
+
+  if (reasons.length > 0) return [`time     more time would help this hunt: ${reasons.join(", and ")}`];
+  return possible === 0 ? [] : ["time     more time would only repeat these pairs, with other timings"];
+}
+
+/** The lines about the runs whose cluster did not start. Such a run tests nothing, and does not fail a hunt by itself. */
+export function failedBootLines({ failed_boots: failedBoots }: HuntReach): readonly string[] {
+  return failedBoots.flatMap(({ nodes, runs, summary }) => {
+    const size = nodes === null ? "" : ` of ${plural(nodes, "node")}`;
+    return [
+      `no boot  a cluster${size} did not start in ${plural(runs.length, "run")}, first in run ${runs[0]}`,
+      `  ${summary}`,
+    ];
+  });
+}
