@@ -326,7 +326,8 @@ export class Execution {
     this.#writtenOnce = writtenOnce;
     this.#looks = looks;
 
-    const stopTransitions = this.#watchTransitions(recorder, driver);
+    const transitionsOver = new AbortController();
+    const watchingTransitions = this.#watchTransitions(recorder, driver, transitionsOver.signal);
     const nemesis = this.#createExecutor(loop, recorder, pace);
     this.#executor = nemesis;
 
@@ -362,8 +363,9 @@ export class Execution {
       writtenOnce?.over.abort();
       stopProgress();
       stopChecks?.();
-      return stopTransitions();
+      transitionsOver.abort();
     });
+    if (watchingTransitions !== null) await watchingTransitions;
 
     if (end === null) return;
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
@@ -374,8 +376,8 @@ export class Execution {
     return this.#executor?.removedNodes?.() ?? [];
   }
 
-  /** Records the transitions of the system, if the run needs that. Returns a function that stops this. */
-  #watchTransitions(recorder: Recorder, driver: Driver): () => Promise<void> | undefined {
+  /** Records the transitions of the system until `over` aborts. Returns null if the run does not need that. */
+  #watchTransitions(recorder: Recorder, driver: Driver, over: AbortSignal): Promise<void> | null {
     const transitions = createTransitionWatch(this.input, {
       cluster: this.cluster,
       runtime: this.#runtime,
@@ -384,16 +386,11 @@ export class Execution {
       nowNs: () => driver.now(),
       directory: this.folder?.directory.path,
     });
-    if (transitions === null) return () => undefined;
+    if (transitions === null) return null;
 
     this.#transitions = transitions;
     recorder.subscribe((event) => transitions.see(event));
-    const over = new AbortController();
-    const watching = transitions.run(over.signal).catch((error: unknown) => this.#recording.cutByError(error));
-    return () => {
-      over.abort();
-      return watching;
-    };
+    return transitions.run(over).catch((error: unknown) => this.#recording.cutByError(error));
   }
 
   /** Judges the history while it grows. Returns a function that stops this. */

@@ -5,7 +5,6 @@
 // any kind of fault can meet any transition. All times are in elections, as in `../paced/sequence-builder.ts`.
 import { needsLeader } from "../../../cluster/index.js";
 import type { TransitionKind } from "../../../history/index.js";
-import type { Fault } from "../../faults/index.js";
 import { cutModes } from "../../faults/partitions.js";
 import { transitionNode, transitionPeer } from "../../faults/roles.js";
 import { logUniform } from "../distributions.js";
@@ -28,7 +27,7 @@ export function drawAllowed(sequence: SequenceBuilder, steps: WeightedSteps): Un
   // A system without a leader gets stand-ins for the roles only later, so the question is asked as if it had one.
   const withLeader = { ...limits, system: { ...limits.system, electsLeaders: true } };
 
-  const allowed = steps.filter(([step]) => isAllowed({ ...step, ...timing } as Fault, withLeader, layout));
+  const allowed = steps.filter(([step]) => isAllowed({ ...step, ...timing }, withLeader, layout));
   return allowed.length === 0 ? null : random.pickWeighted(allowed);
 }
 
