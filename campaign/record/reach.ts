@@ -141,7 +141,7 @@ const transitionTitles: Readonly<Record<TransitionKind, string>> = {
 
 /** The lines of a summary that say what the hunt has reached, and whether more time would help. */
 export function reachLines(reach: HuntReach): readonly string[] {
-  const totals = [`${plural(trialCountOf(reach), "trial")}`, `faults at ${plural(reach.crash_points, "crash point")}`];
+  const totals = [plural(trialCountOf(reach), "trial"), `faults at ${plural(reach.crash_points, "crash point")}`];
   const transitions = transitionKinds.map((kind) => {
     const { seen, interrupted } = reach.transitions[kind];
     const counts = seen === 0 ? "none seen" : `${seen}, and a fault interrupted ${interrupted}`;
