@@ -4,7 +4,7 @@
 // them in turn.
 import { defaultIsolation, implies, isolationLevelNamed } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
-import { exploredFamilies, timingOf, type FaultFamily } from "../../nemesis/index.js";
+import { exploredFamilies, timingOf } from "../../nemesis/index.js";
 import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
 import {
   highestSpeed,
@@ -17,7 +17,7 @@ import {
 } from "../../run/index.js";
 import { formOf, partsOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/reach.js";
-import type { Choice } from "./rotation.js";
+import type { Choice, Family } from "./rotation.js";
 
 /** The fields of a plan that change with the size of the cluster. An absent one keeps the value of the plan. */
 interface Size {
@@ -42,8 +42,8 @@ export interface RealHunt {
   readonly pinned: Readonly<Record<"workload" | "nemesis" | "speed", boolean>>;
   /** Whether the faults are trials. If not, the name of the user's nemesis stands for the only family. */
   readonly hasTrials: boolean;
-  /** The families that slow their whole run down. */
-  readonly slowFamilies: readonly string[];
+  /** The families of all choices. */
+  readonly families: readonly Family[];
   /** The user's speed, or else the highest one that the system allows. */
   readonly speed: number;
   /** Whether the system has promised to be safe at that speed. If not, no violation counts there. */
@@ -96,7 +96,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
       speed: options.speed !== undefined,
     },
     hasTrials,
-    slowFamilies: [...new Set(choices.flatMap(({ slowFamilies }) => slowFamilies))],
+    families: [...new Set(choices.flatMap(({ families }) => families))],
     speed,
     isSpeedPromised,
     timeLimits,
@@ -162,8 +162,7 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
     const isOfSet = ({ name }: Family): boolean => ofSet.some((family) => family.name === name);
     const pairsOf = ({ name }: Workload): readonly Pair[] =>
       (familiesByWorkload.get(name) ?? []).filter(isOfSet).map((family) => ({ workload: name, family: family.name }));
-    const slowFamilies = ofSet.filter(({ slowsRun }) => slowsRun === true).map(({ name }) => name);
-    return { size, nodes, weight, pairs: partsOf(workload).flatMap(pairsOf), slowFamilies };
+    return { size, nodes, weight, pairs: partsOf(workload).flatMap(pairsOf), families: ofSet };
   };
   const alone = (workload: Workload) => choiceOf(workload, familiesByWorkload.get(workload.name) ?? []);
 
@@ -177,15 +176,13 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
   return (await Promise.all(ofSets)).flat();
 }
 
-type Family = Pick<FaultFamily, "name" | "slowsRun">;
-
 /** The families from which the hunt may choose for a test, or else those that the user's nemesis has. */
 async function familiesOf(test: PreparedTest, options: OptionValues): Promise<readonly Family[]> {
   if (options.nemesis === undefined) return exploredFamilies(await scheduleLimits(test));
 
   const { name, faults } = test.plan.nemesis;
   const planned = new Set(faults.flatMap(({ family }) => family ?? []));
-  return planned.size === 0 ? [{ name }] : [...planned].map((family) => ({ name: family }));
+  return (planned.size === 0 ? [name] : [...planned]).map((family) => ({ name: family, weight: 1 }));
 }
 
 /** The workloads that call only functions that the system has, and need no stronger isolation than it claims. */

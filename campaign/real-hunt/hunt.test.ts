@@ -69,7 +69,7 @@ function choiceOf(nodes: number): HuntChoice {
 }
 
 /** A hunt with two workloads and three families, on three nodes, at speed 4. */
-const smallHunt: RealHunt = { ...ofStore, choices: [choiceOf(3)], slowFamilies: [], speed: 4 };
+const smallHunt: RealHunt = { ...ofStore, choices: [choiceOf(3)], families: [], speed: 4 };
 
 const familiesOf = ({ nemesis }: Cell): string[] => nemesis?.split(",").slice(1) ?? families;
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { keyOfPair, type Pair } from "../record/reach.js";
 import type { Shard } from "../record/shards.js";
-import { nextTurn, type Choice, type EndedTurn, type Turn } from "./rotation.js";
+import { nextTurn, type Choice, type EndedTurn, type Family, type Turn } from "./rotation.js";
 
 const pairsOf = (workloads: readonly string[], families: readonly string[]): Pair[] =>
   workloads.flatMap((workload) => families.map((family) => ({ workload, family })));
@@ -17,7 +17,7 @@ interface Hunt {
   readonly choices?: readonly Choice[];
   readonly parallel?: number;
   readonly shard?: Shard;
-  readonly slowFamilies?: readonly string[];
+  readonly families?: readonly Family[];
   /** What becomes of a run. Default: it gets through all of its families. */
   readonly end?: (turn: Turn) => EndedTurn;
 }
@@ -29,7 +29,7 @@ function after(turn: Turn, trials = Infinity): EndedTurn {
 }
 
 function hunt({ runs, parallel = 1, end = after, ...given }: Hunt): EndedTurn[] {
-  const rotation = { choices: oneSet, firstSeed: 7, shard: null, slowFamilies: [], ...given };
+  const rotation = { choices: oneSet, firstSeed: 7, shard: null, families: [], ...given };
   const ended: EndedTurn[] = [];
   const underWay: Turn[] = [];
   for (let run = 0; run < runs; run += 1) {
@@ -94,9 +94,20 @@ test("a set of workloads whose runs never begin a trial does not take the hunt o
 });
 
 test("a family that slows its run down is tried at once, and then in every third run", () => {
-  const runs = hunt({ runs: 7, slowFamilies: ["c"] });
+  const runs = hunt({ runs: 7, families: [{ name: "c", weight: 1, slowsRun: true }] });
 
   expect(runs.map((run) => run.families.includes("c"))).toEqual([true, false, false, true, false, false, true]);
+});
+
+test("once all pairs are tried, a run has eight families, and nearly each has the one with a high weight", () => {
+  const many = Array.from({ length: 24 }, (_, index) => `f${index}`);
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, many) }];
+
+  const [first, ...later] = hunt({ runs: 13, choices, families: [{ name: "f5", weight: 8 }] });
+
+  expect([first?.families.length, ...new Set(later.map((run) => run.families.length))]).toEqual([24, 8]);
+  expect(later.filter((run) => run.families.includes("f5")).length).toBeGreaterThanOrEqual(9);
+  expect(new Set(later.flatMap((run) => run.families)).size).toBe(24);
 });
 
 test("the sizes get their shares, and a single node gets only the families that it can take", () => {

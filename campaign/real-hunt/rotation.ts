@@ -8,12 +8,15 @@
 //   queue      set+churn  register+churn  set+clocks  register+clocks  log+churn  …
 //   next run   the workloads set and register; first churn, then clocks, and so on
 //
+// Once every pair has been tried, a run has fewer families, and those with a high weight return sooner.
+//
 // Pairs that were tried equally often keep the order of a circle, which is the same in all shards of a job. Each shard
 // enters the circle at its own point, so the shards begin with different pairs although they share no results.
 //
 // A run ends at its first violation, so a frequent bug would hide all others. The pair that has led to a failure is
 // therefore left out for some runs. Its workload and its family both go on, but in different runs.
 import { createRandom } from "../../common/index.js";
+import type { FaultFamily } from "../../nemesis/index.js";
 import { keyOfPair, type Pair } from "../record/reach.js";
 import type { Shard } from "../record/shards.js";
 
@@ -42,6 +45,8 @@ export interface EndedTurn extends Turn {
   readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
 }
 
+export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun">;
+
 export interface Rotation<C extends Choice> {
   readonly choices: readonly C[];
   /** The hunt's first seed, which orders the circle. */
@@ -50,8 +55,8 @@ export interface Rotation<C extends Choice> {
   /** The runs that have ended, in the order of their ends. */
   readonly ended: readonly EndedTurn[];
   readonly underWay: readonly Turn[];
-  /** The families that slow their whole run down, for example because each client needs a relay. */
-  readonly slowFamilies: readonly string[];
+  /** The weight of each family, and whether it slows its whole run down. One that is not listed has the weight 1. */
+  readonly families: readonly Family[];
 }
 
 /** A pair is left out for this many runs after its first failure, and for as many more after each further one. */
@@ -61,6 +66,11 @@ const maxRunsLeftOut = 12;
 
 /** Once it has been tried, a slow family comes only in one of this many rounds through the pairs. */
 const roundsPerSlowFamily = 3;
+/**
+ * Tried families fill a run only up to this number. A run gives each family one trial before it goes by their weights,
+ * so with all families it would end before a valuable one had its second trial.
+ */
+const usualFamiliesPerRun = 8;
 
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 const workloadsIn = (pairs: readonly Pair[]): string[] => distinct(pairs.map(({ workload }) => workload));
@@ -93,8 +103,11 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
 
   const isOfRun = (pair: Pair): boolean => workloads.includes(pair.workload) && includesPair(choice.pairs, pair);
   const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
-  const due = queue.filter(({ family, tries }) => !rotation.slowFamilies.includes(family) || tries < head.tries + 1);
-  const families = familiesIn(due.filter(isOfRun)).filter((name) => !blockedFamilies.includes(name));
+  const due = queue
+    .filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family))
+    .filter(({ family, tries }) => familyNamed(family, rotation).slowsRun !== true || tries < head.tries + 1);
+  const untriedCount = familiesIn(due.filter(({ tries }) => tries < 1)).length;
+  const families = familiesIn(due).slice(0, Math.max(usualFamiliesPerRun, untriedCount));
   return { choice, nodes: choice.nodes, workloads, families };
 }
 
@@ -121,8 +134,16 @@ function circleOf({ choices, firstSeed, shard }: Rotation<Choice>): readonly Pai
   return [...trials.slice(start), ...trials.slice(0, start)].flat();
 }
 
-/** In how many runs a pair was tried, or probably will be. A try of a slow family counts several times. */
-function triesOf(pair: Pair, { ended, underWay, slowFamilies }: Rotation<Choice>): number {
+const familyNamed = (name: string, { families }: Rotation<Choice>): Family =>
+  families.find((family) => family.name === name) ?? { name, weight: 1 };
+
+/**
+ * In how many runs a pair was tried, or probably will be. The tries after the first are divided by the weight of the
+ * family, and a try of a slow family counts several times.
+ */
+function triesOf(pair: Pair, rotation: Rotation<Choice>): number {
+  const { ended, underWay } = rotation;
+  const { weight, slowsRun = false } = familyNamed(pair.family, rotation);
   const hasPair = ({ workloads, families }: Turn): boolean =>
     workloads.includes(pair.workload) && families.includes(pair.family);
 
@@ -133,12 +154,13 @@ function triesOf(pair: Pair, { ended, underWay, slowFamilies }: Rotation<Choice>
     begunFamilies.length === 0 || begunFamilies.includes(pair.family) || families[0] === pair.family;
   const successes = ended.filter(({ triedPairs }) => includesPair(triedPairs, pair)).length;
   const attempts = ended.filter((turn) => hasPair(turn) && hasAttempted(turn)).length;
-  const tries = Math.max(successes, attempts - 0.5) * (slowFamilies.includes(pair.family) ? roundsPerSlowFamily : 1);
+  const pastTries = Math.max(successes, attempts - 0.5) * (slowsRun ? roundsPerSlowFamily : 1);
 
   // Nobody knows how far a run under way will get, but the earlier a family stands in its list, the likelier it comes.
   // So a second run on the same workloads begins with the families that the first has last.
   const chances = underWay.filter(hasPair).map(({ families }) => 1 / (1 + families.indexOf(pair.family)));
-  return chances.reduce((sum, chance) => sum + chance, tries);
+  const tries = chances.reduce((sum, chance) => sum + chance, pastTries);
+  return tries <= 1 ? tries : 1 + (tries - 1) / weight;
 }
 
 /** Whether a pair has led to a failure so recently that runs should do without it. */

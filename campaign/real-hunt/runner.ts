@@ -167,7 +167,7 @@ function rotatedCell(
     shard,
     ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run)),
     underWay: underWay.map((cell) => turnOfCell(hunt, cell)),
-    slowFamilies: hunt.slowFamilies,
+    families: hunt.families,
   };
   const { choice, ...turn } = nextTurn(rotation, seed);
 
