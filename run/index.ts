@@ -65,3 +65,4 @@ export { logExcerpt, maskLogs } from "./stored-runs/log-excerpts.js";
 export { storeWithheldPlaces, withholdStoredPlaces } from "./stored-runs/withheld-places.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
+export { minPacedRatePerS } from "./prepare/requirements.js";

@@ -25,7 +25,6 @@ interface Size {
   readonly replication?: number;
   /** The number of clients for a run with a single workload. Several workloads get theirs by the number of nodes. */
   readonly concurrency?: number;
-  readonly rate_per_s?: number;
 }
 
 export interface HuntChoice extends Choice {
@@ -50,17 +49,17 @@ export interface RealHunt {
   readonly isSpeedPromised: boolean;
   /** The lengths of a run's load. All are equal if the hunt may not change it. */
   readonly timeLimits: Readonly<Record<"minMs" | "defaultMs" | "maxMs" | "singleNodeMs", number>>;
-  /** The range of the rate of operations, or null if the hunt may not change it. */
-  readonly rates: { readonly minPerS: number; readonly defaultPerS: number } | null;
+  /** The system's own rate of operations, of which each run gets a share. Null if the hunt may not change the rate. */
+  readonly fullRatePerS: number | null;
   /** Identifies the system's code or version, so that a resume can tell whether it has changed. */
   readonly build: string | null;
 }
 
 /**
- * The shortest and the slowest load to which a hunt reduces a run. Below these, Minos would waive the run's minimums of
- * test strength, such as a number of confirmed faults, and a valid verdict would mean less.
+ * The shortest load to which a hunt reduces a run. Below this, Minos would waive the run's minimums of test strength,
+ * and a valid verdict would mean less.
  */
-const minLoad = { timeLimitMs: 20_000, ratePerS: 100 } as const;
+const minTimeLimitMs = 20_000;
 /** A fast system gets through a trial of each family in this time, and has some left for the most valuable ones. */
 const usualTimeLimitMs = 60_000;
 const maxTimeLimitMs = 180_000;
@@ -100,7 +99,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
     speed,
     isSpeedPromised,
     timeLimits,
-    rates: ratesFor(prepared, options),
+    fullRatePerS: options.rate_per_s === undefined && plan.rate_per_s !== "max" ? plan.rate_per_s : null,
     build: plan.build ?? plan.system_version ?? null,
   };
 }
@@ -115,11 +114,11 @@ function timeLimitsFor({ plan, system }: PreparedTest, options: OptionValues, sp
   const electionTimeoutMs = (system.timing.electionTimeoutMs * (plan.speed ?? 1)) / speed;
   const neededMs = Math.min(maxTimeLimitMs, Math.round(electionTimeoutsPerRun * electionTimeoutMs));
   return {
-    minMs: Math.max(minLoad.timeLimitMs, Math.round(neededMs / 2)),
+    minMs: Math.max(minTimeLimitMs, Math.round(neededMs / 2)),
     defaultMs: Math.max(usualTimeLimitMs, neededMs),
     maxMs: maxTimeLimitMs,
     // A single node has no elections to wait for, and few families.
-    singleNodeMs: minLoad.timeLimitMs,
+    singleNodeMs: minTimeLimitMs,
   };
 }
 
@@ -210,12 +209,6 @@ export function workloadsSupportedBy(
     .filter(({ needsIsolation }) => needsIsolation === undefined || implies(claimed, needsIsolation));
 }
 
-/** The range in which a hunt may choose the rate, or null if it must keep it. */
-function ratesFor({ plan: { rate_per_s: rate } }: PreparedTest, options: OptionValues) {
-  const isFixed = rate === "max" || options.rate_per_s !== undefined || rate <= minLoad.ratePerS;
-  return isFixed ? null : { minPerS: minLoad.ratePerS, defaultPerS: rate };
-}
-
 /**
  * The share of the runs that each number of nodes gets. Five nodes let two fall behind at once, and a group of four can
  * split in half. Systems often handle a single node with special code, and such a run is short.
@@ -232,19 +225,13 @@ const weightOfDefaultSize = 3;
 function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (readonly [Size, weight: number])[] {
   if (options.nodes !== undefined || sourceOf(options).fixesNodes) return [[{}, 1]];
   const { plan } = prepared;
-  const rates = ratesFor(prepared, options);
 
   const sizeOf = (nodes: number): Size => {
     const growth = nodes / plan.nodes;
     const size = { nodes, ...(options.replication === undefined && growth !== 1 && { replication: nodes }) };
     if (growth <= 1) return size;
-    // A larger cluster gets more clients, so that each node still has some. It also gets a lower rate, because all
-    // nodes run on this machine, and each of them processes every write.
-    return {
-      ...size,
-      ...(options.concurrency === undefined && { concurrency: Math.ceil(plan.concurrency * growth) }),
-      ...(rates !== null && { rate_per_s: Math.max(rates.minPerS, Math.round(rates.defaultPerS / growth)) }),
-    };
+    // A larger cluster gets more clients, so that each node still has some.
+    return { ...size, ...(options.concurrency === undefined && { concurrency: Math.ceil(plan.concurrency * growth) }) };
   };
 
   const weightOf = (nodes: number): number =>

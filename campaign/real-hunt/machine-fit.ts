@@ -1,15 +1,15 @@
 // Fits the runs of a hunt to the machine on which they run.
 //
-// A hunt begins at the highest speed and at the system's own rate. On a machine that is too slow for that, leaders fall
+// A hunt begins at the highest speed, and with a light load. On a machine that is too slow for that, leaders fall
 // without a fault and runs end unknown, which wastes their time. So each run that ends corrects the next ones:
 //
 //   the run shows                                    later runs get
 //   that it has not kept up with its speed           a speed that is lower by one, from its size upwards
-//   saturated processors, or a starved runner        a lower rate
+//   busy processors, or a starved runner             a lower rate
 //   processors with time to spare                    a higher speed and rate again
 //
 // All of this is a fact about one machine, so none of it is stored, and a resumed hunt learns it anew.
-import { exitCodes } from "../../run/index.js";
+import { exitCodes, minPacedRatePerS } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
@@ -18,23 +18,31 @@ import { distributionOf } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
 
 /**
- * Shares of the processors' time. If they were busier than `saturated` during a run, faults and elections had to wait
- * for them. Later runs are then limited to that run's rate times `rateStep`. After a run in which they were less busy
- * than `relaxed`, the limit is divided by `rateStep`, and so rises again.
+ * The share of the processors' time that a run should use. Above it, faults, elections and answers often have to wait
+ * for a processor. The work grows about in proportion to the rate, so the rate is corrected by the ratio to this share.
  */
-const busyShares = { saturated: 0.93, relaxed: 0.75 } as const;
-const rateStep = 0.6;
+const wantedBusyShare = 0.7;
+/** The limits of that correction for one run. A starved run gets the lower one. */
+const rateFactors = { min: 0.6, max: 2.5 } as const;
+/** After a run in which the processors were less busy than this, the speed may rise again. */
+const relaxedBusyShare = 0.75;
+/**
+ * The first run gets this share of the system's own rate. That rate suits a run with one workload and few faults. A
+ * hunt adds watchers, restarts and the reads after each fault, and a first run that starves would waste a minute.
+ */
+const firstRateShare = 0.2;
 
 export class MachineFit {
   /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
   readonly #overheadsMs: number[];
-  #maxRatePerS = Infinity;
+  /** The share of the system's own rate that a cluster of the default size gets. */
+  #rateShare = firstRateShare;
   /** The highest speed for clusters with at least this many nodes. */
   readonly #maxSpeedFromNodes = new Map<number, number>();
   /** Whether the nodes have refused a faster clock, which no later run can change. */
   #isSpeedRefused = false;
 
-  constructor(private readonly hunt: Pick<RealHunt, "prepared" | "pinned" | "speed" | "rates">) {
+  constructor(private readonly hunt: Pick<RealHunt, "prepared" | "pinned" | "speed" | "fullRatePerS">) {
     this.#overheadsMs = [10_000 + hunt.prepared.system.timing.electionTimeoutMs];
   }
 
@@ -51,9 +59,15 @@ export class MachineFit {
     return Math.min(this.hunt.speed, ...limits.map(([, speed]) => speed));
   }
 
-  /** The field of a cell that lowers its rate, if the machine calls for that. */
-  lowerRateFor(cell: Pick<Cell, "rate_per_s">): Pick<Cell, "rate_per_s"> {
-    return this.#rateOf(cell) > this.#maxRatePerS ? { rate_per_s: this.#maxRatePerS } : {};
+  /** The field of a cell that sets its rate, unless the hunt may not change the rate. */
+  rateFor(cell: Pick<Cell, "nodes" | "workload">): Pick<Cell, "rate_per_s"> {
+    const { fullRatePerS, prepared } = this.hunt;
+    if (fullRatePerS === null) return {};
+
+    // Below this rate, Minos would waive requirements of test strength, and a valid verdict would mean less.
+    const workloadCount = (cell.workload ?? prepared.workload.name).split(",").length;
+    const minPerS = Math.min(fullRatePerS, minPacedRatePerS(workloadCount));
+    return { rate_per_s: Math.max(minPerS, Math.round((this.#rateShare * fullRatePerS) / this.#growthOf(cell))) };
   }
 
   refuseSpeed(): void {
@@ -64,12 +78,20 @@ export class MachineFit {
     if (result.exit_code === exitCodes.valid)
       this.#overheadsMs.push(Math.max(0, result.duration_ms - (cell.time_limit_ms ?? 0)));
 
-    const busyShare = result.machine?.busy_share ?? busyShares.relaxed;
-    if (busyShare > busyShares.saturated || isStarved(result))
-      this.#maxRatePerS = Math.max(this.hunt.rates?.minPerS ?? 0, Math.round(rateStep * this.#rateOf(cell)));
-    else if (busyShare < busyShares.relaxed) this.#maxRatePerS = Math.round(this.#maxRatePerS / rateStep);
+    const busyShare = result.machine?.busy_share ?? null;
+    this.#adaptRate(cell, isStarved(result) ? Infinity : (busyShare ?? wantedBusyShare));
+    this.#adaptSpeed(cell, result, busyShare !== null && busyShare < relaxedBusyShare);
+  }
 
-    this.#adaptSpeed(cell, result, busyShare < busyShares.relaxed);
+  #adaptRate(cell: Cell, busyShare: number): void {
+    const { fullRatePerS } = this.hunt;
+    // A single node shows little of what a cluster costs.
+    const isUnusuallySmall = cell.nodes === 1 && this.hunt.prepared.plan.nodes > 1;
+    if (fullRatePerS === null || typeof cell.rate_per_s !== "number" || isUnusuallySmall) return;
+
+    const factor = Math.min(rateFactors.max, Math.max(rateFactors.min, wantedBusyShare / busyShare));
+    const usedShare = (cell.rate_per_s * this.#growthOf(cell)) / fullRatePerS;
+    this.#rateShare = Math.min(1, factor * usedShare);
   }
 
   #adaptSpeed(cell: Cell, result: RunSummary, hasTimeToSpare: boolean): void {
@@ -86,9 +108,8 @@ export class MachineFit {
     }
   }
 
-  /** The rate of a run, or 0 if the hunt may not change the rate. */
-  #rateOf(cell: Pick<Cell, "rate_per_s">): number {
-    const { rates } = this.hunt;
-    return rates === null ? 0 : (cell.rate_per_s ?? rates.defaultPerS);
+  /** How many times as large as the default a cluster is, but at least 1. Each of its nodes processes every write. */
+  #growthOf({ nodes = 1 }: Pick<Cell, "nodes">): number {
+    return Math.max(1, nodes / this.hunt.prepared.plan.nodes);
   }
 }

@@ -105,10 +105,19 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
   const due = queue
     .filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family))
-    .filter(({ family, tries }) => familyNamed(family, rotation).slowsRun !== true || tries < head.tries + 1);
-  const untriedCount = familiesIn(due.filter(({ tries }) => tries < 1)).length;
-  const families = familiesIn(due).slice(0, Math.max(usualFamiliesPerRun, untriedCount));
-  return { choice, nodes: choice.nodes, workloads, families };
+    .filter(({ family, tries }) => !isSlow(family, rotation) || tries < head.tries + 1);
+  return { choice, nodes: choice.nodes, workloads, families: familiesOfRun(due, rotation) };
+}
+
+/**
+ * The first families of the queue, and all further ones that are untried. A slow family would slow the run down even if
+ * its trial never came, so it is added only to a run that one of the first families slows down anyway.
+ */
+function familiesOfRun(due: readonly (Pair & { readonly tries: number })[], rotation: Rotation<Choice>): string[] {
+  const first = familiesIn(due).slice(0, usualFamiliesPerRun);
+  const isRunSlow = first.some((name) => isSlow(name, rotation));
+  const untried = familiesIn(due.filter(({ tries }) => tries < 1));
+  return distinct([...first, ...untried.filter((name) => isRunSlow || !isSlow(name, rotation))]);
 }
 
 /** All pairs of some choices, each once. */
@@ -120,8 +129,9 @@ export function pairsOf(choices: readonly Choice[]): readonly Pair[] {
  * All pairs, beginning at this shard's point of the circle. The pairs of one set of workloads stand together, and among
  * them those of one family, because one trial tries them all.
  */
-function circleOf({ choices, firstSeed, shard }: Rotation<Choice>): readonly Pair[] {
-  const families = createRandom(firstSeed, "families").shuffle(familiesIn(pairsOf(choices)).toSorted());
+function circleOf(rotation: Rotation<Choice>): readonly Pair[] {
+  const { choices, shard } = rotation;
+  const families = familiesInDrawnOrder(rotation);
 
   const trials: Pair[][] = [];
   for (const { pairs } of choices) {
@@ -133,6 +143,23 @@ function circleOf({ choices, firstSeed, shard }: Rotation<Choice>): readonly Pai
   const start = shard === null ? 0 : Math.floor(((shard.index - 1) / shard.of) * trials.length);
   return [...trials.slice(start), ...trials.slice(0, start)].flat();
 }
+
+/**
+ * Draws the families one after the other, each with a chance in proportion to its weight. So a short hunt has mostly
+ * tried the valuable ones. Sorting by exponentially distributed times gives such an order (Efraimidis and Spirakis,
+ * "Weighted random sampling with a reservoir", 2006). The slow families stand together at the end, so they share a run.
+ */
+function familiesInDrawnOrder(rotation: Rotation<Choice>): readonly string[] {
+  const random = createRandom(rotation.firstSeed, "families");
+  const drawn = familiesIn(pairsOf(rotation.choices))
+    .toSorted()
+    .map((name) => ({ name, time: random.exponential(1 / familyNamed(name, rotation).weight) }))
+    .toSorted((first, second) => first.time - second.time)
+    .map(({ name }) => name);
+  return [...drawn.filter((name) => !isSlow(name, rotation)), ...drawn.filter((name) => isSlow(name, rotation))];
+}
+
+const isSlow = (name: string, rotation: Rotation<Choice>): boolean => familyNamed(name, rotation).slowsRun === true;
 
 const familyNamed = (name: string, { families }: Rotation<Choice>): Family =>
   families.find((family) => family.name === name) ?? { name, weight: 1 };

@@ -52,7 +52,7 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunn
       const wantedMs = wantedLengthMs(hunt, tally, chosen, machine.overheadMs);
       const timeLimitMs = Math.min(wantedMs, Math.max(hunt.timeLimits.minMs, wholeSecondsOf(loadLeftMs)));
 
-      const cell = { ...chosen, ...machine.lowerRateFor(chosen), seed, time_limit_ms: timeLimitMs };
+      const cell = { ...chosen, ...machine.rateFor(chosen), seed, time_limit_ms: timeLimitMs };
       record.drew(run, cell);
       const request = campaignRunner.requestOf(run, leftMs);
       underWay.set(run, cell);

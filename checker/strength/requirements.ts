@@ -100,6 +100,8 @@ export interface Requirement {
    * for one workload, or undefined if the requirement does not apply to it.
    */
   readonly ofWorkload?: (value: number, share: PlannedShare) => number | undefined;
+  /** For a requirement of presets: `ofWorkload` lowers it with the rate, so even a slow workload must meet it. */
+  readonly followsRate?: true;
 }
 
 /** A workload's part of a required count is never below this, unless the whole run needs less. */
@@ -400,7 +402,8 @@ export const optionalRequirements = {
     measure: null,
     default: 50,
     cause: "reads-show-little",
-    ofWorkload: unchanged,
+    ofWorkload: byRateShare,
+    followsRate: true,
     isOfPresets: true,
   },
 } as const satisfies Record<string, Requirement>;

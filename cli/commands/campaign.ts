@@ -28,6 +28,7 @@ import {
   recordWorkerError,
   requestsOf,
   resourcesAtMaxRate,
+  resourcesAtSpeed,
   resourcesOfCluster,
   resourcesOfSimulation,
   slowFirst,
@@ -391,13 +392,15 @@ interface Runs {
   readonly prepared: Pick<PreparedRun, "on" | "plan">;
   /** How much longer new runs may start. */
   readonly leftMs: number;
+  /** Whether the runs may have a higher speed than normal. Default: false. */
+  readonly areFast?: boolean;
 }
 
 /** Sets up a session: how a run is started, and how many run at a time. */
 export async function sessionOf(
   options: CampaignOptions,
   record: BatchRecord,
-  { work, prepared, leftMs }: Runs,
+  { work, prepared, leftMs, areFast = false }: Runs,
   { err: note }: Terminal,
 ): Promise<BatchSession> {
   // Warn about limits of the backend, and about what killed runs have left behind on this machine.
@@ -406,7 +409,8 @@ export async function sessionOf(
   const fixedParallel = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
   const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   // Without a fixed number, Minos starts a run whenever the machine has the resources that such a run needs.
-  const resourcesOfRealRun = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesOfCluster;
+  const resourcesAtUsualRate = areFast || (prepared.plan.speed ?? 1) > 1 ? resourcesAtSpeed : resourcesOfCluster;
+  const resourcesOfRealRun = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesAtUsualRate;
   const executable = process.argv[1] ?? "";
 
   return {

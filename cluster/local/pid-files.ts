@@ -11,17 +11,18 @@ import { join } from "node:path";
 
 /** A larger file is taken for data. */
 const maxBytes = 512;
-/** PID files are near the top of a node's folder, or directly in a folder of their program below /run. */
-const depths = { own: 3, shared: 2 } as const;
-/** The folders in which all programs of the machine keep their PID files. */
-const sharedFolders = (): readonly string[] => ["/run", tmpdir()];
-/** In the shared folders, only the files with these endings are read. */
+/**
+ * PID files are near the top of a node's folder, in a folder of their program below /run, or directly in the temporary
+ * folder. The folders below that one may hold many thousands of files, and listing them would delay each restart.
+ */
+const depths = { own: 3, run: 2, temporary: 1 } as const;
+/** In the folders that all programs share, only the files with these endings are read. */
 const pidFileName = /\.(?:pid|lock)$/;
 
 /** Returns those of the `pids` that a small file in the node's `folders`, or a PID file of the machine, contains. */
 export async function pidsInFiles(pids: readonly number[], folders: readonly string[]): Promise<ReadonlySet<number>> {
   const ownFiles = await Promise.all(folders.map((folder) => filesBelow(folder, depths.own)));
-  const sharedFiles = await Promise.all(sharedFolders().map((folder) => filesBelow(folder, depths.shared)));
+  const sharedFiles = await Promise.all([filesBelow("/run", depths.run), filesBelow(tmpdir(), depths.temporary)]);
   const candidates = [...ownFiles.flat(), ...sharedFiles.flat().filter((path) => pidFileName.test(path))];
 
   const numbers = new Set<number>();

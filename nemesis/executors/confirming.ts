@@ -239,7 +239,7 @@ class ConfirmingExecutor implements Executor {
       leaderOf: this.#options.leaderOf,
       membersOf: (group) => this.#options.groups().find((layout) => layout.group === group)?.members ?? [],
       transitions: this.#options.transitions,
-      patienceMs: this.#limits.resolveMs,
+      patienceMs: this.#limits.catchUpMs,
       request: (spec, index, how) => {
         pending.delete(index);
         // A step that may wait for its target, such as the first one, is treated like a single fault in `run`.

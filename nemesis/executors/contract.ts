@@ -36,6 +36,8 @@ export const defaultExecutorLimits = {
   observationMs: 150,
   /** Longest wait for a fault's target to exist, such as a leader. After that, the fault is skipped. */
   resolveMs: 3_000,
+  /** Longest wait of a step for the catch-up of a node that is back and ready. After that, none is expected. */
+  catchUpMs: 3_000,
   /**
    * If a fault ends later than planned, the next fault of its group is postponed, so that a gap stays between the two.
    * The gap is this long, or as long as was planned if that is shorter.
@@ -52,12 +54,17 @@ export const defaultExecutorLimits = {
 };
 export type ExecutorLimits = Readonly<typeof defaultExecutorLimits>;
 
+/** Even the fastest system needs about this long to connect to a node again. */
+const minCatchUpMs = 750;
+
 /** The limits that depend on how fast a system boots, stops and elects a leader. */
 export function limitsOf(timing: SystemTiming): Partial<ExecutorLimits> {
   const { electionTimeoutMs, bootTimeoutMs, stopTimeoutMs = 0 } = normalTimingOf(timing);
   const settleMs = Math.max(defaultExecutorLimits.settleMs, bootTimeoutMs);
   const resolveMs = Math.max(defaultExecutorLimits.resolveMs, 4 * electionTimeoutMs);
-  return { bootMs: bootTimeoutMs, stopMs: stopTimeoutMs, settleMs, resolveMs };
+  // A leader finds a node that is back within a few heartbeats, so this wait follows the speed of the run.
+  const catchUpMs = Math.max(minCatchUpMs, 2 * timing.electionTimeoutMs);
+  return { bootMs: bootTimeoutMs, stopMs: stopTimeoutMs, settleMs, resolveMs, catchUpMs };
 }
 
 export interface ExecutorOptions {

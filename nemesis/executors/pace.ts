@@ -44,7 +44,7 @@ export interface PacedOptions extends Pick<TimetableOptions, "nowMs" | "sleepUnt
   readonly backgrounds: Pick<Backgrounds, "isAnyOn" | "endAll">;
   /** Begins a background fault, which `backgrounds` then keeps. */
   readonly beginBackground: (fault: Fault, index: number) => Promise<void>;
-  /** How long the system may take to serve between two faults, before the background faults are ended for it. */
+  /** How long a fault, or the recovery from it, may wait for the system before the background faults are ended. */
   readonly patienceMs: number;
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
   /** Aborts when the schedule is stopped. */
@@ -126,7 +126,7 @@ async function runTrial(entries: readonly Entry[], options: PacedOptions): Promi
       await pace.beforeIdleFault?.(first, stopped);
     }
     if (isStep(first)) await options.sequences.carryOut(disturbance, firstIndex, isDropped);
-    else await options.carryOut(first, firstIndex);
+    else await carryOutSingle(first, firstIndex, options);
     mustServe = true;
   }
 
@@ -134,6 +134,22 @@ async function runTrial(entries: readonly Entry[], options: PacedOptions): Promi
   const hasDisturbed = mustServe || backgroundEntries.length > 0;
   if (hasDisturbed && !(await pace.untilServed(stopped))) return false;
   return mark === null || ((await pace.endTrial?.(mark, stopped)) ?? true);
+}
+
+/**
+ * Carries out a fault that is no step of a sequence. Such a fault may wait for the system, for example until it has
+ * finished a compaction, which a slow disk can drag out for minutes. So the background faults end if it is overdue.
+ */
+async function carryOutSingle(fault: Fault, index: number, options: PacedOptions): Promise<void> {
+  const { backgrounds, patienceMs, delay, stopped } = options;
+  const carriedOut = options.carryOut(fault, index);
+  if (!backgrounds.isAnyOn) return carriedOut;
+
+  const waitOver = new AbortController();
+  const overdue = delay(fault.for_ms + patienceMs, AbortSignal.any([stopped, waitOver.signal])).then(() => true);
+  const isOverdue = await Promise.race([carriedOut.then(() => false), overdue]).finally(() => waitOver.abort());
+  if (isOverdue) await backgrounds.endAll();
+  return carriedOut;
 }
 
 /**

@@ -196,7 +196,7 @@ export class Sequences {
     await control.pollUntil(() => stopped.aborted || sighting.isOver, waitMs, sightingPollMs);
     // The heal that has caused the transition may still hold its targets, such as the node that it is starting.
     const areHealsOver = (): boolean => begun.every(({ state }) => state !== "healing");
-    await control.pollUntil(areHealsOver, this.options.patienceMs, sightingPollMs);
+    await control.pollUntil(areHealsOver, control.callLimitMs(false), sightingPollMs);
     return participantsOf(sighting, members, index);
   }
 

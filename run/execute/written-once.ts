@@ -57,6 +57,9 @@ interface FailingReads {
   readonly error: string | null;
 }
 
+/** Waits for the reads of a sweep that has begun. */
+export type UntilSwept = (signal: AbortSignal) => Promise<void>;
+
 /** A sweep reads the keys that were written since the last sweep, and some of the earlier ones. */
 interface SweepSize {
   /** How many of the newest earlier keys are read again, which a restart may lose. */
@@ -78,8 +81,10 @@ const pollMs = 10;
 const retryMs = 100;
 /** In a linearizable system, a value that is still missing this long after the final reads began is lost, not stale. */
 const staleMs = 1_000;
-export const sweepAfterFault: SweepSize = { newest: 8, older: 16, waitMs: 1_000 };
-export const sweepAfterGroupRestart: SweepSize = { newest: 8, older: 224, waitMs: 1_000, waitsWhileAnswered: true };
+const sweepAfterFault: SweepSize = { newest: 8, older: 16, waitMs: 1_000 };
+/** A run of trials chooses the keys that a restart may have lost by itself (looks/rereads.ts), so its sample is small. */
+export const sweepInTrial: SweepSize = { newest: 2, older: 4, waitMs: 500 };
+export const sweepAfterGroupRestart: SweepSize = { newest: 8, older: 48, waitMs: 1_000, waitsWhileAnswered: true };
 const sweepAtEnd: SweepSize = { newest: 32, older: 224, waitMs: 5_000 };
 /** After a disk error, the load rests until so many new keys are acknowledged, a node has ended, or the time is up. */
 const afterDiskError = { keys: 8, maxMs: 1_000 };
@@ -204,14 +209,10 @@ export class WrittenOnce {
   }
 
   /**
-   * Begins to read keys through each server, and waits for them as `size` says. Slower reads go on afterwards.
-   * `furtherKeys` gives the keys that a server must read in addition.
+   * Begins to read keys through each server. `furtherKeys` gives the keys that a server must read in addition. The
+   * returned function waits for the reads as `size` says, and slower reads go on afterwards.
    */
-  async sweep(
-    signal: AbortSignal,
-    size = sweepAfterFault,
-    furtherKeys: (server: NodeName) => readonly Written[] = () => [],
-  ): Promise<void> {
+  beginSweep(size = sweepAfterFault, furtherKeys: (server: NodeName) => readonly Written[] = () => []): UntilSwept {
     const { newest, older } = size;
     const firstUnswept = Math.max(0, this.#counts.swept - newest);
     const olderKeys = createRandom(this.test.plan.seed, `sweep ${firstUnswept}`).shuffle(
@@ -228,7 +229,7 @@ export class WrittenOnce {
     }
 
     this.#damaged.clear();
-    await this.#untilRead(size, signal);
+    return (signal) => this.#untilRead(size, signal);
   }
 
   async #untilRead({ waitMs, waitsWhileAnswered }: SweepSize, signal: AbortSignal): Promise<void> {
@@ -251,13 +252,15 @@ export class WrittenOnce {
     const { checker } = this;
     const graceMs = checker.mayLag ? this.test.plan.recovery_bound_ms : staleMs;
     checker.lostFromNs = driver.now() + graceMs * 1e6;
-    await this.sweep(signal, sweepAtEnd);
+    const untilSwept = this.beginSweep(sweepAtEnd);
+    await untilSwept(signal);
 
     let isGraceOver = false;
     while (!isGraceOver && checker.missing().length > 0 && !signal.aborted) {
       await runtime.delay(retryMs, signal);
       isGraceOver = driver.now() >= checker.lostFromNs;
-      await this.sweep(signal, { ...sweepAtEnd, newest: 0, older: 0 });
+      const untilReadAgain = this.beginSweep({ ...sweepAtEnd, newest: 0, older: 0 });
+      await untilReadAgain(signal);
     }
   }
 

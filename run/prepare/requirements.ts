@@ -42,7 +42,16 @@ export const noRequirements: Requirements = {
  */
 const minTimeMs = 20_000;
 const minRatePerS = 100;
-const tooFewOperations = `there are fewer than ${minRatePerS} operations/s`;
+/**
+ * With several workloads, the requirements that need many operations are those of each workload. Paced faults waive the
+ * rest of them, so such a run keeps the requirements of presets down to this rate.
+ */
+const minRateOfSeveralPerS = 40;
+const tooFewOperations = (limitPerS: number): string => `there are fewer than ${limitPerS} operations/s`;
+
+/** The lowest rate at which a run with paced faults and this many workloads keeps the requirements of presets. */
+export const minPacedRatePerS = (workloadCount: number): number =>
+  workloadCount > 1 ? minRateOfSeveralPerS : minRatePerS;
 
 export interface PlannedRequirements {
   readonly requirements: Requirements;
@@ -64,7 +73,7 @@ export function requirementsOf(
   // Only a preset has `requirementsBeyond`: the requirements that its faults cannot meet, each with the reason.
   const isPreset =
     nemesis?.requirementsBeyond !== undefined && workload.ownFaults == null && workload.requirements === undefined;
-  const whyAllWaived = whyNoPresetRequirements(test, options);
+  const whyAllWaived = whyNoPresetRequirements(test, options, schedule);
   const hasPresetRequirements = isPreset && whyAllWaived === false;
   const planned = { ...plannedTestOf(test, options, replication, schedule), hasPresetRequirements };
   assertMeasurable(test, planned);
@@ -103,17 +112,18 @@ export function requirementsOfWorkload(
     ordersAcrossKeys: ordersAcrossKeys(workload, options.consistency),
     needsReads: needsReads(workload),
   };
-  const whyTooSlow = options.ratePerS < minRatePerS ? tooFewOperations : undefined;
+  const whyTooSlow = options.ratePerS < minRatePerS ? tooFewOperations(minRatePerS) : undefined;
 
   const requirements: Partial<Record<RequirementName, number>> = {};
   const waivedRequirements: Record<string, string> = {};
   for (const name of requirementNames) {
-    const { ofWorkload, isOfPresets = false } = requirementTable[name];
+    const { ofWorkload, isOfPresets = false, followsRate = false } = requirementTable[name];
     const ofRun = plan.requirements[name];
     const value = ofRun === undefined ? undefined : ofWorkload?.(ofRun, share);
     if (value === undefined) continue;
 
-    const whyWaived = isOfPresets ? (workload.requirementsBeyond?.[name] ?? whyTooSlow) : undefined;
+    const whyUnreachable = workload.requirementsBeyond?.[name] ?? (followsRate ? undefined : whyTooSlow);
+    const whyWaived = isOfPresets ? whyUnreachable : undefined;
     if (whyWaived === undefined) requirements[name] = value;
     else waivedRequirements[name] = whyWaived;
   }
@@ -152,10 +162,16 @@ function waivedByModel(test: CompleteTest): Record<string, string> {
 }
 
 /** Why the run cannot meet any requirement of presets, or false if it can. */
-function whyNoPresetRequirements({ on }: CompleteTest, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
+function whyNoPresetRequirements(
+  { on, workload }: CompleteTest,
+  { timeLimitMs, ratePerS }: WorkloadOptions,
+  { timing }: Schedule,
+): string | false {
   if (on.isVirtual === true) return "in virtual time, where a run is one of thousands";
   if (timeLimitMs < minTimeMs) return `the run is shorter than ${minTimeMs / 1000} s`;
-  return ratePerS < minRatePerS && tooFewOperations;
+
+  const limitPerS = timing === "paced" ? minPacedRatePerS(partsOf(workload).length) : minRatePerS;
+  return ratePerS < limitPerS && tooFewOperations(limitPerS);
 }
 
 /** The facts about a test from which the rows of the requirements compute their defaults. */

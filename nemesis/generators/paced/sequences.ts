@@ -60,9 +60,15 @@ const allOutages: WeightedOutages = [
   ...processOutages,
 ];
 
-/** Whether the system's leaders hold leases, or the workload's clients do. */
-const hasLeases = ({ system, workload }: ScheduleLimits): boolean =>
-  system.timing.leaseMs !== undefined || workload?.functions.includes("lease-acquire") === true;
+/**
+ * The chance that `staleLeader` pauses only a part of the node, which tests leases best. So it is high if the system's
+ * leaders hold leases, or all clients do, and lower if other workloads run beside the one with leases.
+ */
+function partialPauseChance({ system, workload }: ScheduleLimits): number {
+  if (system.timing.leaseMs !== undefined) return 0.7;
+  if (workload?.functions.includes("lease-acquire") !== true) return 0.1;
+  return workload.functions.includes("get") ? 0.3 : 0.7;
+}
 
 /**
  * Deposes a node, usually the leader, without letting it know. This is how a hunt provokes a stale read.
@@ -96,7 +102,7 @@ export function staleLeader(sequence: SequenceBuilder): readonly Fault[] {
   const [node = "", ...peers] = targetsLeader ? roles : roles.toReversed();
 
   // Only the node's disk or one of its programs hangs. The rest goes on talking, and its timers go on too.
-  const isPartialPause = random.chance(hasLeases(sequence.limits) ? 0.7 : 0.1);
+  const isPartialPause = random.chance(partialPauseChance(sequence.limits));
   if (isPartialPause) {
     const length = sequence.between(2, 4);
     sequence.add(0, length, sequence.outageStep(sequence.drawOutageKind(partialPauses), node));

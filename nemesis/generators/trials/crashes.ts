@@ -94,6 +94,12 @@ export function crashesDuringAdminAction(context: TrialContext): readonly Fault[
   return [{ kind: "operation", ...timingForLeaderChange(context), target, name }, ...crashes];
 }
 
+/** A short form of `crashesDuringAdminAction`: the undisturbed action, and one of its crashes. */
+export function crashDuringAdminAction(context: TrialContext): readonly Fault[] {
+  const [undisturbed, ...crashes] = crashesDuringAdminAction(context);
+  return undisturbed === undefined ? [] : [undisturbed, context.random.pick(crashes)];
+}
+
 /** Among the faults against watchers, one in this many is a catch-up from a snapshot. */
 const turnsPerSnapshot = 16;
 

@@ -7,8 +7,8 @@ import { connectionFault } from "../paced/connections.js";
 import type { SequenceBuilder } from "../paced/sequence-builder.js";
 import { churn, memberChangeDuringOutage, staleLeader, wrongClock } from "../paced/sequences.js";
 import {
+  crashDuringAdminAction,
   crashDuringRecovery,
-  crashesDuringAdminAction,
   crashUnderWatchers,
   crashWhileServing,
   leaderOutage,
@@ -69,14 +69,14 @@ function wrongClocks(context: TrialContext): readonly Fault[] {
 }
 
 export const families: readonly Family[] = [
-  { name: "absence", weight: 16, draw: outagesOf(staleLeader) },
+  { name: "absence", weight: 16, drawsPerTrial: 4, draw: outagesOf(staleLeader) },
   { name: "churn", weight: 8, draw: outagesOf(churn) },
-  { name: "crash-points", weight: 2, drawsPerTrial: 5, draw: crashWhileServing },
-  { name: "recovery", weight: 2, drawsPerTrial: 2, draw: crashDuringRecovery },
+  { name: "crash-points", weight: 2, drawsPerTrial: 2, draw: crashWhileServing },
+  { name: "recovery", weight: 2, draw: crashDuringRecovery },
   { name: "restarts", weight: 3, draw: restartOfAll },
   { name: "disk-errors", weight: 1, draw: writesAfterDiskError },
-  { name: "admin-actions", weight: 2, draw: crashesDuringAdminAction },
-  { name: "compactions", weight: 4, drawsPerTrial: 6, draw: crashUnderWatchers },
+  { name: "admin-actions", weight: 2, draw: crashDuringAdminAction },
+  { name: "compactions", weight: 4, drawsPerTrial: 3, draw: crashUnderWatchers },
   { name: "failovers", weight: 1, draw: leaderOutage },
   { name: "slow-readers", weight: 2, draw: slowReaders },
   { name: "quiet-elections", weight: 1.5, draw: quietElections },

@@ -82,7 +82,7 @@ export const loadBackgrounds: readonly Background[] = [
   },
   {
     name: "large values",
-    chance: 0.3,
+    chance: 0.2,
     addTo: (faults, context) =>
       has(faults, "load-pause", "large-values") ? faults : [...faults, ...largeValuesOf(context, 256)],
   },

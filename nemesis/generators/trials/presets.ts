@@ -12,6 +12,7 @@ import { tiersOf } from "../../faults/view.js";
 import type { Nemesis } from "../nemesis.js";
 import { faultCountToFillRun, waivedForPacedFaults } from "../paced/common.js";
 import { backgrounds } from "./backgrounds.js";
+import { crashesDuringAdminAction } from "./crashes.js";
 import { canTake, drawTrials, minMsPerDisturbance } from "./draw.js";
 import { families, familyNames } from "./families.js";
 import type { Family, FaultFamily } from "./family.js";
@@ -90,15 +91,21 @@ function familiesOfDeep({ system }: ScheduleLimits): readonly Family[] {
       ? { ...crashes, failovers: 2, connections: 0.4 }
       : { failovers: 14, ...crashes, connections: 0.4 };
 
-  const weighted = familiesNamed(Object.keys(weights)).map((family) => ({
+  // With so few families, a trial can be longer than in a hunt. Whether a deposed leader misjudges its lease is often a
+  // race, and a slow system may get only one trial of failovers. So that trial has each of the three outages.
+  const longerTrials: Readonly<Record<string, Partial<Family>>> = {
+    compactions: { drawsPerTrial: 6 },
+    "crash-points": { drawsPerTrial: 5 },
+    recovery: { drawsPerTrial: 2 },
+    "admin-actions": { draw: crashesDuringAdminAction },
+    ...(system.timing.leaseMs !== undefined && { failovers: { drawsPerTrial: 3 } }),
+  };
+
+  return familiesNamed(Object.keys(weights)).map((family) => ({
     ...family,
+    ...longerTrials[family.name],
     weight: weights[family.name] ?? 1,
   }));
-  if (system.timing.leaseMs === undefined) return weighted;
-
-  // Whether a deposed leader misjudges its lease is often a race, and a slow system may get only one trial of this
-  // family. So a trial has each of the three outages.
-  return weighted.map((family) => (family.name === "failovers" ? { ...family, drawsPerTrial: 3 } : family));
 }
 
 /**

@@ -13,7 +13,7 @@ import type { Cluster, GroupLayout, NodeName } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { nodesRestartedBy, type Fault } from "../../../nemesis/index.js";
 import type { StatusWatch } from "../status-watch.js";
-import { sweepAfterFault, sweepAfterGroupRestart, type WrittenOnce } from "../written-once.js";
+import { sweepAfterGroupRestart, sweepInTrial, type UntilSwept, type WrittenOnce } from "../written-once.js";
 import { Aftermath } from "./aftermath.js";
 import { CatchUpLook } from "./catch-up-look.js";
 import { DigestLooks, type DigestLooksOptions } from "./digest-looks.js";
@@ -24,7 +24,7 @@ export interface LooksOptions extends Omit<DigestLooksOptions, "groups"> {
   readonly watch: Pick<StatusWatch, "groups" | "statusOf">;
   /** How long the first boot of the cluster took. */
   readonly bootMs: number;
-  readonly writtenOnce: Pick<WrittenOnce, "keys" | "sweep" | "writeAfterDiskError"> | undefined;
+  readonly writtenOnce: Pick<WrittenOnce, "keys" | "beginSweep" | "writeAfterDiskError"> | undefined;
 }
 
 const statusTimeoutMs = 2_000;
@@ -92,15 +92,14 @@ export class Looks {
     }
   }
 
-  /** Reads the keys that were written once. Call this when the system has served after a fault. */
-  async sweep(signal: AbortSignal): Promise<void> {
+  /** Begins to read the keys that were written once, if the run has any. Call this after `afterFault`. */
+  beginSweep(): UntilSwept | undefined {
     const { writtenOnce } = this.options;
     const changes = this.#aftermath.takeChanges();
     this.#hasGroupRestarted ||= changes.wasGroupDown;
-    if (writtenOnce === undefined) return;
 
-    const size = changes.wasGroupDown ? sweepAfterGroupRestart : sweepAfterFault;
-    await writtenOnce.sweep(signal, size, this.#rereads.after(changes, writtenOnce.keys));
+    const size = changes.wasGroupDown ? sweepAfterGroupRestart : sweepInTrial;
+    return writtenOnce?.beginSweep(size, this.#rereads.after(changes, writtenOnce.keys));
   }
 
   /** Call this when the system has served after the last fault of a trial. */

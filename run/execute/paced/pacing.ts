@@ -146,8 +146,10 @@ export function pacing(
     holdLoad: (forMs) => void clients.driver.at(clients.driver.now() + forMs * 1e6, pauseLoad("workload")),
     async untilServed(signal) {
       await looks?.afterFault(signal);
+      // The two sweeps have different clients, so they can go on side by side.
+      const untilSwept = (looks ?? writtenOnce)?.beginSweep();
       if (!(await load.untilServed(signal))) return false;
-      await (looks ?? writtenOnce)?.sweep(signal);
+      await untilSwept?.(signal);
       await untilLeadersAreFresh(leaders, runtime, signal);
       return goesOn();
     },
