@@ -37,7 +37,13 @@ export { reachOf, reachSoFar } from "./record/reach.js";
 export { realHuntOf, type RealHunt } from "./real-hunt/choices.js";
 export { realHuntRunner } from "./real-hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
-export { AdaptiveParallel, resourcesAtMaxRate, resourcesAtSpeed, resourcesOfCluster, resourcesOfSimulation } from "./batch/parallel.js";
+export {
+  AdaptiveParallel,
+  resourcesAtMaxRate,
+  resourcesAtSpeed,
+  resourcesOfCluster,
+  resourcesOfSimulation,
+} from "./batch/parallel.js";
 export { archivedPlan, archiveOf, type Archive } from "./repro/archive/archive.js";
 export { readStatuses, rebuildReport, type StoredReport } from "./rebuild-report.js";
 export { realPlan } from "./repro/injected-faults.js";

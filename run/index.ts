@@ -24,7 +24,7 @@ export type { Plan } from "../cluster/index.js";
 export { consistencyOf } from "./prepare/consistency.js";
 export { highestSpeed } from "./prepare/speed.js";
 export { workloadSets } from "./prepare/sharing.js";
-export { noRequirements } from "./prepare/requirements.js";
+export { minPacedRatePerS, noRequirements } from "./prepare/requirements.js";
 export {
   assertFunctionsSupported,
   assertFaultsSupported,
@@ -65,4 +65,3 @@ export { logExcerpt, maskLogs } from "./stored-runs/log-excerpts.js";
 export { storeWithheldPlaces, withholdStoredPlaces } from "./stored-runs/withheld-places.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
-export { minPacedRatePerS } from "./prepare/requirements.js";

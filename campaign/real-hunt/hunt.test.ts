@@ -222,14 +222,23 @@ describe("a run", () => {
 describe("on a slow machine", () => {
   const machineAt = (busyShare: number) => ({ name: "a", processors: 2, busy_share: busyShare, load_average: 1 });
 
-  test("the rate falls to what the requirements need, and rises again", () => {
-    const { make } = sessionOf({ ...smallHunt, rates: { minPerS: 100, defaultPerS: 200 } });
+  const ratesAfter = (hunt: RealHunt, busyShares: readonly number[]) => {
+    const { make } = sessionOf({ ...hunt, fullRatePerS: 300 });
+    return busyShares.map((share) => make(validAfter(3, { machine: machineAt(share) })).rate_per_s);
+  };
 
-    const cells = [0.8, 0.99, 0.99, 0.8, 0.5, 0.5, 0.5].map((share) =>
-      make(validAfter(3, { machine: machineAt(share) })),
-    );
+  test("the rate begins at a fifth, and follows the processors' load up to the system's own rate", () => {
+    expect(ratesAfter(smallHunt, [0.35, 0.7, 0.1, 0.1, 0.1])).toEqual([60, 120, 120, 300, 300]);
+  });
 
-    expect(cells.map((cell) => cell.rate_per_s)).toEqual([undefined, undefined, 120, 100, 100, 167, undefined]);
+  test("the rate falls no lower than the requirements need", () => {
+    expect(ratesAfter(smallHunt, [1, 1, 1])).toEqual([60, 42, 40]);
+  });
+
+  test("a cluster of twice the default size gets half the rate", () => {
+    const doubled = { ...smallHunt, choices: [choiceOf(2 * smallHunt.prepared.plan.nodes)] };
+
+    expect(ratesAfter(doubled, [0.1, 0.1, 0.1])).toEqual([40, 100, 150]);
   });
 
   test("the speed falls after each run that has not kept up, and rises when the processors have time to spare", () => {

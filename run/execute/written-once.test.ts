@@ -69,7 +69,7 @@ function begin(workload: Workload = register, system: Partial<System> = {}, isVi
   return Object.assign(world, {
     keys,
     load,
-    sweep: () => timed(keys?.sweep(signal)),
+    sweep: () => timed(keys?.beginSweep()(signal)),
     end: () => timed(keys?.readFinally(signal)),
     found: (isUnsettled = false) => keys?.checker.check({ isUnsettled }).violations ?? [],
     notTested: () => keys && gapsOfWrittenOnce(keys.coverage).map(({ id }) => id),
@@ -242,7 +242,7 @@ test("a key that has failed since a fault is still tried, although no sweep wait
   await world.load(16);
   world.outcomeOf = ({ function: name, node, key }) =>
     name === "get" && node === "n1" && key === "once1" ? "fail" : "ok";
-  const sweepAfterFault = world.keys?.sweep(signal);
+  const sweepAfterFault = world.keys?.beginSweep()(signal);
   await vi.advanceTimersByTimeAsync(1_040);
   await sweepAfterFault;
   const finalReads = world.keys?.readFinally(signal);

@@ -3,18 +3,11 @@
 // The counts come from the nodes' own logs. So they do not depend on what a build of Minos records or claims, and the
 // stored hunts of any build can be measured. Only lines after a run's first fault count, because each boot has an
 // election, and a hunt that boots more often has not searched more.
-import { existsSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import { Command } from "commander";
 import { type FaultEvent } from "../../history/index.js";
-import {
-  mergedLogs,
-  readJsonLines,
-  readStoredPlan,
-  storedNodes,
-  timeOfStamp,
-  type RunDirectory,
-} from "../../run/index.js";
+import { mergedLogs, readJsonLines, storedNodes, timeOfStamp, type RunDirectory } from "../../run/index.js";
 import { table } from "../table.js";
 import { runsBelow } from "./runs-below.js";
 
@@ -89,9 +82,13 @@ function minutesOf(runs: readonly RunDirectory[]): number {
   return (endedMs - beganMs) / 60_000;
 }
 
+/** Reads only this field, because the plan of an earlier build may have a form that this build refuses. */
+const systemOf = ({ planFile }: RunDirectory): string =>
+  (JSON.parse(readFileSync(planFile, "utf8")) as { readonly system: string }).system;
+
 async function rowOf(folder: string): Promise<readonly string[]> {
   const runs = runsBelow(folder).filter((run) => existsSync(run.verdictFile) && existsSync(run.faultsFile));
-  const systems = [...new Set(runs.map((run) => readStoredPlan(run).system))];
+  const systems = [...new Set(runs.map((run) => systemOf(run)))];
   const patterns = systems.length === 1 ? patternsBySystem[systems.join()] : undefined;
   if (patterns === undefined) {
     const known = Object.keys(patternsBySystem).join(", ");

@@ -98,7 +98,7 @@ export const families: readonly Family[] = [
   { name: "connections", weight: 1, slowsRun: true, drawsPerTrial: 2, draw: brokenConnections },
   { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
   { name: "own-faults", weight: 3, draw: faultOfUser },
-  { name: "damage", weight: 1, endsRun: true, draw: lastingDamage },
+  { name: "damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
 ];
 
 export const familyNames: readonly string[] = families.map(({ name }) => name);

@@ -34,7 +34,7 @@ export interface FaultFamily {
   readonly weight: number;
   /**
    * The family makes its whole run slower, because each node needs a loop disk or a traced clock, or each client a
-   * relay. A hunt does well to give it to only some of its runs.
+   * relay, or because the end of the run waits for a damaged node. A hunt gives it to only some of its runs.
    */
   readonly slowsRun?: true;
   /**

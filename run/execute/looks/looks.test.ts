@@ -57,7 +57,7 @@ function begin(members: readonly NodeName[] = nodes, groupCount = 1) {
     },
     writtenOnce: {
       keys: world.keys,
-      async sweep(_signal: unknown, _size: unknown, keysOf: (node: string) => readonly Written[]) {
+      beginSweep(_size: unknown, keysOf: (node: string) => readonly Written[]) {
         world.reread = Object.fromEntries(members.map((node) => [node, keysOf(node).map(({ key }) => key)]));
       },
       writeAfterDiskError: () =>
@@ -216,7 +216,7 @@ describe("the comparison of replicas", () => {
     };
     const comparisonsAfter = async (trialMs: number): Promise<number> => {
       world.nowMs += trialMs;
-      await world.looks.sweep(signal);
+      world.looks.beginSweep();
       await world.looks.afterTrial(signal);
       return world.details("replicas-compared").length;
     };
@@ -291,7 +291,7 @@ describe("the keys that were written once", () => {
     const rereadAfter = async (key: string, ...restarted: readonly string[]) => {
       world.write(key);
       world.restart(...restarted);
-      await world.looks.sweep(signal);
+      world.looks.beginSweep();
       return world.reread;
     };
 
@@ -308,7 +308,7 @@ describe("the keys that were written once", () => {
 
     for (const hasNewLeader of [true, false, true]) {
       if (hasNewLeader) world.looks.see(nodeEvent("leader-change", "n1", 0));
-      await world.looks.sweep(signal);
+      world.looks.beginSweep();
       expect(Object.values(world.reread)).toEqual(nodes.map(() => (hasNewLeader ? ["b"] : [])));
     }
   });

@@ -36,14 +36,15 @@ interface PacingContext extends Omit<WrittenOnceOptions, "writesRest"> {
 
 /**
  * Some workloads keep replacing their keys with new ones. A sweep then reads only the newest keys. Their number is this
- * factor times the number of keys that are in use at once.
+ * factor times the number of keys that are in use at once. A workload beside others is slower, and replaces fewer keys.
  */
-const sweptGenerations = 4;
+const sweptGenerations = { alone: 4, besideOthers: 2 } as const;
 
-function sweptWorkloadOf({ workload, options, keys, ownsThread }: RunningWorkload): SweptWorkload {
+function sweptWorkloadOf({ workload, options, keys, ownsThread, rateShare }: RunningWorkload): SweptWorkload {
+  const generations = rateShare < 1 ? sweptGenerations.besideOthers : sweptGenerations.alone;
   const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
   const reads = (): readonly ClientRequest[] => {
-    const swept = workload.createsKeys === true ? keys().slice(-sweptGenerations * options.keys) : keys();
+    const swept = workload.createsKeys === true ? keys().slice(-generations * options.keys) : keys();
     // A read that changes the state, such as a dequeue, is left out. It must wait for the final reads.
     return readsOf(swept, options).filter((request) => workload.reads?.includes(request.function) ?? true);
   };
