@@ -401,7 +401,7 @@ describe("the summary", () => {
       "found    stale read in 1 run, first in run 1",
       "  why",
       `  in     trial 2, family ${familiesOf(cell)[1]}, workload set`,
-      `  again  minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --time-limit 60s --seed 10 --on local`,
+      `  again  minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --rate 40 --time-limit 60s --seed 10 --on local`,
       expect.stringMatching(/^ {2}shrink minos shrink .*runs\/one$/),
     ]);
   });

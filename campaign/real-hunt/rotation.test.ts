@@ -138,6 +138,31 @@ test("after a failure, its workload and its family both go on, but seldom in one
   expect(Math.min(triesOf("register c"), triesOf("watch a"), triesOf("watch f"))).toBeGreaterThan(12);
 });
 
+test("the run after a failure lacks its workload, and so can have its family", () => {
+  const [, second] = hunt({ runs: 2, end: withBug({ workload: "watch", family: "c" }) });
+
+  expect([second?.workloads, second?.families.toSorted()]).toEqual([["register", "set"], families]);
+});
+
+test("the first run mostly begins with the family that has a high weight", () => {
+  const rotation = { choices: oneSet, shard: null, ended: [], underWay: [], families: [{ name: "e", weight: 45 }] };
+
+  const firsts = Array.from({ length: 100 }, (_, firstSeed) => nextTurn({ ...rotation, firstSeed }, 1).families[0]);
+
+  expect(firsts.filter((family) => family === "e").length).toBeGreaterThan(80);
+  expect(new Set(firsts).size).toBeGreaterThan(1);
+});
+
+test("slow families share a later run, so that they do not slow down a run that never comes to them", () => {
+  const many = Array.from({ length: 14 }, (_, index) => `f${index}`);
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, many) }];
+  const slow = ["f3", "f7"].map((name) => ({ name, weight: 1, slowsRun: true }) as const);
+
+  const runs = hunt({ runs: 2, choices, families: slow, end: (turn) => after(turn, 7) });
+
+  expect(runs.map((run) => slow.filter(({ name }) => run.families.includes(name)).length)).toEqual([0, 2]);
+});
+
 test("a failure that points to no workload leaves its family out for three runs, and no longer", () => {
   const runs = hunt({ runs: 5, end: withBug({ workload: null, family: "c" }) });
 

@@ -14,7 +14,8 @@
 // enters the circle at its own point, so the shards begin with different pairs although they share no results.
 //
 // A run ends at its first violation, so a frequent bug would hide all others. The pair that has led to a failure is
-// therefore left out for some runs. Its workload and its family both go on, but in different runs.
+// therefore left out for some runs. Its workload and its family both go on, but in different runs. The very next run
+// does without the workload, because a bug that only watchers see, for example, often shows under many families.
 import { createRandom } from "../../common/index.js";
 import type { FaultFamily } from "../../nemesis/index.js";
 import { keyOfPair, type Pair } from "../record/reach.js";
@@ -82,8 +83,10 @@ const includesPair = (pairs: readonly Pair[], { workload, family }: Pair): boole
 export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn & { readonly choice: C } {
   const circle = circleOf(rotation);
   const allowed = circle.filter((pair) => !isLeftOut(pair, rotation.ended));
+  const lastBlamed = rotation.ended.at(-1)?.blamed?.workload;
+  const ofOtherWorkloads = allowed.filter(({ workload }) => workload !== lastBlamed);
   // If every pair has led to a failure, nothing is left to hide.
-  const candidates = allowed.length > 0 ? allowed : circle;
+  const candidates = [ofOtherWorkloads, allowed].find(({ length }) => length > 0) ?? circle;
   const queue = candidates
     .map((pair) => ({ ...pair, tries: triesOf(pair, rotation) }))
     .toSorted((one, other) => one.tries - other.tries);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Fault } from "../faults/index.js";
 import { never, setUp } from "../testing/fake-executor.js";
-import type { Pace } from "./pace.js";
+import { runPaced, type Pace, type PacedOptions } from "./pace.js";
 
 const inTrial = (trial: number, forMs = 500) => ({ at_ms: 0, for_ms: forMs, paced: true, trial, family: "a" });
 const pause = (node: string, trial: number): Fault => ({
@@ -65,6 +65,37 @@ test("a system that does not serve under a background fault is relieved of it, a
   expect(await storyOf([slowLink, pause("n4", 1), pause("n5", 1)], { servesUnderBackground: false })).toBe(
     "begin 1, 0 requested, 1 requested, 1 heal-requested, 0 heal-requested, served, 2 requested, 2 heal-requested, served, end 1",
   );
+});
+
+test("a fault that a background fault drags out is relieved of it", async () => {
+  const { time } = setUp([]);
+  const isOn = { background: true };
+  let faultEndedMs = Infinity;
+  const options: PacedOptions = {
+    pace: { timeLimitMs: 60_000, untilServed: async () => true },
+    sequences: { carryOut: async () => undefined },
+    backgrounds: {
+      isAnyOn: true,
+      async endAll() {
+        isOn.background = false;
+      },
+    },
+    beginBackground: async () => undefined,
+    async carryOut() {
+      while (isOn.background && time.nowMs() < 60_000) await time.delay(100, never);
+      faultEndedMs = time.nowMs();
+    },
+    patienceMs: 2_000,
+    nowMs: time.nowMs,
+    delay: time.delay,
+    sleepUntil: async () => undefined,
+    stopped: never,
+  };
+
+  await time.drive(runPaced([slowLink, pause("n4", 1)], options));
+
+  expect(faultEndedMs).toBeGreaterThanOrEqual(2_500);
+  expect(faultEndedMs).toBeLessThan(3_000);
 });
 
 test("the time limit drops a droppable trial without a trace, and a required one still follows", async () => {

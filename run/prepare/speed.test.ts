@@ -69,7 +69,9 @@ test("speed shortens the election timeout, and no limit that protects a slow mac
   });
 
   const slowElections = { ...system, timing: { ...system.timing, electionTimeoutMs: 5_000 } };
-  expect(limitsOf(atSpeed(slowElections, { speed: 4 }).timing)).toEqual(limitsOf(slowElections.timing));
+  // Giving up the wait for a catch-up only skips one step, so that limit may follow the speed.
+  const expected = { ...limitsOf(slowElections.timing), catchUpMs: 2_500 };
+  expect(limitsOf(atSpeed(slowElections, { speed: 4 }).timing)).toEqual(expected);
 });
 
 test("a system that is fast already is not sped up twice, and can be slowed down again", () => {

@@ -277,8 +277,7 @@ describe("a drawn schedule", () => {
     const defaults = limitsOf();
     const spares = [nodeName("spare")];
     const limits = { ...defaults, groups: defaults.groups.map((one) => (one.group === 0 ? { ...one, spares } : one)) };
-    const ofDisks = ["latent-error", "wipe-disk", "fail-fsync", "fill-disk", "slow-disk"];
-    const inPlansOnly = [...ofDisks, "upgrade-node", "large-values", "load-pause"];
+    const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "fill-disk", "slow-disk", "upgrade-node"];
     for (const kind of builtInKinds.keys()) {
       const ask = () => drawn({ ...limits, seed: 3, nemesis: kind });
       if (inPlansOnly.includes(kind)) {
