@@ -223,12 +223,12 @@ describe("on a slow machine", () => {
   const machineAt = (busyShare: number) => ({ name: "a", processors: 2, busy_share: busyShare, load_average: 1 });
 
   const ratesAfter = (hunt: RealHunt, busyShares: readonly number[]) => {
-    const { make } = sessionOf({ ...hunt, fullRatePerS: 300 });
+    const { make } = sessionOf({ ...hunt, fullRatePerS: 480 });
     return busyShares.map((share) => make(validAfter(3, { machine: machineAt(share) })).rate_per_s);
   };
 
-  test("the rate begins at a fifth, and follows the processors' load up to the system's own rate", () => {
-    expect(ratesAfter(smallHunt, [0.35, 0.7, 0.1, 0.1, 0.1])).toEqual([60, 120, 120, 300, 300]);
+  test("the rate begins at an eighth, and follows the processors' load up to the system's own rate", () => {
+    expect(ratesAfter(smallHunt, [0.35, 0.7, 0.1, 0.1, 0.1])).toEqual([60, 120, 120, 300, 480]);
   });
 
   test("the rate falls no lower than the requirements need", () => {
@@ -238,7 +238,19 @@ describe("on a slow machine", () => {
   test("a cluster of twice the default size gets half the rate", () => {
     const doubled = { ...smallHunt, choices: [choiceOf(2 * smallHunt.prepared.plan.nodes)] };
 
-    expect(ratesAfter(doubled, [0.1, 0.1, 0.1])).toEqual([40, 100, 150]);
+    expect(ratesAfter(doubled, [0.1, 0.1, 0.1])).toEqual([40, 100, 240]);
+  });
+
+  test("a large cluster keeps the normal speed until the machine can afford its lowest rate", () => {
+    const { make } = sessionOf({
+      ...smallHunt,
+      choices: [choiceOf(2 * smallHunt.prepared.plan.nodes)],
+      fullRatePerS: 480,
+    });
+
+    const cells = [0.9, 0.3, 0.3].map((share) => make(validAfter(3, { machine: machineAt(share) })));
+
+    expect(cells.map(({ speed }) => speed)).toEqual([1, 1, 4]);
   });
 
   test("the speed falls after each run that has not kept up, and rises when the processors have time to spare", () => {

@@ -16,6 +16,7 @@ import type { Cell } from "../record/header.js";
 import { findAtSpeedOf } from "../record/origin.js";
 import { distributionOf } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
+import type { Turn } from "./rotation.js";
 
 /**
  * The share of the processors' time that a run should use. Above it, faults, elections and answers often have to wait
@@ -30,7 +31,7 @@ const relaxedBusyShare = 0.75;
  * The first run gets this share of the system's own rate. That rate suits a run with one workload and few faults. A
  * hunt adds watchers, restarts and the reads after each fault, and a first run that starves would waste a minute.
  */
-const firstRateShare = 0.2;
+const firstRateShare = 0.125;
 
 export class MachineFit {
   /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
@@ -51,10 +52,17 @@ export class MachineFit {
     return distributionOf(this.#overheadsMs).median;
   }
 
-  speedFor(nodes: number): number {
+  speedFor({ nodes, workloads }: Pick<Turn, "nodes" | "workloads">): number {
     if (this.hunt.pinned.speed) return this.hunt.speed;
     if (this.#isSpeedRefused) return 1;
 
+    // A large cluster whose rate can fall no further must save on its speed.
+    const isTooLarge =
+      this.#growthOf({ nodes }) > 1 && this.#affordableRatePerS({ nodes }) < this.#minRatePerS(workloads);
+    return isTooLarge ? 1 : this.#maxSpeedFor(nodes);
+  }
+
+  #maxSpeedFor(nodes: number): number {
     const limits = [...this.#maxSpeedFromNodes].filter(([fromNodes]) => fromNodes <= nodes);
     return Math.min(this.hunt.speed, ...limits.map(([, speed]) => speed));
   }
@@ -64,10 +72,17 @@ export class MachineFit {
     const { fullRatePerS, prepared } = this.hunt;
     if (fullRatePerS === null) return {};
 
-    // Below this rate, Minos would waive requirements of test strength, and a valid verdict would mean less.
-    const workloadCount = (cell.workload ?? prepared.workload.name).split(",").length;
-    const minPerS = Math.min(fullRatePerS, minPacedRatePerS(workloadCount));
-    return { rate_per_s: Math.max(minPerS, Math.round((this.#rateShare * fullRatePerS) / this.#growthOf(cell))) };
+    const workloads = (cell.workload ?? prepared.workload.name).split(",");
+    return { rate_per_s: Math.max(this.#minRatePerS(workloads), this.#affordableRatePerS(cell)) };
+  }
+
+  #affordableRatePerS(cell: Pick<Cell, "nodes">): number {
+    return Math.round((this.#rateShare * (this.hunt.fullRatePerS ?? Infinity)) / this.#growthOf(cell));
+  }
+
+  /** Below this rate, Minos would waive requirements of test strength, and a valid verdict would mean less. */
+  #minRatePerS(workloads: readonly string[]): number {
+    return Math.min(this.hunt.fullRatePerS ?? Infinity, minPacedRatePerS(workloads.length));
   }
 
   refuseSpeed(): void {
@@ -101,7 +116,7 @@ export class MachineFit {
     const wasTooFast =
       result.speed?.keptUp === false || findAtSpeedOf(result) !== undefined || result.error?.code === "system";
     if (wasTooFast && speed > 1) {
-      this.#maxSpeedFromNodes.set(nodes, Math.min(speed - 1, this.speedFor(nodes)));
+      this.#maxSpeedFromNodes.set(nodes, Math.min(speed - 1, this.#maxSpeedFor(nodes)));
     } else if (hasTimeToSpare && result.exit_code === exitCodes.valid) {
       for (const [fromNodes, maxSpeed] of this.#maxSpeedFromNodes)
         if (fromNodes <= nodes) this.#maxSpeedFromNodes.set(fromNodes, Math.max(maxSpeed, speed + 1));

@@ -208,6 +208,7 @@ function isLeftOut(pair: Pair, ended: readonly EndedTurn[]): boolean {
 /**
  * Among the choices that have a pair, the one whose number of nodes is furthest behind its share of the runs. A random
  * part of the next run counts too, so that shards, and sets of workloads that take turns, do not all get the same sizes.
+ * The first run gets the first choice, which has the system's default size, because nothing is known of the machine yet.
  */
 function choiceFor<C extends Choice>(pair: Pair, { choices, ended, underWay }: Rotation<C>, seed: number): C {
   const earlier = [...ended, ...underWay];
@@ -217,7 +218,9 @@ function choiceFor<C extends Choice>(pair: Pair, { choices, ended, underWay }: R
     return (runs + partOfNextRun) / weight;
   };
 
+  const isBetter = (choice: Choice, best: Choice): boolean =>
+    earlier.length > 0 && usedShareOf(choice) < usedShareOf(best);
   return choices
     .filter(({ pairs }) => includesPair(pairs, pair))
-    .reduce((best, choice) => (usedShareOf(choice) < usedShareOf(best) ? choice : best));
+    .reduce((best, choice) => (isBetter(choice, best) ? choice : best));
 }

@@ -171,7 +171,7 @@ function rotatedCell(
   };
   const { choice, ...turn } = nextTurn(rotation, seed);
 
-  const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn.nodes);
+  const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn);
   return cellOfTurn(hunt, choice, turn, speed);
 }
 

@@ -68,8 +68,8 @@ interface SweepSize {
   readonly older: number;
   /** The longest wait for the reads. */
   readonly waitMs: number;
-  /** Whether `waitMs` counts from the latest answer. The sweep then takes at most the recovery bound. */
-  readonly waitsWhileAnswered?: true;
+  /** An answer that comes within this time after the wait has begun lets `waitMs` count anew. Default: 0. */
+  readonly prolongsWithinMs?: number;
 }
 
 /**
@@ -84,7 +84,7 @@ const staleMs = 1_000;
 const sweepAfterFault: SweepSize = { newest: 8, older: 16, waitMs: 1_000 };
 /** A run of trials chooses the keys that a restart may have lost by itself (looks/rereads.ts), so its sample is small. */
 export const sweepInTrial: SweepSize = { newest: 2, older: 4, waitMs: 500 };
-export const sweepAfterGroupRestart: SweepSize = { newest: 8, older: 48, waitMs: 1_000, waitsWhileAnswered: true };
+export const sweepAfterGroupRestart: SweepSize = { newest: 8, older: 48, waitMs: 1_000, prolongsWithinMs: 4_000 };
 const sweepAtEnd: SweepSize = { newest: 32, older: 224, waitMs: 5_000 };
 /** After a disk error, the load rests until so many new keys are acknowledged, a node has ended, or the time is up. */
 const afterDiskError = { keys: 8, maxMs: 1_000 };
@@ -232,12 +232,12 @@ export class WrittenOnce {
     return (signal) => this.#untilRead(size, signal);
   }
 
-  async #untilRead({ waitMs, waitsWhileAnswered }: SweepSize, signal: AbortSignal): Promise<void> {
+  async #untilRead({ waitMs, prolongsWithinMs = 0 }: SweepSize, signal: AbortSignal): Promise<void> {
     const { driver, runtime } = this.options;
     const beganNs = driver.now();
-    const lastAnswerNs = beganNs + this.test.plan.recovery_bound_ms * 1e6;
+    const lastAnswerNs = beganNs + prolongsWithinMs * 1e6;
     const hasTime = (): boolean => {
-      const sinceNs = waitsWhileAnswered ? Math.min(lastAnswerNs, Math.max(beganNs, this.#answeredNs)) : beganNs;
+      const sinceNs = Math.min(lastAnswerNs, Math.max(beganNs, this.#answeredNs));
       return driver.now() < sinceNs + waitMs * 1e6;
     };
 

@@ -19,9 +19,8 @@ import { statusReader } from "./status.js";
 import { progressVariables, snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
 
-/** The defaults of etcd. */
+/** The default of etcd. */
 const electionTimeoutMs = 1_000;
-const heartbeatMs = 100;
 
 export async function describeEtcd(
   entry: CatalogueEntry,
@@ -75,9 +74,9 @@ export async function describeEtcd(
     // Raft and its reads do not depend on the time of day, so any offset is allowed. etcd's leases have no margin for a
     // clock that runs slow or fast, so no `drift` is allowed.
     clockTolerance: { offsetMs: Infinity },
-    // Raft is safe with any time-outs. Leases keep their lengths, because the clock is the machine's.
+    // etcd gets a faster clock, although flags could shorten its elections. Its other timers have no flags, such as the
+    // 500 ms after which a member repeats a request for a read index, and would then hardly ever fire before an election.
     maxSpeed: 4,
-    shortensTimeouts: true,
     claimsDurability: settings.fsync === "on",
     adminActions,
     membership,
@@ -100,16 +99,7 @@ function argsOf(context: NodeContext, { version }: Release, { fsync }: EtcdSetti
   return [
     ...memberArgs(context, { peer: "peer", clients: ["client", "admin"] }),
     ...thresholdArgs(version, context),
-    ...speedArgs(context),
     ...(fsync === "off" ? ["--unsafe-no-fsync"] : []),
-  ];
-}
-
-function speedArgs({ speed }: NodeContext): readonly string[] {
-  if (speed === 1) return [];
-  return [
-    `--heartbeat-interval=${Math.floor(heartbeatMs / speed)}`,
-    `--election-timeout=${Math.ceil(electionTimeoutMs / speed)}`,
   ];
 }
 

@@ -31,6 +31,8 @@ export interface TrialOptions {
   readonly backgrounds: readonly Background[];
   /** Whether the seed chooses the variant with which each family begins. Otherwise each begins with its first. */
   readonly drawsFirstTurns: boolean;
+  /** A trial gets no further draw once its estimated time is this long. Default: it gets all of `drawsPerTrial`. */
+  readonly enoughTrialMs?: number;
 }
 
 /** The least time that any system needs for a fault or a sequence. It decides how many are drawn to fill a run. */
@@ -134,6 +136,9 @@ class TrialDrawer {
         const drawn = this.#drawOnce(family, scopes, random);
         if (drawn.length === 0) break;
         faults.push(...drawn);
+
+        const isLongEnough = estimatedMsOf(faults, this.limits) >= (this.options.enoughTrialMs ?? Infinity);
+        if (isLongEnough && count + 1 >= scopes.length) break;
       }
       if (faults.length > 0) return { family, faults: this.#withBackgrounds(faults, group, random) };
     }
@@ -226,8 +231,11 @@ function shortestMsOf({ faults }: Trial): number {
   return lengthsMs.reduce((sum, ms) => sum + ms, 0);
 }
 
-/** The estimated time of a trial with its restarts and recoveries, divided by the weight of its family. */
-function weightedMsOf({ family, faults }: Trial, { system, kinds, electionTimeoutMs }: ScheduleLimits): number {
+const weightedMsOf = ({ family, faults }: Trial, limits: ScheduleLimits): number =>
+  estimatedMsOf(faults, limits) / family.weight;
+
+/** The estimated time of a trial's faults, with their restarts and recoveries. */
+function estimatedMsOf(faults: readonly Fault[], { system, kinds, electionTimeoutMs }: ScheduleLimits): number {
   const restartMs = restartShareOfBootTimeout * system.timing.bootTimeoutMs;
   const restarts = (fault: Fault): boolean =>
     needsOf(fault, kinds).some((name) => ["kill", "terminate", "power-cut", "change-members"].includes(name));
@@ -242,5 +250,5 @@ function weightedMsOf({ family, faults }: Trial, { system, kinds, electionTimeou
     if (disturbance.some(restarts)) totalMs += restartMs;
     if (disturbance.some(mayDeposeLeader)) totalMs += electionTimeoutMs;
   }
-  return totalMs / family.weight;
+  return totalMs;
 }

@@ -45,7 +45,7 @@ export interface FaultFamily {
 }
 
 export interface Family extends FaultFamily {
-  /** A trial consists of this many draws, which suits quick faults. Default: 1. */
+  /** A trial consists of up to this many draws, which suits quick faults, and races that are often lost. Default: 1. */
   readonly drawsPerTrial?: number;
   /**
    * Draws paced faults (`pacedFor`), or the steps of one sequence (`newSequence`). If nothing that the test allows is

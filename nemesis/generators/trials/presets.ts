@@ -27,6 +27,9 @@ const familiesNamed = (names: readonly string[]): readonly Family[] =>
 
 const familyListInMarkdown = familyNames.map((name) => `\`${name}\``).join(", ");
 
+/** A hunt has many families to try, so a trial that repeats its faults does that only for about this long. */
+const enoughTrialMs = 10_000;
+
 /** The nemesis that takes the families with these `names`, in this order. Without names, it takes all. */
 export const explore = (...names: readonly string[]): Nemesis => ({
   name: ["explore", ...names].join(","),
@@ -37,7 +40,8 @@ export const explore = (...names: readonly string[]): Nemesis => ({
   requirementsBeyond: waivedForPacedFaults,
   draw(seed, limits) {
     const random = createRandom(seed, "nemesis");
-    const options = { families: chooseFamilies(names, limits, random), backgrounds, drawsFirstTurns: true };
+    const chosen = chooseFamilies(names, limits, random);
+    const options = { families: chosen, backgrounds, drawsFirstTurns: true, enoughTrialMs };
     return { timing: "paced", faults: drawTrials(options, limits, random) };
   },
 });
