@@ -1,5 +1,6 @@
 // Tests the judges of counter, unique-ids, mutex and monotonic on hand-written histories.
 import { describe, expect, test } from "vitest";
+import { resultsOf } from "../checker/index.js";
 import { ownResult } from "./testing/own-result.js";
 import { counter, counterHistory } from "./counter.js";
 import { monotonic } from "./monotonic.js";
@@ -25,6 +26,15 @@ describe("counter", () => {
     expect(judge([...raised, get("1:1")])).toMatchObject(fine);
     expect(judge([...raised, get("1:2")])).toMatchObject({ valid: false, classes: ["resurrected write"] });
     expect(judge([...raised, get("1:0")])).toMatchObject({ valid: false, classes: ["lost write"] });
+  });
+
+  test("a read that has only missed a subtraction is stale, and shows no resurrected write", () => {
+    const operations = handMade(...raised, get("1:2"), get("1:1"));
+
+    const results = resultsOf(counter.checker, { mode: "run", initial: null, faults: [], operations, events: [] });
+
+    const classes = results.flatMap(({ violations }) => violations.map((violation) => violation.class));
+    expect(classes).toEqual(["stale read", "stale read"]);
   });
 
   test("an indeterminate change may count or not, a refused one may not", () => {

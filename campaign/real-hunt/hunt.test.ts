@@ -231,6 +231,10 @@ describe("on a slow machine", () => {
     expect(ratesAfter(smallHunt, [0.35, 0.7, 0.1, 0.1, 0.1])).toEqual([60, 120, 120, 300, 480]);
   });
 
+  test("at normal speed, the rate begins at a half", () => {
+    expect(ratesAfter({ ...smallHunt, speed: 1 }, [0.7])).toEqual([240]);
+  });
+
   test("the rate falls no lower than the requirements need", () => {
     expect(ratesAfter(smallHunt, [1, 1, 1])).toEqual([60, 42, 40]);
   });

@@ -29,21 +29,23 @@ const rateFactors = { min: 0.6, max: 2.5 } as const;
 const relaxedBusyShare = 0.75;
 /**
  * The first run gets this share of the system's own rate. That rate suits a run with one workload and few faults. A
- * hunt adds watchers, restarts and the reads after each fault, and a first run that starves would waste a minute.
+ * hunt adds watchers, restarts and the reads after each fault, and a first run that starves would waste a minute. At a
+ * higher speed, faults follow each other more closely, and the machine has less slack.
  */
-const firstRateShare = 0.125;
+const firstRateShares = { atNormalSpeed: 0.5, atHigherSpeed: 0.125 } as const;
 
 export class MachineFit {
   /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
   readonly #overheadsMs: number[];
   /** The share of the system's own rate that a cluster of the default size gets. */
-  #rateShare = firstRateShare;
+  #rateShare: number;
   /** The highest speed for clusters with at least this many nodes. */
   readonly #maxSpeedFromNodes = new Map<number, number>();
   /** Whether the nodes have refused a faster clock, which no later run can change. */
   #isSpeedRefused = false;
 
   constructor(private readonly hunt: Pick<RealHunt, "prepared" | "pinned" | "speed" | "fullRatePerS">) {
+    this.#rateShare = hunt.speed > 1 ? firstRateShares.atHigherSpeed : firstRateShares.atNormalSpeed;
     this.#overheadsMs = [10_000 + hunt.prepared.system.timing.electionTimeoutMs];
   }
 

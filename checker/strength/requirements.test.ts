@@ -136,6 +136,24 @@ test.each([
   expect(measureRequirements({ reads_after_fault: 1 }, {}, run)).toMatchObject([{ value: fewest }]);
 });
 
+test("of two faults within one pause of the load, only the second needs a read after it", () => {
+  const ofPause = { kind: "load-pause", spec: { kind: "load-pause", background: true } };
+  const events = [
+    header,
+    { ...fault(5, 2, "confirmed-on"), ...ofPause },
+    fault(10, 0, "confirmed-on"),
+    fault(20, 0, "confirmed-off"),
+    fault(30, 1, "confirmed-on"),
+    fault(40, 1, "confirmed-off"),
+    { ...fault(42, 2, "confirmed-off"), ...ofPause },
+    call(45, 0, "n1", "k"),
+    end(46, 0, "k"),
+  ] as HistoryEvent[];
+  const run = { history: History.of(events), faults: faultSpans(events), nodes: ["n1"] };
+
+  expect(measureRequirements({ reads_after_fault: 1 }, {}, run)).toMatchObject([{ value: 1 }]);
+});
+
 test.each([
   ["a slow system that always serves", 1_000, 30_000, false],
   ["a fast one that serves only before the first fault", 2, 2_000, true],

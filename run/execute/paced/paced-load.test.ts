@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { nodeNames, servingOf, type NodeName } from "../../../cluster/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
 import type { Paused } from "../../../nemesis/index.js";
 import { getsOf, type Generator } from "../../../workloads/index.js";
 import { PacedLoad } from "./paced-load.js";
@@ -18,6 +19,7 @@ async function afterRestart(
   answers: (what: string, nowMs: number) => boolean,
   onlyLeaderServes = false,
   paused: Paused | null = null,
+  eventsBefore: readonly HistoryEvent[] = [],
 ) {
   const sent = [] as string[];
   const stalls = [] as (readonly NodeName[])[];
@@ -43,6 +45,7 @@ async function afterRestart(
     paused: () => paused,
     onStall: (pendingServers) => stalls.push(pendingServers),
   });
+  for (const event of eventsBefore) load.see(event);
   load.see(nodeEvent("started", "n2", 0));
   await delay(10);
   return { isServed: await load.untilServed(new AbortController().signal), sent, stalls };
@@ -59,6 +62,23 @@ test("the restarted node must answer for each key, and the load goes on meanwhil
   const { isServed, stalls, sent } = await afterRestart((what) => what !== "n2 get b");
   expect([isServed, stalls]).toEqual([false, [["n2"]]]);
   expect(sent).toContain("n1 put a ok");
+});
+
+test.each(["damage-file", "wipe-disk"])("after %s, the restarted node need not answer", async (kind) => {
+  const damage = {
+    type: "fault",
+    time: 0,
+    fault: 0,
+    stage: "confirmed-on",
+    kind,
+    targets: ["n2"],
+    spec: { kind },
+    evidence: {},
+  } as HistoryEvent;
+
+  const result = await afterRestart((what) => what.startsWith("n1"), false, null, [damage]);
+
+  expect(result).toMatchObject({ isServed: true, stalls: [] });
 });
 
 test("a restarted standby need not answer", async () => {

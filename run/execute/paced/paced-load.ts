@@ -8,7 +8,7 @@
 import { isRefusedCas, keysWritten } from "../../../checker/index.js";
 import type { ClientRequest, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
-import { isDamage, type Paused } from "../../../nemesis/index.js";
+import { damageKinds, type Paused } from "../../../nemesis/index.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/index.js";
 import { Sweep } from "./sweep.js";
 
@@ -55,7 +55,7 @@ export class PacedLoad implements Generator {
   #areFaultsOver = false;
   /** The nodes that have started since the last wait for service. Each of them must answer all reads of a sweep. */
   readonly #restarted = new Set<NodeName>();
-  /** The nodes whose files a fault has damaged. */
+  /** The nodes whose files a fault has damaged or wiped. */
   readonly #damaged = new Set<string>();
   /** For each thread that is making a read of a sweep, the function that takes its outcome. */
   readonly #reading = new Map<number, (update: GeneratorUpdate) => void>();
@@ -75,7 +75,8 @@ export class PacedLoad implements Generator {
       this.#sweep = null;
       this.#areFaultsOver = true;
     }
-    if (isDamage(event, "confirmed-on")) for (const node of event.targets) this.#damaged.add(node);
+    const isDamage = event.type === "fault" && event.stage === "confirmed-on" && damageKinds.has(event.kind);
+    if (isDamage) for (const node of event.targets) this.#damaged.add(node);
 
     if (event.type !== "node" || event.what !== "started" || this.#areFaultsOver) return;
     this.#restarted.add(event.node as NodeName);
