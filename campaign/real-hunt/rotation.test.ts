@@ -110,6 +110,17 @@ test("once all pairs are tried, a run has eight families, and nearly each has th
   expect(new Set(later.flatMap((run) => run.families)).size).toBe(24);
 });
 
+test("a run with few untried families left also gets the valuable tried ones, after those", () => {
+  const many = Array.from({ length: 24 }, (_, index) => `f${index}`);
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, many) }];
+  const end = (turn: Turn): EndedTurn => after(turn, 14);
+
+  const [first, second] = hunt({ runs: 2, choices, families: [{ name: "f5", weight: 100 }], end });
+
+  expect(second?.families.slice(0, 10)).toEqual(first?.families.slice(14));
+  expect(second?.families.slice(10)).toContain("f5");
+});
+
 test("the sizes get their shares, and a single node gets only the families that it can take", () => {
   const choices = [
     { nodes: 3, weight: 3, pairs: pairsOf(keyValue, families) },

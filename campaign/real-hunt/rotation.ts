@@ -68,8 +68,8 @@ const maxRunsLeftOut = 12;
 /** Once it has been tried, a slow family comes only in one of this many rounds through the pairs. */
 const roundsPerSlowFamily = 3;
 /**
- * Tried families fill a run only up to this number. A run gives each family one trial before it goes by their weights,
- * so with all families it would end before a valuable one had its second trial.
+ * A run gets at most this many tried families. The run gives each family one trial before it goes by their
+ * weights, so with all families it would end before a valuable one had its second trial.
  */
 const usualFamiliesPerRun = 8;
 
@@ -113,14 +113,17 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
 }
 
 /**
- * The first families of the queue, and all further ones that are untried. A slow family would slow the run down even if
- * its trial never came, so it is added only to a run that one of the first families slows down anyway.
+ * All untried families of the queue, and then the first tried ones, which get the time that is left. A slow family
+ * would slow the run down even if its trial never came. So the slow ones come only if one is near the head of the queue.
  */
 function familiesOfRun(due: readonly (Pair & { readonly tries: number })[], rotation: Rotation<Choice>): string[] {
-  const first = familiesIn(due).slice(0, usualFamiliesPerRun);
-  const isRunSlow = first.some((name) => isSlow(name, rotation));
-  const untried = familiesIn(due.filter(({ tries }) => tries < 1));
-  return distinct([...first, ...untried.filter((name) => isRunSlow || !isSlow(name, rotation))]);
+  const all = familiesIn(due);
+  const isRunSlow = all.slice(0, usualFamiliesPerRun).some((name) => isSlow(name, rotation));
+  const possible = all.filter((name) => isRunSlow || !isSlow(name, rotation));
+
+  const isUntried = (name: string): boolean => due.some(({ family, tries }) => family === name && tries < 1);
+  const tried = possible.filter((name) => !isUntried(name));
+  return [...possible.filter(isUntried), ...tried.slice(0, usualFamiliesPerRun)];
 }
 
 /** All pairs of some choices, each once. */

@@ -25,6 +25,24 @@ test("a watcher gives the events before its error, and none after it", async () 
   await expect(call("events", 1)).rejects.toThrow("lost");
 });
 
+test.each([
+  ["notifications that fit their neighbours give way to the last one", [1, "2", 2, 2, "5", 7], ["2", "5"], 7],
+  ["a notification stays if a later event contradicts it", [1, "2", 4, "3", 7], ["2"], 4],
+  ["a notification stays if the next one is lower", [5, 4, 7], [], 5],
+  ["a notification stays if it is below an event before it", ["5", 4, 7], ["5"], 4],
+])("%s", async (_, stream, revisions, progress) => {
+  const { call, sinks } = scene();
+  await call("watch", 1);
+  // A text stands for an event with that revision, and a number for a notification.
+  for (const item of stream) {
+    if (typeof item === "number") sinks[0]?.progress(item);
+    else sinks[0]?.event([Number(item), "a", 1]);
+  }
+
+  const events = revisions.map((revision) => [Number(revision), "a", 1]);
+  expect(await call("events", 1)).toEqual({ events, progress });
+});
+
 test("an answer ends at a progress notification, so that later events stay behind it", async () => {
   const { sinks, call } = scene();
   await call("watch", 1);

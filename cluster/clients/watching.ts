@@ -61,6 +61,32 @@ const maxEventsPerAnswer = 1_000;
 /** A watcher ends with an error once this many of its events wait to be fetched, which bounds the memory. */
 const maxUnfetched = 200_000;
 
+/**
+ * The index of the progress notification with which an answer ends, or -1 if there is none. An answer has room for only
+ * one. A node may send them faster than the load fetches answers, and the watcher would then fall ever further behind.
+ * So a notification is skipped if it fits its neighbours, because the next one then says all that it did.
+ */
+function indexOfReportedProgress(stream: readonly (WatchEvent | number)[]): number {
+  let progressIndex = -1;
+  let progress = -Infinity;
+  let lastRevision = -Infinity;
+
+  for (const [index, item] of stream.entries()) {
+    const isProgress = typeof item === "number";
+    const revision = isProgress ? item : item[0];
+    const contradictsProgress = isProgress ? revision < progress : revision <= progress;
+    if (contradictsProgress) break;
+
+    if (isProgress) {
+      progressIndex = index;
+      progress = revision;
+      if (revision < lastRevision) break;
+    }
+    lastRevision = revision;
+  }
+  return progressIndex;
+}
+
 /** Collects the events of one watcher until they are fetched. */
 class Inbox implements EventSink {
   readonly #closing = new AbortController();
@@ -92,13 +118,14 @@ class Inbox implements EventSink {
   }
 
   /**
-   * Removes and returns the events up to the next progress notification. The end of the stream is reported only after
+   * Removes and returns the events up to a progress notification, if there is one. The end of the stream is reported only after
    * all events have been fetched, so that the checker sees the last events before a crash, which are the likeliest to
    * be wrong.
    */
   fetch(): Events {
-    const progressIndex = this.#events.slice(0, maxEventsPerAnswer).findIndex((event) => typeof event === "number");
-    const events = this.#events.splice(0, progressIndex < 0 ? maxEventsPerAnswer : progressIndex) as WatchEvent[];
+    const progressIndex = indexOfReportedProgress(this.#events.slice(0, maxEventsPerAnswer));
+    const fetched = this.#events.splice(0, progressIndex < 0 ? maxEventsPerAnswer : progressIndex);
+    const events = fetched.filter((event) => typeof event !== "number");
     if (progressIndex >= 0) return { events, progress: this.#events.shift() as number };
 
     if (events.length > 0 || this.#end === null) return { events };

@@ -67,7 +67,7 @@ const allOutages: WeightedOutages = [
 function partialPauseChance({ system, workload }: ScheduleLimits): number {
   if (system.timing.leaseMs !== undefined) return 0.7;
   if (workload?.functions.includes("lease-acquire") !== true) return 0.1;
-  return workload.functions.includes("get") ? 0.3 : 0.7;
+  return workload.functions.includes("get") ? 0.25 : 0.7;
 }
 
 /**
@@ -110,8 +110,8 @@ export function staleLeader(sequence: SequenceBuilder): readonly Fault[] {
   }
 
   // A plain partition loses messages. It is drawn here as a case of its own, so that the timeline below can concentrate
-  // on messages that are late.
-  const isPlainPartition = random.chance(0.2);
+  // on messages that are late. It is rare, because other families have plain partitions too.
+  const isPlainPartition = random.chance(0.05);
   if (isPlainPartition) {
     const length = sequence.between(1.3, 1.9);
     sequence.add(0, length, sequence.outageStep(random.pick(cutModes), node));

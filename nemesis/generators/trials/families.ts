@@ -69,7 +69,7 @@ function wrongClocks(context: TrialContext): readonly Fault[] {
 }
 
 export const families: readonly Family[] = [
-  { name: "absence", weight: 16, drawsPerTrial: 8, draw: outagesOf(staleLeader) },
+  { name: "absence", weight: 16, drawsPerTrial: 12, draw: outagesOf(staleLeader) },
   { name: "churn", weight: 8, draw: outagesOf(churn) },
   { name: "crash-points", weight: 2, drawsPerTrial: 2, draw: crashWhileServing },
   { name: "recovery", weight: 2, draw: crashDuringRecovery },

@@ -7,6 +7,7 @@
 // queues and timers of a system change its behaviour.
 import { needsLeader } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
+import { disturbancesOf } from "../../executors/sequence.js";
 import { hasWatchers } from "../../../workloads/index.js";
 import { isConnectionFault } from "../../faults/client-control.js";
 import type { Fault } from "../../faults/index.js";
@@ -64,6 +65,9 @@ const kindsWithoutLoad: readonly string[] = [
   "clock-rate",
 ];
 
+/** A longer trial repeats its faults in order to win a race with the clients, which a pause of the load would spoil. */
+const maxDisturbancesInPause = 2;
+
 const has = (faults: readonly Fault[], ...kinds: readonly string[]): boolean =>
   faults.some(({ kind }) => kinds.includes(kind));
 
@@ -75,6 +79,8 @@ export const loadBackgrounds: readonly Background[] = [
     chance: 0.15,
     addTo(faults, { random }) {
       if (!faults.every(({ kind }) => kindsWithoutLoad.includes(kind))) return faults;
+      if (disturbancesOf(faults).length > maxDisturbancesInPause) return faults;
+
       // A long lead lets the timers of an idle system fire, such as those that flush its data or end its sessions.
       const leadMs = drawWhole(random, usualLeadMs, 3_000);
       return [...faults, { kind: "load-pause", ...leadingBy(leadMs), of: random.pick(["writes", "all"] as const) }];

@@ -28,7 +28,7 @@ const familiesNamed = (names: readonly string[]): readonly Family[] =>
 const familyListInMarkdown = familyNames.map((name) => `\`${name}\``).join(", ");
 
 /** A hunt has many families to try, so a trial that repeats its faults does that only for about this long. */
-const enoughTrialMs = 10_000;
+const enoughTrialMs = 15_000;
 
 /** The nemesis that takes the families with these `names`, in this order. Without names, it takes all. */
 export const explore = (...names: readonly string[]): Nemesis => ({
