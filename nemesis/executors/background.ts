@@ -22,7 +22,7 @@ interface Running {
 
 export class Backgrounds {
   readonly #running = new Set<Running>();
-  /** For each fault that has been healed, the function that waits for the confirmation of that. */
+  /** For each fault of links that has been healed, the function that waits for the confirmation of that. */
   readonly #confirmEnds: (() => Promise<unknown>)[] = [];
 
   get isAnyOn(): boolean {
@@ -54,9 +54,10 @@ export class Backgrounds {
     await begun;
 
     // The end of a fault of links shows in bytes that flow, and another fault may keep those links silent. So that
-    // confirmation waits until the other faults are over. A node is looked at now, before another fault restarts it.
+    // confirmation waits until the other faults are over. The end of a fault of a node must be seen before another
+    // fault restarts that node, because a new process would prove nothing.
     const confirmEnd = await step.end();
-    const confirmed = "links" in step.action ? null : confirmEnd();
-    this.#confirmEnds.push(() => confirmed ?? confirmEnd());
+    if ("links" in step.action) this.#confirmEnds.push(confirmEnd);
+    else await confirmEnd();
   }
 }

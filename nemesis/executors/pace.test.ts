@@ -61,6 +61,18 @@ test("a background fault gives way to a fault that needs its link", async () => 
   );
 });
 
+test("a fault waits for the last look at the background fault of a node that has given way to it", async () => {
+  const target = { by: "name", nodes: ["n4"] } as const;
+  const quota: Fault = { kind: "cpu-quota", target, cores: 0.1, background: true, ...inTrial(1, 2_000) };
+  const kill: Fault = { kind: "kill", target, ...inTrial(1) };
+  const pace: Pace = { timeLimitMs: 60_000, untilServed: async () => true };
+  const { time, nemesis, records } = setUp([quota, kill], { pace });
+
+  await time.drive(nemesis.run(never));
+
+  expect(records.map(({ fault }) => fault)).toEqual([0, 0, 0, 0, 1, 1, 1, 1]);
+});
+
 test("a system that does not serve under a background fault is relieved of it, and the trial goes on", async () => {
   expect(await storyOf([slowLink, pause("n4", 1), pause("n5", 1)], { servesUnderBackground: false })).toBe(
     "begin 1, 0 requested, 1 requested, 1 heal-requested, 0 heal-requested, served, 2 requested, 2 heal-requested, served, end 1",
@@ -96,6 +108,14 @@ test("a fault that a background fault drags out is relieved of it", async () => 
 
   expect(faultEndedMs).toBeGreaterThanOrEqual(2_500);
   expect(faultEndedMs).toBeLessThan(3_000);
+});
+
+test("a trial that has begun may go on for a while after the time limit", async () => {
+  const late = (atMs: number): Fault => ({ ...pause("n5", 1), at_ms: atMs, droppable: true });
+
+  expect(await storyOf([pause("n4", 1), late(41_000), late(51_000)], { timeLimitMs: 40_000 })).toBe(
+    "begin 1, 0 requested, 0 heal-requested, served, 1 requested, 1 heal-requested, served, end 1",
+  );
 });
 
 test("the time limit drops a droppable trial without a trace, and a required one still follows", async () => {

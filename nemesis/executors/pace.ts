@@ -16,7 +16,7 @@ import type { TimetableOptions } from "./timetable.js";
 
 /** What a paced schedule needs from the run. */
 export interface Pace {
-  /** No droppable fault begins later than this after the start of the load. */
+  /** No droppable trial begins later than this after the start of the load. */
   readonly timeLimitMs: number;
   /**
    * Waits until the system has answered the clients' operations again. Returns false if it has not done so in time, or
@@ -62,6 +62,12 @@ const warmUpMs = 3_000;
  */
 const timeToBeginMs = 150;
 
+/**
+ * A trial that has begun may go on for this long after the time limit. Its first faults often only prepare the last
+ * ones, so a trial that is broken off would count as tried and test little.
+ */
+const maxOvertime = { ms: 10_000, shareOfLimit: 0.25 } as const;
+
 /** A fault with its index in the schedule. */
 type Entry = readonly [index: number, fault: Fault];
 
@@ -94,13 +100,15 @@ function splitIntoTrials(faults: readonly Fault[]): readonly (readonly Entry[])[
 /** Carries out one trial, unless the time limit drops it. Returns false if no further fault shall begin. */
 async function runTrial(entries: readonly Entry[], options: PacedOptions): Promise<boolean> {
   const { pace, nowMs, sleepUntil, backgrounds, stopped } = options;
-  const isDropped = ({ droppable }: Fault): boolean => droppable === true && nowMs() >= pace.timeLimitMs;
   const faults = entries.map(([, fault]) => fault);
-  if (faults.every(isDropped)) return true;
+  if (nowMs() >= pace.timeLimitMs && faults.every(({ droppable }) => droppable === true)) return true;
 
   const { trial, family = "listed" } = faults[0] ?? {};
   const mark = trial === undefined ? null : { trial, family };
   if (mark !== null) pace.beginTrial?.(mark);
+
+  const overtimeMs = mark === null ? 0 : Math.min(maxOvertime.ms, maxOvertime.shareOfLimit * pace.timeLimitMs);
+  const isDropped = ({ droppable }: Fault): boolean => droppable === true && nowMs() >= pace.timeLimitMs + overtimeMs;
 
   const backgroundEntries = entries.filter(([, fault]) => fault.background === true && !isDropped(fault));
   for (const [index, fault] of backgroundEntries) await options.beginBackground(fault, index);

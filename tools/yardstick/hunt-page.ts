@@ -81,18 +81,24 @@ function ofSystems(results: readonly HuntResult[]): readonly string[] {
     "## Hunts in the newest versions, and in our store",
     "Each system has the newest version that we could run, and the settings that promise most. " +
       `Of their ${sum(all.map(({ runs }) => runs))} runs, ${unknownIn(all)} are unknown. ` +
-      "A system that was hunted twice has the sums of both. [FINDS.md](FINDS.md) describes the violations in etcd and ZooKeeper.",
+      "A system that was hunted twice has the sums of both. [FINDS.md](FINDS.md) describes the violations.",
     table(["options of `minos hunt`", "minutes", "runs", "valid", "unknown", "violations"], cells),
   ];
 }
+
+const machinesOf = (results: readonly HuntResult[]): string =>
+  [...new Set(results.map(({ machine }) => machine))].join("; ") || "no machine yet";
 
 export function huntSections(results: readonly HuntResult[]): string {
   return [
     "## Published bugs that hunts find",
     `We knew these bugs when we built the search, so they do not show how often it finds others. The earlier \`deep\` found 11 of the 11 bugs
 that it was built for, but only 1 of 8 of these, for which it was not built (etcd-19179).`,
-    `Each hunt has a fresh results folder and no hint, and lasts up to five minutes; a time beyond that is from a hunt that had ten. The yardstick ends it when a run shows the
+    `Each hunt has a fresh results folder and no hint, and lasts up to five minutes. The yardstick ends it when a run shows the
 bug's symptom. Times count from the start of the command; † marks one that shared the machine with another measurement. We keep no seeds of hunts.`,
+    `The tables have only hunts that consist of trials, and a row without such a hunt is absent. They ran on ${machinesOf(results)}.
+The earlier search gave each run one workload. On two faster cores, it found etcd-20418 in 4 of 4 hunts (83 to 239 s), zookeeper-4925 in 3 of 4,
+etcd-19179 and etcd-15247 in 1 of 2 each, etcd-20221 in 2 of 2, and the bug of Ratis in 3 of 3. This page in commit \`1d479ee6\` has its other results.`,
     ...ofBugs("hunted", results),
     "## Bugs in two libraries for Raft",
     `We have found no public report of these bugs, and we knew both when we built the search. The stale read of Apache Ratis 3.3.0 was first found by reading

@@ -38,12 +38,16 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
 const missing: Readonly<Record<string, string>> = {
+  "etcd-17529":
+    "It needs a watcher that is far behind when its member compacts. On a slow machine, the workload `watch` gets only a few writes a second, which is probably too few for that.",
+  "zookeeper-4712":
+    "It needs a follower with a slow disk to lose its leader, and all nodes to restart before a snapshot repairs it. A hunt draws these three independently, and has room for few trials.",
   "nats-6944":
-    "It needs four leaders in a row, and an election takes 5 to 12 s, so a hunt has room for few such sequences.",
+    "It needs four leaders in a row. `successive-leaders` and `churn` can draw that, but five minutes on a slow machine have room for only about one trial of each.",
   "nats-6943":
-    "It needs an old leader to answer a catch-up, and no step aims at that moment. Replicas are compared only at the end of a run, when a later catch-up may have repaired one.",
+    "It needs an old leader to answer a catch-up. Only some of the faults inside a catch-up depose its source.",
   "patroni-2787":
-    "It needs Patroni alone to stand still on the primary, and then on its successor. `churn` can draw that, but a hunt has room for only a few runs of Patroni.",
+    "It needs Patroni alone to stand still on the primary, and then on its successor. `successive-leaders` can draw that, but a hunt has room for only a few trials of Patroni.",
 };
 
 /**
@@ -64,7 +68,7 @@ const newest: readonly (readonly [system: string, version: string, settings?: st
 ];
 
 export const huntRows: readonly HuntRow[] = [
-  hunted("etcd-20418", "3.5.16", "etcd-io/etcd/issues/20418", symptoms.readConfirmedLate, 3),
+  hunted("etcd-20418", "3.5.16", "etcd-io/etcd/issues/20418", symptoms.readConfirmedLate, 5),
   hunted("zookeeper-4925", "3.9.3", "apache/zookeeper/pull/2254", symptoms.gapPassedOn, 3),
   hunted("etcd-19179", "3.5.16", "etcd-io/etcd/issues/19179", symptoms.deleteLostInRestart),
   hunted("etcd-15247", "3.4.23", "etcd-io/etcd/issues/15247", symptoms.revokedByOldLeader),

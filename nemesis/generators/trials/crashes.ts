@@ -120,6 +120,10 @@ export function crashUnderWatchers(context: TrialContext): readonly Fault[] {
   return canCompact ? [{ kind: "kill-after", ...instant, target, operation: "compact" }] : [];
 }
 
+/** The first three faults of `crashUnderWatchers`, so that even a single trial has the catch-up from a snapshot. */
+export const crashesUnderWatchers = (context: TrialContext): readonly Fault[] =>
+  [0, 1, 2].flatMap((turn) => crashUnderWatchers({ ...context, turn }));
+
 /**
  * Pauses or isolates the leader for long enough that another one is elected, or lets it get its followers' answers only
  * after it has been replaced.

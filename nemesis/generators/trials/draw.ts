@@ -96,12 +96,15 @@ function furthestBehind(served: ReadonlyMap<Family, number>, previous: Family | 
 function numbered(trials: readonly Trial[]): readonly Fault[] {
   const result: Fault[] = [];
   let foregroundCount = 0;
+  // A required fault must find its target, which a lasting change of members may have removed.
+  let mayLackTargets = false;
   for (const [index, { family, faults }] of trials.entries()) {
     for (const fault of faults) {
-      const isRequired = foregroundCount < requiredFaults || family.endsRun === true;
+      const isRequired = (foregroundCount < requiredFaults && !mayLackTargets) || family.endsRun === true;
       result.push({ ...fault, trial: index + 1, family: family.name, ...(isRequired ? {} : { droppable: true }) });
       if (fault.background !== true) foregroundCount += 1;
     }
+    mayLackTargets ||= faults.some((fault) => "for_trials" in fault);
   }
   return result;
 }

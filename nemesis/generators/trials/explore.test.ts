@@ -52,6 +52,32 @@ test("a family that the test cannot take is refused, with those that it can", ()
   );
 });
 
+test("no fault is required after a lasting change of members, which may remove its target", () => {
+  const faults = drawn({ ...limits, seed: 1, nemesis: "explore,lasting-changes,crash-points" });
+
+  const ofSecondTrial = faults.filter(({ trial }) => trial === 2);
+
+  expect(new Set(ofSecondTrial.map(({ droppable }) => droppable))).toEqual(new Set([true]));
+});
+
+test("a system with slow elections gets fewer repetitions of a sequence in one trial", () => {
+  const sequencesInFirstTrial = (electionTimeoutMs: number): number => {
+    const faults = drawn({ ...limits, electionTimeoutMs, seed: 1, nemesis: "explore,absence" });
+    const steps = faults.filter(({ trial, background }) => trial === 1 && background !== true);
+    return new Set(steps.map(({ series }) => series)).size;
+  };
+
+  expect([100, 10_000].map(sequencesInFirstTrial)).toEqual([12, 1]);
+});
+
+test.each([1, 2, 3])("with seed %i, a trial of compactions begins with a catch-up from a snapshot", (seed) => {
+  const faults = drawn({ ...takingAll, seed, nemesis: "explore,compactions" });
+
+  const kinds = faults.filter(({ trial, background }) => trial === 1 && background !== true).map(({ kind }) => kind);
+
+  expect(kinds).toEqual(["left-behind", "kill-after", "kill-after"]);
+});
+
 test("sequences consist of all kinds of steps, and some wait for an event", () => {
   const steps = drawn({
     ...limits,

@@ -9,7 +9,7 @@ import { churn, memberChangeDuringOutage, staleLeader, wrongClock } from "../pac
 import {
   crashDuringAdminAction,
   crashDuringRecovery,
-  crashUnderWatchers,
+  crashesUnderWatchers,
   crashWhileServing,
   leaderOutage,
 } from "./crashes.js";
@@ -76,7 +76,7 @@ export const families: readonly Family[] = [
   { name: "restarts", weight: 3, draw: restartOfAll },
   { name: "disk-errors", weight: 1, draw: writesAfterDiskError },
   { name: "admin-actions", weight: 2, draw: crashDuringAdminAction },
-  { name: "compactions", weight: 4, drawsPerTrial: 3, draw: crashUnderWatchers },
+  { name: "compactions", weight: 4, draw: crashesUnderWatchers },
   { name: "failovers", weight: 1, draw: leaderOutage },
   { name: "slow-readers", weight: 2, draw: slowReaders },
   { name: "quiet-elections", weight: 1.5, draw: quietElections },

@@ -12,7 +12,7 @@ import { tiersOf } from "../../faults/view.js";
 import type { Nemesis } from "../nemesis.js";
 import { faultCountToFillRun, waivedForPacedFaults } from "../paced/common.js";
 import { backgrounds } from "./backgrounds.js";
-import { crashesDuringAdminAction } from "./crashes.js";
+import { crashesDuringAdminAction, crashUnderWatchers } from "./crashes.js";
 import { canTake, drawTrials, minMsPerDisturbance } from "./draw.js";
 import { families, familyNames } from "./families.js";
 import type { Family, FaultFamily } from "./family.js";
@@ -98,7 +98,7 @@ function familiesOfDeep({ system }: ScheduleLimits): readonly Family[] {
   // With so few families, a trial can be longer than in a hunt. Whether a deposed leader misjudges its lease is often a
   // race, and a slow system may get only one trial of failovers. So that trial has each of the three outages.
   const longerTrials: Readonly<Record<string, Partial<Family>>> = {
-    compactions: { drawsPerTrial: 6 },
+    compactions: { drawsPerTrial: 6, draw: crashUnderWatchers },
     "crash-points": { drawsPerTrial: 5 },
     recovery: { drawsPerTrial: 2 },
     "admin-actions": { draw: crashesDuringAdminAction },
