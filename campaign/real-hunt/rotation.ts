@@ -171,8 +171,8 @@ const familyNamed = (name: string, { families }: Rotation<Choice>): Family =>
   families.find((family) => family.name === name) ?? { name, weight: 1 };
 
 /**
- * In how many runs a pair was tried, or probably will be. The tries after the first are divided by the weight of the
- * family, and a try of a slow family counts several times.
+ * The place of a pair in the queue, which follows from how many runs have tried it, or probably will. It is below 1 for
+ * an untried pair. Otherwise the tries are divided by the family's weight, and those of a slow family count several times.
  */
 function triesOf(pair: Pair, rotation: Rotation<Choice>): number {
   const { ended, underWay } = rotation;
@@ -193,7 +193,7 @@ function triesOf(pair: Pair, rotation: Rotation<Choice>): number {
   // So a second run on the same workloads begins with the families that the first has last.
   const chances = underWay.filter(hasPair).map(({ families }) => 1 / (1 + families.indexOf(pair.family)));
   const tries = chances.reduce((sum, chance) => sum + chance, pastTries);
-  return tries <= 1 ? tries : 1 + (tries - 1) / weight;
+  return tries < 1 ? tries : 1 + tries / weight;
 }
 
 /** Whether a pair has led to a failure so recently that runs should do without it. */

@@ -78,6 +78,15 @@ test.each([1, 2, 3])("with seed %i, a trial of compactions begins with a catch-u
   expect(kinds).toEqual(["left-behind", "kill-after", "kill-after"]);
 });
 
+test("a restart across which the load rests gets no pause of the load, whose end could not be seen", () => {
+  const faults = drawn({ ...takingAll, seed: 1, nemesis: "explore,restarts" });
+
+  const pausedTrials = faults.filter(({ kind }) => kind === "load-pause").map(({ trial }) => trial);
+
+  expect(pausedTrials.length).toBeGreaterThan(0);
+  expect(faults.filter(({ trial, idle_ms }) => idle_ms !== undefined && pausedTrials.includes(trial))).toEqual([]);
+});
+
 test("sequences consist of all kinds of steps, and some wait for an event", () => {
   const steps = drawn({
     ...limits,

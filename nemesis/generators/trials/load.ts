@@ -17,6 +17,7 @@ import { canInject, pacedFor } from "../paced/common.js";
 import { currentLeader } from "../paced/sequence-builder.js";
 import { leaderOutage } from "./crashes.js";
 import { hasMinority, newSequence, type Background, type TrialContext } from "./family.js";
+import { nodesRestartedBy } from "./restarts.js";
 
 const allNodes = { by: "all" } as const;
 
@@ -80,6 +81,8 @@ export const loadBackgrounds: readonly Background[] = [
     addTo(faults, { random }) {
       if (!faults.every(({ kind }) => kindsWithoutLoad.includes(kind))) return faults;
       if (disturbancesOf(faults).length > maxDisturbancesInPause) return faults;
+      // The load rests across such a restart anyway, and for longer than a background lasts (restarts.ts).
+      if (faults.some((fault) => fault.idle_ms !== undefined && nodesRestartedBy(fault).length > 0)) return faults;
 
       // A long lead lets the timers of an idle system fire, such as those that flush its data or end its sessions.
       const leadMs = drawWhole(random, usualLeadMs, 3_000);
