@@ -38,6 +38,8 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
 const missing: Readonly<Record<string, string>> = {
+  "etcd-20221":
+    "It needs a watcher that starts far in the future. In that hunt, only a node's third watcher did so, and a node had two. The second one does so now, but no hunt has shown that this is enough.",
   "etcd-17529":
     "It needs a watcher that is far behind when its member compacts. On a slow machine, the workload `watch` gets only a few writes a second, which is probably too few for that.",
   "zookeeper-4712":

@@ -129,9 +129,10 @@ export class WatchLoad implements Generator {
     const [resumed] = resumes ? this.#ended.splice(resumableIndex, 1) : [];
     const directory = resumed?.watcher.directory ?? this.#drawDirectory();
 
-    // The third watcher of a node may start far in the future. Its node then has time to fall behind and to catch up
-    // again, before the watcher's first event is due.
-    const ahead = thread >= 2 * nodeCount ? "far" : "future";
+    // The third watcher of a node may start far in the future, or the second if there is no third. Its node then has
+    // time to fall behind and to catch up again, before the watcher's first event is due.
+    const firstFarThread = this.#dueMs.length > 2 * nodeCount ? 2 * nodeCount : nodeCount;
+    const ahead = thread >= firstFarThread ? "far" : "future";
     const from =
       resumed?.watcher.nextRevision ?? directory.drawStart(random, numberOption("future_share"), nowMs, ahead);
     return this.watchers.open(thread, directory, from, lifetimeInAnswers);
