@@ -49,7 +49,7 @@ export interface Run {
   readonly coverage: Coverage;
   /** The crash points that a real run has come to, and those at which it has injected a fault. */
   readonly states: readonly string[];
-  /** Its trials, the workloads that were judged, and its elections, catch-ups, starts and shutdowns. */
+  /** The run's trials, the workloads that were judged, and its elections, catch-ups, starts and shutdowns. */
   readonly reached: Reached;
   /** How many operations and faults it had, and how long it took by the nodes' clock. */
   readonly sizes: Sizes;

@@ -24,7 +24,7 @@ export interface WorkloadShare {
   readonly options: WorkloadOptions & { readonly keyPrefix: string };
   /** The number that its thread 0 has in the run. It is a multiple of the number of nodes. */
   readonly firstThread: number;
-  /** Its part of the run's rate, from 0 to 1. */
+  /** The workload's part of the run's rate, from 0 to 1. */
   readonly rateShare: number;
 }
 

@@ -83,7 +83,7 @@ function tallyOf(results: readonly RunSummary[]): Tally {
 test.each([true, false])("a known bug gets a command to shrink it only if it is not accepted: %s", (isAccepted) => {
   const result = violation("crash");
   const known = { title: "a gap", link: "https://x", isAccepted };
-  const violations = (result.violations ?? []).map((one) => ({ ...one, known }));
+  const violations = (result.violations ?? []).map((violation) => ({ ...violation, known }));
   const { finds } = summarise(tallyOf([{ ...result, violations }]), null);
   expect(finds?.map(({ shrink }) => shrink === undefined)).toEqual([isAccepted]);
 });

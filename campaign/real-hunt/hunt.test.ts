@@ -145,7 +145,12 @@ describe("a run", () => {
   test("begins with the family that the run beside it has last", () => {
     const { begin } = sessionOf();
 
-    const [first, second] = [begin(), begin()].map((cell) => cell && familiesOf(cell));
+    const familiesOfNextRun = () => {
+      const cell = begin();
+      return cell && familiesOf(cell);
+    };
+    const first = familiesOfNextRun();
+    const second = familiesOfNextRun();
 
     expect(second?.[0]).toBe(first?.at(-1));
   });

@@ -100,7 +100,7 @@ export interface RunningWorkload {
   readonly workload: Workload;
   /** The options as this workload sees them. */
   readonly options: WorkloadOptions;
-  /** Its part of the run's rate, from 0 to 1. */
+  /** The workload's part of the run's rate, from 0 to 1. */
   readonly rateShare: number;
   /** The run's current keys that belong to the workload. */
   keys(): readonly JsonValue[];

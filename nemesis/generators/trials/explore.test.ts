@@ -119,9 +119,9 @@ test("if a system needs survivors, the same majority stays untouched through a w
 test("the first faults of short runs differ, and some are at log lines", () => {
   const firstOf = (seed: number) => drawn({ ...limits, seed, nemesis: "explore,recovery" }).slice(0, 3);
   const faults = Array.from({ length: 20 }, (_, seed) => firstOf(seed)).flat();
-  expect(faults.some((one) => "point" in one && one.point === "log *")).toBe(true);
+  expect(faults.some((fault) => "point" in fault && fault.point === "log *")).toBe(true);
   // Only one variant keeps a node away for so long that it may need a snapshot.
-  expect(faults.some((one) => "behind_ms" in one && (one.behind_ms ?? 0) >= 2_000)).toBe(true);
+  expect(faults.some((fault) => "behind_ms" in fault && (fault.behind_ms ?? 0) >= 2_000)).toBe(true);
 });
 
 /** The kinds that no hunt draws, each with the reason. */

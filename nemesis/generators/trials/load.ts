@@ -121,7 +121,7 @@ export const loadBackgrounds: readonly Background[] = [
 
 /** The slow readers fall behind for about this long before the first fault of their trial. */
 const fallBehindMs = { min: 1_500, max: 3_500 };
-/** They then read on for about this long before each further fault. */
+/** The slow readers then read on for about this long before each further fault. */
 const betweenFaultsMs = { min: 300, max: 1_000 };
 const actionsPerTrial = 2;
 

@@ -31,7 +31,7 @@ interface Awaited {
   readonly node: NodeName;
   readonly layout: GroupLayout;
   readonly target: number;
-  /** Its highest position so far, and when that was first seen. */
+  /** The replica's highest position so far, and when that was first seen. */
   position: number;
   sinceMs: number;
 }

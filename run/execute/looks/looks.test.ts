@@ -70,7 +70,8 @@ function begin(members: readonly NodeName[] = nodes, groupCount = 1) {
 
   return Object.assign(world, {
     looks,
-    details: (what: string) => world.records.flatMap((one) => ("what" in one && one.what === what ? [one.detail] : [])),
+    details: (what: string) =>
+      world.records.flatMap((record) => ("what" in record && record.what === what ? [record.detail] : [])),
     write: (key: string, followsDiskError = false) =>
       world.keys.push({ key, value: 1, acknowledgedNs: 0, followsDiskError }),
     fault(kind: string, node: string, stages: readonly FaultStage[]) {
