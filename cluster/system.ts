@@ -366,7 +366,10 @@ export interface RareCode {
    * `{ groups: [8] }`. Only a hunt draws it. Such a system needs `groupOfKey`, and its statuses must report each group.
    */
   readonly thresholds?: ThresholdChoices;
-  /** Replaces the choices for some `thresholds` if the workload has clients that watch keys for changes. */
+  /**
+   * Other choices for some `thresholds`, if the workload has clients that watch keys for changes. They replace the usual
+   * ones if that workload runs alone, and are added to them otherwise.
+   */
   readonly watchThresholds?: ThresholdChoices | undefined;
   /** The log lines by which Minos counts snapshots, and aims faults at their transfers. */
   readonly snapshotLines?: SnapshotLines;

@@ -30,9 +30,10 @@ export interface WorkloadShare {
 
 /**
  * How the load is divided. The first workload is the one that the user or the system cares most about. A workload that
- * calls the same functions as an earlier one gets least, because it reaches little other code of the system.
+ * calls the same functions as an earlier one gets least, because it reaches little other code of the system. One with
+ * watchers gets more than the others, because only half of its threads write.
  */
-const weights = { first: 4, withOtherFunctions: 2, withSameFunctions: 1 };
+const weights = { first: 4, withWatchers: 3, withOtherFunctions: 2, withSameFunctions: 1 };
 /** A node needs two threads of a workload, so that one can read while the other hangs in a write. */
 const minThreadsPerNode = 2;
 /** The prefixes have two digits, from `k10` on, so that none begins with another. */
@@ -45,8 +46,11 @@ export const partsOf = (workload: Workload): readonly Workload[] => workload.par
 export const keyPrefixOf = (partIndex: number): string => `k${firstPrefixNumber + partIndex}`;
 
 function weightsOf(parts: readonly Workload[]): readonly number[] {
-  return parts.map(({ functions }, index) => {
+  return parts.map((part, index) => {
     if (index === 0) return weights.first;
+    if (hasWatchers(part)) return weights.withWatchers;
+
+    const { functions } = part;
     const isRepetition = parts.slice(0, index).some((earlier) => earlier.functions.join() === functions.join());
     return isRepetition ? weights.withSameFunctions : weights.withOtherFunctions;
   });

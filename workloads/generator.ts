@@ -21,8 +21,11 @@ export interface GeneratorContext {
    * `large-values`, that is the label of a long text, such as "17 in 4096 bytes". Default: the value stays as it is.
    */
   readonly sized?: (value: number | string) => JsonValue;
-  /** True while some clients read slowly. A load should keep its streams open then, so that they fall far behind. */
-  readonly hasSlowClients?: boolean;
+  /**
+   * Whether some clients read slowly, or are catching up after that. A load should keep its streams open then, so that
+   * they fall far behind, and so that a gap in them shows.
+   */
+  readonly slowClients?: "slow" | "catching-up" | null;
 }
 
 /** An operation that a thread is to start now. */

@@ -110,8 +110,8 @@ export class Transactions {
 
   /** Creates the `TaskSource` of the load. */
   readonly source = (random: Random): TaskSource => ({
-    read: (_key, _thread, context) => this.#draw(random, true, context?.hasSlowClients),
-    write: (context) => this.#draw(random, false, context?.hasSlowClients),
+    read: (_key, _thread, context) => this.#draw(random, true, context?.slowClients === "slow"),
+    write: (context) => this.#draw(random, false, context?.slowClients === "slow"),
   });
 
   /** Creates a transaction of fixed steps. Each step names its key by an index into the first group's keys in use. */

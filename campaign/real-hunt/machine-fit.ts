@@ -6,6 +6,7 @@
 //   the run shows                                    later runs get
 //   that it has not kept up with its speed           a speed that is lower by one, from its size upwards
 //   busy processors, or a starved runner             a lower rate
+//   that only a very low rate fits a large cluster   fewer large clusters, and those at normal speed
 //   processors with time to spare                    a higher speed and rate again
 //
 // All of this is a fact about one machine, so none of it is stored, and a resumed hunt learns it anew.
@@ -16,7 +17,7 @@ import type { Cell } from "../record/header.js";
 import { findAtSpeedOf } from "../record/origin.js";
 import { distributionOf } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
-import type { Turn } from "./rotation.js";
+import type { Choice, Turn } from "./rotation.js";
 
 /**
  * The share of the processors' time that a run should use. Above it, faults, elections and answers often have to wait
@@ -33,6 +34,8 @@ const relaxedBusyShare = 0.75;
  * higher speed, faults follow each other more closely, and the machine has less slack.
  */
 const firstRateShares = { atNormalSpeed: 0.5, atHigherSpeed: 0.125 } as const;
+/** A cluster that is too large for the machine gets through few trials, so it gets only this part of its usual runs. */
+const weightOfTooLargeCluster = 0.4;
 
 export class MachineFit {
   /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
@@ -59,9 +62,18 @@ export class MachineFit {
     if (this.#isSpeedRefused) return 1;
 
     // A large cluster whose rate can fall no further must save on its speed.
-    const isTooLarge =
-      this.#growthOf({ nodes }) > 1 && this.#affordableRatePerS({ nodes }) < this.#minRatePerS(workloads);
-    return isTooLarge ? 1 : this.#maxSpeedFor(nodes);
+    return this.#isTooLarge({ nodes, workloads }) ? 1 : this.#maxSpeedFor(nodes);
+  }
+
+  /** The choice with the share of the runs that it gets on this machine. */
+  weighed<C extends Choice>(choice: C): C {
+    const workloads = [...new Set(choice.pairs.map(({ workload }) => workload))];
+    if (!this.#isTooLarge({ nodes: choice.nodes, workloads })) return choice;
+    return { ...choice, weight: choice.weight * weightOfTooLargeCluster };
+  }
+
+  #isTooLarge({ nodes, workloads }: Pick<Turn, "nodes" | "workloads">): boolean {
+    return this.#growthOf({ nodes }) > 1 && this.#affordableRatePerS({ nodes }) < this.#minRatePerS(workloads);
   }
 
   #maxSpeedFor(nodes: number): number {

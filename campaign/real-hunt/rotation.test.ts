@@ -194,3 +194,21 @@ test("a hunt whose only pair fails goes on with it", () => {
 
   expect(triedIn(runs)).toEqual(["watch c", "watch c"]);
 });
+
+test("a pair that only a single node has tried still gets its turn in a group", () => {
+  const choices = [...oneSet, { nodes: 1, weight: 5, pairs: pairsOf(keyValue, families) }];
+
+  const runs = hunt({ runs: 24, choices, end: afterTwoTrials });
+
+  const firstInGroups = runs.filter(({ nodes }) => nodes === 3).slice(0, 3);
+  expect(firstInGroups.flatMap(({ begunFamilies }) => begunFamilies).toSorted()).toEqual(families);
+});
+
+test("after a run without one workload, new families come before those that only this workload has missed", () => {
+  const withoutRegister = (turn: Turn): EndedTurn => after({ ...turn, workloads: ["set", "watch"] }, 2);
+  const ended = hunt({ runs: 1, end: withoutRegister });
+
+  const next = nextTurn({ choices: oneSet, firstSeed: 7, shard: null, families: [], ended, underWay: [] }, 1);
+
+  expect(next.families.slice(-2)).toEqual(ended[0]?.begunFamilies);
+});

@@ -87,9 +87,7 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const ofOtherWorkloads = allowed.filter(({ workload }) => workload !== lastBlamed);
   // If every pair has led to a failure, nothing is left to hide.
   const candidates = [ofOtherWorkloads, allowed].find(({ length }) => length > 0) ?? circle;
-  const queue = candidates
-    .map((pair) => ({ ...pair, tries: triesOf(pair, rotation) }))
-    .toSorted((one, other) => one.tries - other.tries);
+  const queue = queueOf(candidates, rotation);
 
   const [head] = queue;
   if (head === undefined) throw new Error("a hunt has no pair of a workload and a family");
@@ -108,20 +106,34 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
   const due = queue
     .filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family))
-    .filter(({ family, tries }) => !isSlow(family, rotation) || tries < head.tries + 1);
+    .filter(({ family, place }) => !isSlow(family, rotation) || place < head.place + 1);
   return { choice, nodes: choice.nodes, workloads, families: familiesOfRun(due, rotation) };
+}
+
+/** A pair with its place in the queue. */
+type QueuedPair = Pair & { readonly place: number };
+
+/**
+ * Sorts pairs by their places. Among equal ones, a family that no workload has met comes first. Otherwise a run without
+ * one workload would be followed by a run of the same families, only for the sake of that workload.
+ */
+function queueOf(pairs: readonly Pair[], rotation: Rotation<Choice>): readonly QueuedPair[] {
+  const placed = pairs.map((pair) => ({ ...pair, place: placeOf(pair, rotation) }));
+  const metFamilies = familiesIn(placed.filter(({ place }) => place >= 1));
+  const rankOf = ({ family }: Pair): number => Number(metFamilies.includes(family) || isSlow(family, rotation));
+  return placed.toSorted((first, second) => first.place - second.place || rankOf(first) - rankOf(second));
 }
 
 /**
  * All untried families of the queue, and then the first tried ones, which get the time that is left. A slow family
  * would slow the run down even if its trial never came. So the slow ones come only if one is near the head of the queue.
  */
-function familiesOfRun(due: readonly (Pair & { readonly tries: number })[], rotation: Rotation<Choice>): string[] {
+function familiesOfRun(due: readonly QueuedPair[], rotation: Rotation<Choice>): string[] {
   const all = familiesIn(due);
   const isRunSlow = all.slice(0, usualFamiliesPerRun).some((name) => isSlow(name, rotation));
   const possible = all.filter((name) => isRunSlow || !isSlow(name, rotation));
 
-  const isUntried = (name: string): boolean => due.some(({ family, tries }) => family === name && tries < 1);
+  const isUntried = (name: string): boolean => due.some(({ family, place }) => family === name && place < 1);
   const tried = possible.filter((name) => !isUntried(name));
   return [...possible.filter(isUntried), ...tried.slice(0, usualFamiliesPerRun)];
 }
@@ -174,8 +186,13 @@ const familyNamed = (name: string, { families }: Rotation<Choice>): Family =>
  * The place of a pair in the queue, which follows from how many runs have tried it, or probably will. It is below 1 for
  * an untried pair. Otherwise the tries are divided by the family's weight, and those of a slow family count several times.
  */
-function triesOf(pair: Pair, rotation: Rotation<Choice>): number {
-  const { ended, underWay } = rotation;
+function placeOf(pair: Pair, rotation: Rotation<Choice>): number {
+  // A single node has no peers, so its trial reaches little of what the same family reaches in a group.
+  const isOfGroups = rotation.choices.some(({ nodes, pairs }) => nodes > 1 && includesPair(pairs, pair));
+  const counts = ({ nodes }: Turn): boolean => nodes > 1 || !isOfGroups;
+  const ended = rotation.ended.filter(counts);
+  const underWay = rotation.underWay.filter(counts);
+
   const { weight, slowsRun = false } = familyNamed(pair.family, rotation);
   const hasPair = ({ workloads, families }: Turn): boolean =>
     workloads.includes(pair.workload) && families.includes(pair.family);

@@ -162,7 +162,7 @@ function rotatedCell(
   { seed, underWay, machine }: NextRun,
 ): Cell {
   const rotation = {
-    choices: hunt.choices,
+    choices: hunt.choices.map((choice) => machine.weighed(choice)),
     firstSeed: header.work.kind === "hunt" ? header.work.first_seed : seed,
     shard,
     ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run)),

@@ -1,6 +1,6 @@
 // Thresholds go from the seed into the plan.
 import { expect, test } from "vitest";
-import { faults, local, prepare, simulation, store, workloads } from "../../library/index.js";
+import { combineWorkloads, faults, local, prepare, simulation, store, workloads } from "../../library/index.js";
 import type { CompleteTest } from "./test.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
@@ -54,4 +54,13 @@ test("a system whose followers refuse all operations keeps one group", () => {
   const leaderOnly = { ...hunted, system: { ...hunted.system, onlyLeaderServes: true } };
   expect(thresholdsOf(leaderOnly, 1)).toEqual({ thresholds: "groups=1" });
   expect(() => thresholdsOf({ ...leaderOnly, thresholds: "groups=2" }, 1)).toThrow("groups=2");
+});
+
+test("the thresholds for watchers replace the usual ones alone, and join them beside other workloads", () => {
+  const system = { ...baseTest.system, thresholds: { batch: [100] }, watchThresholds: { batch: [3] } } as const;
+  const drawnFor = (workload: CompleteTest["workload"]) =>
+    new Set([1, 2, 3, 4, 5, 6].map((seed) => thresholdsOf({ ...baseTest, system, workload }, seed).thresholds));
+
+  expect(drawnFor(workloads.watch)).toEqual(new Set(["batch=3"]));
+  expect(drawnFor(combineWorkloads([workloads.register, workloads.watch]))).toEqual(new Set(["batch=3", "batch=100"]));
 });

@@ -16,10 +16,9 @@ export function thresholdsOf(
     Partial<Pick<CompleteTest, "workload" | "load">>,
   seed: number,
 ): Pick<Plan, "thresholds"> {
-  const { system, on, nemesis, workload } = test;
-  const ofWorkload = workload !== undefined && hasWatchers(workload) ? system.watchThresholds : {};
+  const { system, on, nemesis } = test;
   // A system applies its thresholds when it launches a process, and a simulation launches none.
-  const declared = on.isVirtual === true ? {} : { ...system.thresholds, ...ofWorkload };
+  const declared = on.isVirtual === true ? {} : { ...system.thresholds, ...thresholdsForWatchers(test) };
   const names = Object.keys(declared);
 
   const stated = thresholdsIn(test.thresholds);
@@ -47,6 +46,21 @@ export function thresholdsOf(
     if (value !== null) pairs.push(`${name}=${value}`);
   }
   return pairs.length === 0 ? {} : { thresholds: pairs.join(",") };
+}
+
+/**
+ * The system's other values for a workload with watchers. They may be costly, as tiny batches of a compaction are. So if
+ * further workloads share the run, these values do not replace the usual ones, and are drawn in about half of the runs.
+ */
+function thresholdsForWatchers({ system, workload }: Pick<CompleteTest, "system"> & Partial<CompleteTest>) {
+  const { thresholds = {}, watchThresholds = {} } = system;
+  if (workload === undefined || !hasWatchers(workload)) return {};
+  if (workload.parts === undefined) return watchThresholds;
+
+  const joined = Object.entries(watchThresholds).map(([name, values]) => {
+    return [name, [...(thresholds[name] ?? []), ...values]] as const;
+  });
+  return Object.fromEntries(joined);
 }
 
 /** The most groups that may share the same nodes in this test, and the advice for a test that states more. */

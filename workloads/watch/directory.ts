@@ -103,14 +103,18 @@ export class Directory {
 
   /**
    * Draws the revision at which a new watcher starts: a future one, the next one, the oldest one, or a recent one,
-   * which may already have been compacted. `futureShare` is the chance of a future revision, and `reach[ahead]` is how
-   * far ahead that may be.
+   * which may already have been compacted. `futureShare` is the chance of a future revision.
    */
-  drawStart(random: Random, futureShare: number, nowMs: number, ahead: "future" | "far"): number {
-    if (random.chance(futureShare)) return this.newest + random.integer(2, reach[ahead]);
+  drawStart(random: Random, futureShare: number, nowMs: number): number {
+    if (random.chance(futureShare)) return this.newest + random.integer(2, reach.future);
     if (random.chance(0.3)) return this.newest + 1;
     if (random.chance(0.3) && nowMs >= this.#oldest.knownSinceMs + compactionMs) return this.oldestWithin("far");
     return Math.max(1, this.newest - random.integer(0, reach.recent));
+  }
+
+  /** Draws a revision that may lie so far in the future that a watcher waits through several faults for it. */
+  drawFarStart(random: Random): number {
+    return this.newest + random.integer(reach.future, reach.far);
   }
 
   /** The oldest revision that is within this reach, and not known to be compacted. */

@@ -23,6 +23,21 @@ const maxEnded = 8;
  * before it treats that watcher as slow, and a load that shares its rate with other workloads would not get that far.
  */
 const furtherWriteEveryMs = 8;
+/**
+ * While clients are slow or catch up, each watching thread sends a request at least this often. A client gets a new
+ * connection when it becomes slow, and its watcher cannot fall behind until the thread has noticed that and opened it anew.
+ */
+const slowWatcherAsksEveryMs = 200;
+/**
+ * The chance that the third watcher of a node starts far in the future. Its node then has time to fall behind and to
+ * catch up again, before the watcher's first event is due. The chance is high, because a slow load opens few watchers.
+ */
+const farStartChance = 0.6;
+/**
+ * The chance that a watcher starts at the oldest revision, if the last one of its thread has lost its connection or met
+ * a compaction. A restart or a compaction may have dropped too much there, and the next compaction would hide that.
+ */
+const rereadChance = 0.6;
 
 export class WatchLoad implements Generator {
   readonly #random: Random;
@@ -31,6 +46,8 @@ export class WatchLoad implements Generator {
   readonly #dueMs: number[];
   /** The watchers that ended most recently, each with the index of its node. */
   readonly #ended: { readonly watcher: OpenWatcher; readonly node: number }[] = [];
+  /** The threads whose last watcher has lost its connection, or has met a compaction. */
+  readonly #disturbedThreads = new Set<number>();
   /** How many writes wait for their answer. */
   #openWrites = 0;
   /**
@@ -60,8 +77,8 @@ export class WatchLoad implements Generator {
   }
 
   next(context: GeneratorContext): GeneratorStep {
-    const { nowMs, writesRest = false, hasSlowClients = false } = context;
-    this.#watchersStayOpen = hasSlowClients;
+    const { nowMs, writesRest = false, slowClients = null } = context;
+    this.#watchersStayOpen = slowClients !== null;
     if (writesRest) this.#lastWrites ??= [...this.#drawDirectory().putAndDelete()];
     else this.#lastWrites = null;
 
@@ -69,12 +86,8 @@ export class WatchLoad implements Generator {
     const writersDueMs = mayWrite ? 0 : Infinity;
     const freeThreads = context.freeThreads.filter((thread) => (this.#dueMs[thread] ?? writersDueMs) <= nowMs);
 
-    const writer = hasSlowClients ? freeThreads.findLast((thread) => !this.#isWatchingThread(thread)) : undefined;
-    if (writer !== undefined && nowMs >= this.#furtherWriteDueMs && context.keepGoing === true) {
-      this.#furtherWriteDueMs = nowMs + furtherWriteEveryMs;
-      const operation = { ...this.#nextWrite(context), thread: writer, intendedMs: nowMs, phase: "load" as const };
-      return { type: "operation", operation };
-    }
+    const further = slowClients === null ? null : this.#furtherOperation({ ...context, freeThreads });
+    if (further !== null) return { type: "operation", operation: further };
 
     const step = nextStep(
       this.#arrivals,
@@ -88,6 +101,21 @@ export class WatchLoad implements Generator {
     // them. No completion announces that such a thread is due, so the run loop must ask again soon.
     const untilMs = step.untilMs !== null && step.untilMs > nowMs ? step.untilMs : Infinity;
     return { type: "wait", untilMs: Math.min(untilMs, nowMs + askEveryMs) };
+  }
+
+  /** An operation beyond the workload's rate, which a fault with slow clients needs, or null if none is due. */
+  #furtherOperation(context: GeneratorContext): PlannedOperation | null {
+    const { nowMs, freeThreads, keepGoing, slowClients } = context;
+    if (keepGoing !== true) return null;
+    const timing = { intendedMs: nowMs, phase: "load" } as const;
+
+    const watcher = freeThreads.find((thread) => nowMs >= (this.#dueMs[thread] ?? Infinity) + slowWatcherAsksEveryMs);
+    if (watcher !== undefined) return { ...this.#nextWatchRequest(watcher, nowMs), thread: watcher, ...timing };
+
+    const writer = freeThreads.findLast((thread) => !this.#isWatchingThread(thread));
+    if (writer === undefined || slowClients !== "slow" || nowMs < this.#furtherWriteDueMs) return null;
+    this.#furtherWriteDueMs = nowMs + furtherWriteEveryMs;
+    return { ...this.#nextWrite(context), thread: writer, ...timing };
   }
 
   readonly #isWatchingThread = (thread: number): boolean => thread < this.#dueMs.length;
@@ -124,17 +152,23 @@ export class WatchLoad implements Generator {
     const isLongLived = thread < nodeCount && this.#dueMs.length > nodeCount;
     const lifetimeInAnswers = random.integer(1, numberOption("watcher_answers")) * (isLongLived ? longLifeFactor : 1);
 
+    if (this.#disturbedThreads.delete(thread) && !this.#watchersStayOpen && random.chance(rereadChance)) {
+      const watched = this.#drawDirectory();
+      return this.watchers.open(thread, watched, watched.oldestWithin("far"), lifetimeInAnswers);
+    }
+
+    const isThirdOfNode = thread >= 2 * nodeCount;
+    if (isThirdOfNode && !this.#watchersStayOpen && numberOption("future_share") > 0 && random.chance(farStartChance)) {
+      const watched = this.#drawDirectory();
+      return this.watchers.open(thread, watched, watched.drawFarStart(random), lifetimeInAnswers);
+    }
+
     const resumableIndex = this.#ended.findLastIndex(({ node }) => node !== thread % nodeCount || nodeCount === 1);
     const resumes = resumableIndex >= 0 && random.chance(numberOption("resume_share"));
     const [resumed] = resumes ? this.#ended.splice(resumableIndex, 1) : [];
     const directory = resumed?.watcher.directory ?? this.#drawDirectory();
 
-    // The third watcher of a node may start far in the future, or the second if there is no third. Its node then has
-    // time to fall behind and to catch up again, before the watcher's first event is due.
-    const firstFarThread = this.#dueMs.length > 2 * nodeCount ? 2 * nodeCount : nodeCount;
-    const ahead = thread >= firstFarThread ? "far" : "future";
-    const from =
-      resumed?.watcher.nextRevision ?? directory.drawStart(random, numberOption("future_share"), nowMs, ahead);
+    const from = resumed?.watcher.nextRevision ?? directory.drawStart(random, numberOption("future_share"), nowMs);
     return this.watchers.open(thread, directory, from, lifetimeInAnswers);
   }
 
@@ -150,6 +184,8 @@ export class WatchLoad implements Generator {
 
     this.#dueMs[thread] = nowMs + askEveryMs;
     const watcher = this.watchers.answered(update, this.#watchersStayOpen);
+    const hasEnded = !this.watchers.byThread.has(thread);
+    if (hasEnded && (watcher === null || reply.outcome !== "ok")) this.#disturbedThreads.add(thread);
     if (watcher === null || operation.function === "watch") return;
 
     this.#ended.push({ watcher, node: thread % this.loadContext.options.nodes.length });

@@ -29,6 +29,7 @@ import {
 import { lastingChange } from "./lasting-changes.js";
 import { quietElections, slowReaders } from "./load.js";
 import { restartOfAll, writesAfterDiskError } from "./restarts.js";
+import { slowFollower } from "./slow-node.js";
 import {
   duringCatchUp,
   duringElection,
@@ -78,7 +79,8 @@ export const families: readonly Family[] = [
   { name: "admin-actions", weight: 2, draw: crashDuringAdminAction },
   { name: "compactions", weight: 4, draw: crashesUnderWatchers },
   { name: "failovers", weight: 1, draw: leaderOutage },
-  { name: "slow-readers", weight: 2, draw: slowReaders },
+  { name: "slow-readers", weight: 3, draw: slowReaders },
+  { name: "slow-followers", weight: 3, draw: slowFollower },
   { name: "quiet-elections", weight: 1.5, draw: quietElections },
   { name: "member-changes", weight: 0.75, draw: changeOfMembers },
   { name: "lasting-changes", weight: 0.7, draw: lastingChange },

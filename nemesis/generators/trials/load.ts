@@ -120,21 +120,21 @@ export const loadBackgrounds: readonly Background[] = [
 ];
 
 /** The slow readers fall behind for about this long before the first fault of their trial. */
-const fallBehindMs = { min: 1_500, max: 3_500 };
+const fallBehindMs = { min: 2_500, max: 4_500 };
 /** The slow readers then read on for about this long before each further fault. */
 const betweenFaultsMs = { min: 300, max: 1_000 };
-const actionsPerTrial = 2;
+const actionsPerTrial = 1;
 
 /**
  * Lets readers fall far behind, and then takes from under them what they have yet to read: by admin actions, and by an
  * outage of the leader.
  *
  *   large values, slow clients   |--------------------------------------------------------|
- *   other faults                                   action    action    compact    outage
+ *   other faults                                   action    compact    outage
  */
 export function slowReaders(context: TrialContext): readonly Fault[] {
   const { limits, group, random } = context;
-  const largeValues = largeValuesOf(context, 512, 16_384);
+  const largeValues = largeValuesOf(context, 512, 4_096);
   // A reader is furthest from the main path if it still makes progress, but only by a few values a second.
   const valueBytes = largeValues[0]?.bytes ?? 100;
   const slowClients = slowClientsOf(valueBytes * logUniform(random, 0.25, 8));
@@ -145,7 +145,8 @@ export function slowReaders(context: TrialContext): readonly Fault[] {
   const compactions = adminActions.filter(
     ({ name }) => name === "compact" && workload !== undefined && hasWatchers(workload),
   );
-  const actions = [...random.shuffle(adminActions).slice(0, actionsPerTrial), ...compactions];
+  const others = adminActions.filter((action) => !compactions.includes(action));
+  const actions = [...random.shuffle(others).slice(0, actionsPerTrial), ...compactions];
   const requests = actions.map(({ name, on }): Fault => {
     const by = needsLeader[on] || !hasMinority(context) || random.chance(0.5) ? "leader" : "follower";
     return { kind: "operation", ...pacedFor(1), target: { by, group: group.group }, name };

@@ -36,14 +36,19 @@ function survivesRestart(system: System, kind: string): boolean {
   );
 }
 
-/** Stops all members at once, and starts them again. The kinds take turns, and so do a resting and a running load. */
-export function restartOfAll(context: TrialContext): readonly Fault[] {
-  const { limits, group, turn } = context;
-  const kind = inTurn(restartKinds, context);
-  if (kind === undefined || !survivesRestart(limits.system, kind)) return [];
+/** Stops all members at once, and starts them again. The list is empty if the system does not promise to survive that. */
+export function restartOfAllBy(kind: (typeof restartKinds)[number], { limits, group }: TrialContext): readonly Fault[] {
+  if (!survivesRestart(limits.system, kind)) return [];
+  return [{ kind, ...pacedFor(1), target: { by: "name", nodes: group.members } }];
+}
 
-  const rest = turn % 2 === 0 ? { idle_ms: idleMs } : {};
-  return [{ kind, ...pacedFor(1), ...rest, target: { by: "name", nodes: group.members } }];
+/** A restart of all members. The kinds of stops take turns, and so do a resting and a running load. */
+export function restartOfAll(context: TrialContext): readonly Fault[] {
+  const kind = inTurn(restartKinds, context);
+  if (kind === undefined) return [];
+
+  const rest = context.turn % 2 === 0 ? { idle_ms: idleMs } : {};
+  return restartOfAllBy(kind, context).map((fault) => ({ ...fault, ...rest }));
 }
 
 /** The errors that a call can get. A failed sync loses data only if a power cut follows. */

@@ -29,7 +29,7 @@ import {
 const stretchFirstMs = 250;
 
 /** Whether a sequence may take out one leader after the other, although the last one may not have caught up yet. */
-const canLoseEachLeader = (context: TrialContext): boolean => {
+export const canLoseEachLeader = (context: TrialContext): boolean => {
   const { needsSurvivor, electsLeaders } = context.limits.system;
   return hasMinority(context) && needsSurvivor !== true && electsLeaders !== false;
 };

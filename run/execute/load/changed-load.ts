@@ -37,7 +37,7 @@ export class ChangedLoad implements Generator {
 
   constructor(
     private readonly load: Generator,
-    private readonly changes: Pick<LoadChanges, "paused" | "hasLargeValues" | "sized" | "hasSlowClients">,
+    private readonly changes: Pick<LoadChanges, "paused" | "hasLargeValues" | "sized" | "slowClients">,
     private readonly isWrite: (request: ClientRequest) => boolean,
   ) {}
 
@@ -67,15 +67,15 @@ export class ChangedLoad implements Generator {
   }
 
   #askWorkload(context: GeneratorContext): GeneratorStep {
-    const { paused, hasLargeValues, sized, hasSlowClients } = this.changes;
-    const isChanged = this.#hasPaused || this.#held.size > 0 || hasLargeValues || hasSlowClients;
+    const { paused, hasLargeValues, sized, slowClients } = this.changes;
+    const isChanged = this.#hasPaused || this.#held.size > 0 || hasLargeValues || slowClients !== null;
     if (!isChanged) return this.load.next(context);
 
     const freeThreads = context.freeThreads.filter((thread) => !this.#held.has(thread));
     if (freeThreads.length === 0) return soon(context);
 
     const droppedBefore = this.load.droppedArrivals?.() ?? 0;
-    const step = this.load.next({ ...context, freeThreads, writesRest: paused !== null, sized, hasSlowClients });
+    const step = this.load.next({ ...context, freeThreads, writesRest: paused !== null, sized, slowClients });
     if (this.#hasPaused) this.#droppedInPauses += (this.load.droppedArrivals?.() ?? 0) - droppedBefore;
     this.#hasPaused = paused !== null;
     return step;

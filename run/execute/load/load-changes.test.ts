@@ -154,7 +154,7 @@ test("every second client of the target is slow and patient, until one of its op
   expect(changes.beginSlowly(0, n1, ignore)).toBeUndefined();
 });
 
-test("after the fault, a slow client keeps its connection for a moment, and an operation that hangs is ended", () => {
+test("after the fault, a slow client keeps its connection for some seconds, and an operation that hangs is ended", () => {
   const { changes, time } = setUp();
   const hungUp: number[] = [];
   const change = changes.slowDown([n1], 100);
@@ -167,6 +167,8 @@ test("after the fault, a slow client keeps its connection for a moment, and an o
   for (const fire of time.timers) fire();
   expect(hungUp).toEqual([6]);
 
-  time.nowMs += 1_000;
+  expect(changes.slowClients).toBe("catching-up");
+
+  time.nowMs += 6_000;
   expect(changes.beginSlowly(0, n1, ignore)).toBeUndefined();
 });

@@ -92,9 +92,10 @@ export class LoadChanges implements LoadControl {
     return this.#slowClients;
   }
 
-  /** Whether some clients are slow, or are still reading what has piled up. */
-  get hasSlowClients(): boolean {
-    return this.#slowClients?.isOver === false;
+  /** Whether some clients are slow, or are still reading what has piled up. Null if neither is the case. */
+  get slowClients(): "slow" | "catching-up" | null {
+    if (this.#slowClients === null || this.#slowClients.isOver) return null;
+    return this.#slowClients.isOn ? "slow" : "catching-up";
   }
 
   /** Returns how this thread's next operation is slowed down, or undefined if it is not. See `SlowClients.begin`. */

@@ -4,7 +4,7 @@
 //   the fault        |---------------- on ----------------|
 //   a slow client    |-- behind a relay, which throttles --|-- behind it, at full speed --|-- connects directly
 //
-// The client stays behind its relay for a moment after the fault. A new connection would lose what the server has
+// The client stays behind its relay for a while after the fault. A new connection would lose what the server has
 // queued meanwhile, and a gap in a stream shows only in that.
 //
 // A slow client waits much longer for its answers than others do. Otherwise its operations would all time out, which
@@ -33,8 +33,8 @@ export interface SlowOperation {
 const extraPatienceMs = 30_000;
 /** The end of the fault is confirmed only when its operations have ended, so they get at most this long. */
 const maxWaitAfterFaultMs = 5_000;
-/** A client stays behind its relay for this long after the fault. */
-const drainMs = 1_000;
+/** A client stays behind its relay for this long after the fault. A busy server needs seconds to send its queue. */
+const drainMs = 6_000;
 
 export class SlowClients implements LoadChange {
   readonly counts = { affected: 0, unaffected: 0, open: 0, heldBack: 0 };
@@ -55,6 +55,12 @@ export class SlowClients implements LoadChange {
     this.#limit = { bytesPerS: options.bytesPerS, onHeldBack };
   }
 
+  /** Whether the clients still read slowly. */
+  get isOn(): boolean {
+    return !this.#faultEnded.signal.aborted;
+  }
+
+  /** Whether they have also had their time to read what has piled up. */
   get isOver(): boolean {
     return this.options.clock.now() >= this.#overAtNs;
   }
