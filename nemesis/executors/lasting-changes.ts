@@ -64,14 +64,17 @@ export class LastingChanges {
     };
   }
 
-  /** Whether the next trial changes members, damages a disk or needs a leader to be replaced, or no trial follows. */
+  /**
+   * Whether the next trial changes members, damages a disk, or needs a group that serves without one of its members.
+   * That also holds if no trial follows.
+   */
   #needsWholeGroupAfter(trial: number): boolean {
     const nextTrial = this.faults.find((fault) => (fault.trial ?? 0) > trial)?.trial;
     if (nextTrial === undefined) return true;
 
     const needsWholeGroup = (fault: Fault): boolean =>
       definitionOf(fault, this.kinds).tests?.some((id) => id === "membership-changes" || id === "damaged-disks") ===
-        true || needsOf(fault, this.kinds).includes("replace-leader");
+        true || needsOf(fault, this.kinds).includes("replace-leader") || fault.kind === "left-behind";
     return this.faults.some((fault) => fault.trial === nextTrial && needsWholeGroup(fault));
   }
 }

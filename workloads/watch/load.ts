@@ -32,7 +32,7 @@ const slowWatcherAsksEveryMs = 200;
  * The chance that the third watcher of a node starts far in the future. Its node then has time to fall behind and to
  * catch up again, before the watcher's first event is due. The chance is high, because a slow load opens few watchers.
  */
-const farStartChance = 0.6;
+const farStartChance = 0.8;
 /**
  * The chance that a watcher starts at the oldest revision, if the last one of its thread has lost its connection or met
  * a compaction. A restart or a compaction may have dropped too much there, and the next compaction would hide that.
@@ -86,7 +86,7 @@ export class WatchLoad implements Generator {
     const writersDueMs = mayWrite ? 0 : Infinity;
     const freeThreads = context.freeThreads.filter((thread) => (this.#dueMs[thread] ?? writersDueMs) <= nowMs);
 
-    const further = slowClients === null ? null : this.#furtherOperation({ ...context, freeThreads });
+    const further = this.#furtherOperation({ ...context, freeThreads });
     if (further !== null) return { type: "operation", operation: further };
 
     const step = nextStep(
@@ -103,16 +103,21 @@ export class WatchLoad implements Generator {
     return { type: "wait", untilMs: Math.min(untilMs, nowMs + askEveryMs) };
   }
 
-  /** An operation beyond the workload's rate, which a fault with slow clients needs, or null if none is due. */
+  /** An operation beyond the workload's rate, which a pause or a fault with slow clients needs, or null if none is due. */
   #furtherOperation(context: GeneratorContext): PlannedOperation | null {
-    const { nowMs, freeThreads, keepGoing, slowClients } = context;
+    const { nowMs, freeThreads, keepGoing, slowClients = null } = context;
     if (keepGoing !== true) return null;
     const timing = { intendedMs: nowMs, phase: "load" } as const;
+
+    // The fault that asks for a pause goes on once the writes have stopped, so the last ones cannot wait for their turn.
+    const writer = freeThreads.findLast((thread) => !this.#isWatchingThread(thread));
+    if (writer !== undefined && this.#lastWrites !== null)
+      return { ...this.#nextWrite(context), thread: writer, ...timing };
+    if (slowClients === null) return null;
 
     const watcher = freeThreads.find((thread) => nowMs >= (this.#dueMs[thread] ?? Infinity) + slowWatcherAsksEveryMs);
     if (watcher !== undefined) return { ...this.#nextWatchRequest(watcher, nowMs), thread: watcher, ...timing };
 
-    const writer = freeThreads.findLast((thread) => !this.#isWatchingThread(thread));
     if (writer === undefined || slowClients !== "slow" || nowMs < this.#furtherWriteDueMs) return null;
     this.#furtherWriteDueMs = nowMs + furtherWriteEveryMs;
     return { ...this.#nextWrite(context), thread: writer, ...timing };
@@ -152,15 +157,16 @@ export class WatchLoad implements Generator {
     const isLongLived = thread < nodeCount && this.#dueMs.length > nodeCount;
     const lifetimeInAnswers = random.integer(1, numberOption("watcher_answers")) * (isLongLived ? longLifeFactor : 1);
 
-    if (this.#disturbedThreads.delete(thread) && !this.#watchersStayOpen && random.chance(rereadChance)) {
-      const watched = this.#drawDirectory();
-      return this.watchers.open(thread, watched, watched.oldestWithin("far"), lifetimeInAnswers);
-    }
-
+    const wasDisturbed = this.#disturbedThreads.delete(thread);
     const isThirdOfNode = thread >= 2 * nodeCount;
     if (isThirdOfNode && !this.#watchersStayOpen && numberOption("future_share") > 0 && random.chance(farStartChance)) {
       const watched = this.#drawDirectory();
       return this.watchers.open(thread, watched, watched.drawFarStart(random), lifetimeInAnswers);
+    }
+
+    if (wasDisturbed && !this.#watchersStayOpen && random.chance(rereadChance)) {
+      const watched = this.#drawDirectory();
+      return this.watchers.open(thread, watched, watched.oldestWithin("far"), lifetimeInAnswers);
     }
 
     const resumableIndex = this.#ended.findLastIndex(({ node }) => node !== thread % nodeCount || nodeCount === 1);

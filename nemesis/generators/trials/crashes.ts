@@ -120,9 +120,17 @@ export function crashUnderWatchers(context: TrialContext): readonly Fault[] {
   return canCompact ? [{ kind: "kill-after", ...instant, target, operation: "compact" }] : [];
 }
 
-/** The first three faults of `crashUnderWatchers`, so that even a single trial has the catch-up from a snapshot. */
+/** Watchers that share a run with other workloads need about this long to read what a fault has left. */
+const timeToRereadMs = 1_500;
+
+/**
+ * The first three faults of `crashUnderWatchers`, so that even a single trial has the catch-up from a snapshot. Each
+ * compaction would hide what the fault before it has damaged, so the watchers first get their time.
+ */
 export const crashesUnderWatchers = (context: TrialContext): readonly Fault[] =>
-  [0, 1, 2].flatMap((turn) => crashUnderWatchers({ ...context, turn }));
+  [0, 1, 2]
+    .flatMap((turn) => crashUnderWatchers({ ...context, turn }))
+    .map((fault, index) => (index === 0 ? fault : { ...fault, quiet_before_ms: timeToRereadMs }));
 
 /**
  * Pauses or isolates the leader for long enough that another one is elected, or lets it get its followers' answers only

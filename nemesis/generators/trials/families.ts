@@ -50,7 +50,10 @@ function changeOfMembers(context: TrialContext): readonly Fault[] {
   if (!context.limits.capabilities["change-members"].able) return [];
 
   const variant = inTurn(["during-outage", "member-shrink", "during-outage", "member-add"] as const, context);
-  if (variant === "member-shrink" || variant === "member-add") return resizedGroup(context, variant);
+  // The members leave and join one by one, so for a larger group that trial alone would take most of a run.
+  const shrinks = variant === "member-shrink" && context.group.members.length <= 3;
+  if (shrinks) return resizedGroup(context, "member-shrink");
+  if (variant === "member-add") return resizedGroup(context, variant);
   return outagesOf(memberChangeDuringOutage)(context);
 }
 
