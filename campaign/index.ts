@@ -53,7 +53,6 @@ export { classesOfSignature } from "./repro/signature.js";
 export { checksOf } from "./repro/regressions/regression-run.js";
 export { performChecks, type Part, type CheckResult } from "./repro/regressions/check.js";
 export { renewRegression, whyRenew } from "./repro/regressions/schedule-regression.js";
-export { fixedConfidence, defaultRepeats } from "./repro/regressions/real-regression.js";
 export { measureNames } from "./repro/regressions/measures.js";
 export {
   chosenRegressions,
@@ -66,12 +65,17 @@ export * from "./repro/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveResults } from "./browse/results-server.js";
 export { shrinkSimulation, type ShrinkOptions } from "./repro/shrink/shrink-simulation.js";
-export type { Candidate } from "./repro/shrink/candidate.js";
-export type { EndedRun } from "./repro/shrink/search.js";
-export { prepareShrink, shrinkRun, type PreparedShrink, type ShrunkRun } from "./repro/shrink/shrink-run.js";
+export { shrinkRun, type ShrunkRun } from "./repro/shrink/shrink-run.js";
+export { trialsOf } from "./repro/trials/candidate.js";
+export { readFind, type Find, type Symptom } from "./repro/trials/find.js";
+export { fixedConfidence, lowerBoundsOf, type Measurement } from "./repro/trials/measurement.js";
+export { inProcess, type RepeatObserver } from "./repro/trials/repeater.js";
+export { replayFind, type Replayed } from "./repro/trials/replay-find.js";
+export type { Attempt, Step } from "./repro/trials/search.js";
 export { ResultsIndex } from "./browse/results-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
 export * from "./repro/bisect/bisect.js";
+export { loopedPlanOf } from "./repro/bisect/looped-plan.js";
 export { commitRunners } from "./repro/bisect/commit-runners.js";
 export { wilson } from "./repro/rates.js";
 export { Repository, shortHash, type Commit } from "./repro/bisect/repository.js";

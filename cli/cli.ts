@@ -120,8 +120,8 @@ const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>
     report: "write the report of a run, as a page or a picture",
     logs: "print the logs of all nodes in order of time",
     trace: "print the messages of a simulated run, or of programs",
-    replay: "repeat exactly what a hunt found",
-    shrink: "find the faults that a violation needs",
+    replay: "repeat what a hunt found, or check its fix",
+    shrink: "take a violation to a small plan that fails often",
     bisect: "find the commit that introduced a failure",
   },
   "Run many tests:": {

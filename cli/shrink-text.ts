@@ -1,24 +1,23 @@
 // Formats the output of `minos shrink`.
 //
-// Shrinking tries candidates: plans with some of the run's faults. A real run may fail one time and pass the next, so
-// the result consists of counts. The best candidate is run again several times with all its faults (`withAll`), and
-// several times without each one of its faults. Only these later runs, called fresh, are counted. The earlier runs
-// would overstate how often the candidate fails, because it was chosen for failing in them.
+// A real run may fail one time and pass the next, so the result consists of counts. Its rate comes only from the last
+// runs, which are called fresh. The earlier runs would overstate it, because the plan was chosen for failing in them.
 import {
-  classesOf,
   classesOfSignature,
-  type Candidate,
-  type EndedRun,
-  type PreparedShrink,
+  lowerBoundsOf,
+  trialsOf,
+  type Find,
   type ShrunkRun,
+  type Symptom,
 } from "../campaign/index.js";
-import { plural, formatDuration } from "../common/index.js";
 import { groupBy } from "../checker/index.js";
-import { timingOf, describeFault, type Fault } from "../nemesis/index.js";
+import { formatDuration, plural } from "../common/index.js";
+import { describeFault, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
 import { quoted } from "../run/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
+import { describeRate } from "./repeat-text.js";
 
 export type ShrinkDocument = ReturnType<typeof shrinkDocument>;
 
@@ -26,128 +25,127 @@ export type ShrinkDocument = ReturnType<typeof shrinkDocument>;
 const maxNamed = 8;
 
 /** What is printed before shrinking begins. */
-export function openingLines({ summary, signature, injected, plan }: PreparedShrink): readonly string[] {
-  // `injected` are the faults of the plan that began before the violation, and `signature` says which violations count.
-  const ofPlanned = timingOf(plan.nemesis) === "overlapping" ? "" : ` of ${plan.nemesis.faults.length}`;
+export function openingLines(find: Find): readonly string[] {
+  const { summary, signature, injected } = find;
+  const faults = `${injected.length} began before the violation, in ${plural(trialsOf(find).length, "trial")}`;
   return [
     ...folded("recorded", summary),
     ...folded("looks for", classesOfSignature(signature).join(", ")),
-    labelled("faults", `${injected.length}${ofPlanned} began before the violation`),
+    labelled("faults", faults),
   ];
 }
 
-/** Names the faults of a candidate by their indexes in the stored plan. */
-export function faultsText({ injected }: Candidate): string {
-  if (injected.length === 0) return "no fault";
-  if (injected.length > maxNamed) return `${injected.length} faults`;
-  return `${injected.length === 1 ? "fault" : "faults"} ${injected.map(({ index }) => index).join(", ")}`;
-}
-
-/** The line for one run of a candidate. `reproducedAs` is the class of its violation, if that is the one looked for. */
-export function endedLine({ number, phase, candidate, run, reproducedAs }: EndedRun): string {
-  const reason = run.valid === false ? `another failure (${classesOf(run).join(", ")})` : run.summary.split("\n")[0];
-  const outcome = reproducedAs ?? (run.valid === true ? "valid" : `does not count: ${reason}`);
-  return labelled(
-    `run ${number}`,
-    `${phase}, ${faultsText(candidate)}, ${formatDuration(run.duration_ms)}: ${outcome}`,
-  );
-}
-
-/**
- * The counts for the document. Its `runs` are the runs that reproduced the failure or were valid (`clean`), and not the
- * runs with another failure or without a verdict.
- */
-const countsOf = ({ reproduced, clean, other, unknown }: ShrunkRun["withAll"]) => ({
-  reproduced,
-  runs: reproduced + clean,
-  other,
-  unknown,
-});
-
 /** The document of `--json`. */
-export function shrinkDocument({ directory, plan, signature, kinds }: PreparedShrink, shrunk: ShrunkRun) {
-  const reproduced = shrunk.runs.filter(
-    ({ candidate, reproducedAs }) => candidate === shrunk.best && reproducedAs !== null,
-  );
-  // Of the runs in which the best candidate reproduced the failure, the fresh ones came last.
-  const fresh = reproduced.slice(reproduced.length - shrunk.withAll.reproduced);
-  const byClass = groupBy(fresh, ({ reproducedAs }) => reproducedAs ?? "");
+export function shrinkDocument(find: Find, shrunk: ShrunkRun) {
+  const { folder, plan, signature, symptom, injected, limits } = find;
+  const { best, measurement, measuring, attempts, symptoms } = shrunk;
+  const lastTrial = trialsOf(best).at(-1);
+  const countOf = (end: string): number => measuring.filter((attempt) => attempt.end === end).length;
+  const commandFor = (command: string, path: string): string =>
+    allowingCode(`minos ${command} ${quoted(fromHere(path))}`, plan);
 
   return {
-    run: directory.path,
+    run: folder,
     end: shrunk.end,
     reproduced: shrunk.isReproduced,
     classes: classesOfSignature(signature),
-    planned_faults: plan.nemesis.faults.length,
-    with_all: countsOf(shrunk.withAll),
-    reproduced_as: Object.fromEntries([...byClass].map(([name, runs]) => [name, runs.length])),
-    faults: shrunk.needs.map(({ index, fault, needed, without }) => ({
+    recorded: { faults: injected.length, symptom },
+    faults: shrunk.needs.map(({ index, fault, isNeeded, cleanTrialsWithout }) => ({
       index,
-      title: describeFault(fault, [], kinds).title + targetText(fault),
+      title: describeFault(fault, [], limits.kinds).title + targetText(fault),
       fault,
-      needed,
-      without: countsOf(without),
+      looped: shrunk.passes > 1 && (best.loopsAll || fault.trial === lastTrial),
+      needed: isNeeded ? true : ("unknown" as const),
+      clean_trials_without: cleanTrialsWithout,
     })),
-    runs: shrunk.runs.length,
-    duration_ms: shrunk.runs.reduce((sum, { run }) => sum + run.duration_ms, 0),
-    report: reproduced.at(-1)?.run.report ?? null,
+    workloads: best.workloads,
+    trials_per_cluster: shrunk.passes,
+    variations: shrunk.variations,
+    measured: { ...measurement, lower_bound: lowerBoundsOf(measurement).ofTrials },
+    not_counted: { unknown: countOf("unknown"), other: countOf("other") },
+    reproduced_as: Object.fromEntries(
+      [...groupBy(symptoms, (shown) => shown.class)].map(([name, { length }]) => [name, length]),
+    ),
+    symptom_changed: symptoms.length > 0 && !symptoms.some((shown) => isSameSymptom(shown, symptom, best.workloads)),
+    runs: attempts.length,
+    duration_ms: attempts.reduce((sum, { tookMs }) => sum + tookMs, 0),
+    report: attempts.findLast(({ end }) => end === "failed")?.report ?? null,
     plan: shrunk.planFile,
-    again: allowingCode(`minos run --plan ${quoted(fromHere(shrunk.planFile))}`, plan),
+    again: commandFor("run --plan", shrunk.planFile),
+    keep: commandFor("ci add", folder),
   };
 }
 
-/** The target of a fault in parentheses, such as " (n1, n2)" or " (leader)". Empty if the fault has no target. */
-function targetText(fault: Fault): string {
-  if (!("target" in fault)) return "";
-  return ` (${fault.target.by === "name" ? fault.target.nodes.join(", ") : fault.target.by})`;
+/** A run with a single workload does not name it in its violations. */
+function isSameSymptom(shown: Symptom, recorded: Symptom, workloads: readonly string[]): boolean {
+  const workload = shown.workload ?? workloads.join(",");
+  return shown.class === recorded.class && (recorded.workload ?? workload) === workload;
 }
 
-function countsText({ reproduced, runs, other, unknown }: ShrinkDocument["with_all"], condition: string): string {
-  const notCounted: string[] = [];
-  if (unknown > 0) notCounted.push(`${unknown} unknown`);
-  if (other > 0) notCounted.push(`${other} with another failure`);
-
-  const main = runs === 0 ? "no fresh run counts" : `${reproduced} of ${plural(runs, "run")}`;
-  return `${main} ${condition}${notCounted.length === 0 ? "" : ` (not counted: ${notCounted.join(", ")})`}`;
+/** The target of a fault in parentheses, such as " (n1, n2)", " (n1>n2)" or " (leader)". Empty if it has none. */
+function targetText(fault: Fault): string {
+  if ("links" in fault && Array.isArray(fault.links)) return ` (${fault.links.join(", ")})`;
+  if (!("target" in fault)) return "";
+  return ` (${fault.target.by === "name" ? fault.target.nodes.join(", ") : fault.target.by})`;
 }
 
 /** What the line of statistics adds for each way in which shrinking can end. */
 const endings = {
   finished: "",
-  budget: "; the budget ended the work early: raise --budget or --max-runs",
-  interrupted: "; interrupted",
+  budget: "; the time is over, and the same command goes on from here",
+  interrupted: "; interrupted, and the same command goes on from here",
 };
 
 export function shrinkLines(document: ShrinkDocument): readonly string[] {
-  const { reproduced, faults, runs, duration_ms: tookMs, end, report, again } = document;
-  const notReproduced = `No plan reproduced the failure twice. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
+  const { reproduced, faults, runs, duration_ms: tookMs, end, report, again, keep } = document;
+  const notReproduced = `The failure did not come again. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
     ...(reproduced ? resultLines(document) : folded("not shrunk", notReproduced)),
     ...folded("stats", `${plural(runs, "run")} in ${formatDuration(tookMs)}${endings[end]}`),
     ...(report === null ? [] : [labelled("report", fromHere(report))]),
     labelled("rerun", again),
+    ...(reproduced ? [labelled("keep it", keep)] : []),
   ];
 }
 
-function neededLabel(needed: boolean | "unknown"): string {
-  if (needed === "unknown") return "undecided";
-  return needed ? "needed" : "not needed";
-}
-
-function resultLines(document: ShrinkDocument) {
-  const { faults, planned_faults: planned, with_all: withAll, reproduced_as: reproducedAs } = document;
-  const condition = ["without faults", "with this fault", "with both"][faults.length] ?? `with all ${faults.length}`;
-  const classes = Object.entries(reproducedAs).map(([name, count]) => `${name} ×${count}`);
+function resultLines(document: ShrinkDocument): readonly string[] {
+  const { faults, recorded, workloads, variations, symptom_changed: hasChanged } = document;
   const size =
-    faults.length === 0 ? "needs no fault" : `is reproduced with ${faults.length} of ${plural(planned, "fault")}`;
+    faults.length === 0
+      ? "needs no fault"
+      : `is reproduced with ${faults.length} of ${plural(recorded.faults, "fault")}`;
+  const load = `${workloads.length === 1 ? "workload" : "workloads"} ${workloads.join(", ")}`;
+  const inWorkload = recorded.symptom.workload === null ? "" : ` in the workload ${recorded.symptom.workload}`;
+  const change = `The recorded run showed ${recorded.symptom.class}${inWorkload}, and the new plan does not. That may be another bug, so read its report.`;
 
   return [
-    labelled("shrunk", `The failure ${size}.`),
-    ...folded("fails in", countsText(withAll, condition) + (classes.length === 0 ? "" : `: ${classes.join(", ")}`)),
-    ...faults.slice(0, maxNamed).flatMap(({ index, title, needed, without }) => {
-      const label = neededLabel(needed);
-      return [...folded(`fault ${index}`, title), ...folded("", `${label}: ${countsText(without, "without it")}`)];
-    }),
+    ...folded("shrunk", `The failure ${size}, under the ${load}.`),
+    ...folded("fails in", rateText(document)),
+    ...(hasChanged ? folded("symptom", change) : []),
+    ...(variations.length === 0 ? [] : folded("more often", `with ${variations.join(", and with ")}`)),
+    ...faults.slice(0, maxNamed).flatMap((fault) => faultLines(fault, document.trials_per_cluster)),
     ...(faults.length > maxNamed ? [labelled("", `and ${faults.length - maxNamed} more`)] : []),
+  ];
+}
+
+function rateText({ measured, not_counted: notCounted, reproduced_as: reproducedAs }: ShrinkDocument): string {
+  const reasons: string[] = [];
+  if (notCounted.unknown > 0) reasons.push(`${plural(notCounted.unknown, "run")} without a verdict`);
+  if (notCounted.other > 0) reasons.push(`${plural(notCounted.other, "run")} with another failure`);
+  const remark = reasons.length === 0 ? "" : ` (not counted: ${reasons.join(", ")})`;
+  if (measured.trials === 0) return `no fresh run has measured that yet${remark}`;
+
+  const classes = Object.entries(reproducedAs).map(([name, count]) => `${name} ×${count}`);
+  return `${describeRate(measured)}${measured.failures === 0 ? "" : `: ${classes.join(", ")}`}${remark}`;
+}
+
+function faultLines(fault: ShrinkDocument["faults"][number], passes: number): readonly string[] {
+  const { index, title, looped, needed, clean_trials_without: cleanTrials } = fault;
+  const when = looped ? `, in each of up to ${passes} trials` : ", once";
+  const evidence =
+    cleanTrials === 0 ? "no trial was made without it" : `${plural(cleanTrials, "clean trial")} without it`;
+  return [
+    ...folded(`fault ${index}`, `${title}${passes === 1 ? "" : when}`),
+    ...folded("", `${needed === true ? "needed" : "undecided"}: ${evidence}`),
   ];
 }

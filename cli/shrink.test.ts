@@ -1,9 +1,11 @@
 // Tests what `minos shrink` refuses, and how it describes its counts.
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { shrinkLines, type ShrinkDocument } from "./shrink-text.js";
 import { folderWith } from "./testing/perform.js";
+
+const replayFile = resolve("system/store/regressions/m14/replay.json");
 
 test("a run without a violation is refused, and so is code that the user did not allow", async () => {
   const { cwd, minos } = folderWith({});
@@ -14,25 +16,56 @@ test("a run without a violation is refused, and so is code that the user did not
   expect((await minos("shrink", "store/latest")).err).toContain("would run code with your rights: ./foreign");
 });
 
-test("the result gives each fault its counts, and sets unknown runs apart", () => {
-  const none = { reproduced: 0, runs: 0, other: 0, unknown: 0 };
-  const document = {
-    reproduced: true,
-    planned_faults: 40,
-    with_all: { ...none, reproduced: 8, runs: 10 },
-    reproduced_as: { "lost write": 8 },
-    faults: [
-      { index: 3, title: "pause", needed: true, without: { ...none, runs: 7 } },
-      { index: 9, title: "kill", needed: "unknown", without: { ...none, runs: 1, unknown: 7 } },
-    ],
-    report: null,
-  } as unknown as ShrinkDocument;
-  expect(shrinkLines(document).slice(0, 6)).toEqual([
-    "shrunk       The failure is reproduced with 2 of 40 faults.",
-    "fails in     8 of 10 runs with both: lost write ×8",
-    "fault 3      pause",
-    "             needed: 0 of 7 runs without it",
-    "fault 9      kill",
-    "             undecided: 0 of 1 run without it (not counted: 7 unknown)",
-  ]);
+const shrunk = {
+  reproduced: true,
+  recorded: { faults: 40, symptom: { class: "lost write", workload: "set" } },
+  workloads: ["set"],
+  trials_per_cluster: 16,
+  variations: ["twice the rate"],
+  measured: { failures: 10, trials: 34, clusters: 11 },
+  not_counted: { unknown: 1, other: 0 },
+  reproduced_as: { "lost write": 10 },
+  symptom_changed: false,
+  faults: [
+    { index: 3, title: "pause", looped: false, needed: true, clean_trials_without: 30 },
+    { index: 9, title: "kill", looped: true, needed: "unknown", clean_trials_without: 0 },
+  ],
+  runs: 21,
+  duration_ms: 600_000,
+  end: "budget",
+  report: null,
+  again: "minos run --plan store/latest/shrink/plan.json",
+  keep: "minos ci add store/latest",
+} as unknown as ShrinkDocument;
+
+test("the result gives the rate and the evidence for each fault, and sets unknown runs apart", () => {
+  expect(shrinkLines(shrunk).join("\n")).toMatchInlineSnapshot(`
+    "shrunk       The failure is reproduced with 2 of 40 faults, under the workload
+                 set.
+    fails in     10 of 34 trials (at least 15 %), and in 10 of 11 clusters: lost
+                 write ×10 (not counted: 1 run without a verdict)
+    more often   with twice the rate
+    fault 3      pause, once
+                 needed: 30 clean trials without it
+    fault 9      kill, in each of up to 16 trials
+                 undecided: no trial was made without it
+    stats        21 runs in 10 min; the time is over, and the same command goes on
+                 from here
+    rerun        minos run --plan store/latest/shrink/plan.json
+    keep it      minos ci add store/latest"
+  `);
+});
+
+test("a changed symptom is pointed out", () => {
+  const lines = shrinkLines({ ...shrunk, symptom_changed: true, reproduced_as: { "stale read": 10 } });
+
+  expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain(
+    "symptom The recorded run showed lost write in the workload set, and the new plan does not.",
+  );
+});
+
+test("replay refuses an option that its kind of run would ignore", async () => {
+  const { err } = await folderWith({}).minos("replay", replayFile, "--system-version", "3.5.13");
+
+  expect(err).toContain("--system-version goes only with the folder of a run on real nodes");
 });

@@ -88,6 +88,8 @@ const eventShapes: Readonly<Record<Timed["type"], Shape>> = {
       kind: isString,
       series: optional(isString),
       start_ms: optional(isNumber),
+      family: optional(isString),
+      paced: optional(isBoolean),
       trial: optional(isInteger),
       background: optional(isBoolean),
     }),

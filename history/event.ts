@@ -132,6 +132,10 @@ export type FaultSpec = {
   readonly start_ms?: number;
   /** The number of the fault's trial (`trials.ts`). */
   readonly trial?: number;
+  /** The name by which the record calls that trial. */
+  readonly family?: string;
+  /** The fault had no fixed time, and began when the system had served after the one before it. */
+  readonly paced?: boolean;
   /** The fault only accompanies the other faults of its trial. */
   readonly background?: boolean;
 };

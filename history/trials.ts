@@ -14,7 +14,7 @@ export type Trial = {
   readonly trial: number;
   readonly family: string;
   readonly beginNs: TimeNs;
-  /** When the system had served again and the look was done. Null if the run stopped before that. */
+  /** When the system had served again and the look was done. Null if the run stopped before that, or is not paced. */
   readonly endNs: TimeNs | null;
   /** The kinds of the trial's faults that were seen to take effect, without those of its background. */
   readonly confirmedKinds: readonly string[];
@@ -31,13 +31,30 @@ export function trialsOf(events: readonly HistoryEvent[]): readonly Trial[] {
   }
 
   const endsNs = new Map(runnerEvents(events, "trial-end").map(({ time, detail }) => [detail.trial, time]));
-  return runnerEvents(events, "trial-begin").map(({ time, detail: { trial, family } }) => ({
+  return beginsOf(events).map(({ trial, family, beginNs }) => ({
     trial,
     family,
-    beginNs: time,
+    beginNs,
     endNs: endsNs.get(trial) ?? null,
     confirmedKinds: kindsByTrial.get(trial) ?? [],
   }));
+}
+
+type Begin = Pick<Trial, "trial" | "family" | "beginNs">;
+
+/** The runner marks only the trials of paced faults. A trial of faults with fixed times begins with its first fault. */
+function beginsOf(events: readonly HistoryEvent[]): readonly Begin[] {
+  const begins = new Map<number, Begin>();
+  for (const { time, detail } of runnerEvents(events, "trial-begin"))
+    begins.set(detail.trial, { ...detail, beginNs: time });
+
+  for (const event of events) {
+    if (event.type !== "fault") continue;
+    const { trial, family = "listed", paced } = event.spec;
+    if (trial !== undefined && paced !== true && !begins.has(trial))
+      begins.set(trial, { trial, family, beginNs: event.time });
+  }
+  return [...begins.values()];
 }
 
 /** The trial to which a time belongs, such as that of an event. Null before the first trial. */

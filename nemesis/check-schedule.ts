@@ -132,7 +132,7 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
   if (!isStep(fault) && hasFieldOfStep)
     problems.push("only a step takes when, until and election_ms: give it start_ms");
 
-  if (fault.trial !== undefined && fault.paced !== true) problems.push('belongs to a trial: give it "paced: true"');
+  if (fault.background === true && fault.paced !== true) problems.push('is a background: give it "paced: true"');
   if (fault.trial === undefined && (fault.family ?? fault.background) !== undefined)
     problems.push("only a fault of a trial takes family and background: give it the number of its trial");
   if (fault.background === true && isStep(fault))

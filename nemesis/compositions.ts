@@ -7,7 +7,7 @@
 // of a composition follow from its fields.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
-import { name, names, oneOf, read, target, number, object, whole, type Frozen } from "./faults/fields.js";
+import { name, names, oneOf, optional, read, target, number, object, whole, type Frozen } from "./faults/fields.js";
 import { cutModes } from "./faults/partitions.js";
 
 /** A fault or composition from a plan file, not yet validated. */
@@ -119,6 +119,41 @@ export function swizzled({ mode, among, nodes, release, at_ms: atMs, step_ms: st
   });
 }
 
+/** The fields of a fault that a loop changes from one pass to the next. The others are validated after the expansion. */
+const loopedFault = v.looseObject(
+  { at_ms: startField, paced: v.optional(v.boolean()), trial: v.optional(whole(1)), series: v.optional(name) },
+  "expected a fault",
+);
+
+const loopFields = {
+  faults: v.pipe(v.array(loopedFault, "expected a list of faults"), v.minLength(1, "expected at least one fault")),
+  times,
+  every_ms: optional(durationField, "The time from one pass to the next. Paced faults need none."),
+};
+type Loop = Frozen<v.InferOutput<v.ObjectSchema<typeof loopFields, undefined>>>;
+
+/**
+ * Repeats a list of faults. Each pass has trials and series of its own, so its roles and targets are resolved anew. The
+ * time limit may drop the later passes of paced faults, because nobody knows in advance how many of them fit.
+ */
+function looped({ faults, times: passCount, every_ms: everyMs }: Loop, where: string): readonly JsonValue[] {
+  if (everyMs === undefined && faults.some(({ paced }) => paced !== true))
+    throw new Error(`${where}.every_ms: faults with fixed times need the time from one pass to the next`);
+
+  const trials = faults.flatMap(({ trial }) => trial ?? []);
+  const trialsPerPass = Math.max(...trials) - Math.min(...trials) + 1;
+  const inPass = (fault: Loop["faults"][number], pass: number) => ({
+    ...fault,
+    at_ms: fault.at_ms + pass * (everyMs ?? 0),
+    ...(fault.trial !== undefined && { trial: fault.trial + pass * trialsPerPass }),
+    ...(fault.series !== undefined && pass > 0 && { series: `${fault.series}, pass ${pass + 1}` }),
+    ...(fault.paced === true && pass > 0 && { droppable: true }),
+  });
+
+  const passes = Array.from({ length: passCount }, (_, pass) => faults.map((fault) => inPass(fault, pass)));
+  return passes.flat() as readonly JsonValue[];
+}
+
 export const compositions: readonly Composition[] = [
   defineComposition("flapping", {
     fields: { fault: nestedFault, ...repeatFields },
@@ -145,6 +180,17 @@ export const compositions: readonly Composition[] = [
       times: 4,
     },
     expand: (fields) => repeated(fields, () => fields.fault as PlanEntry, null),
+  }),
+  defineComposition("loop", {
+    fields: loopFields,
+    description:
+      "Repeats a list of faults, each time as a new [trial](#trials). `minos shrink` writes such plans. Faults with fixed times also need `every_ms`, the time from one pass to the next.",
+    example: {
+      composition: "loop",
+      times: 3,
+      faults: [{ kind: "kill", target: { by: "leader", group: 0 }, at_ms: 0, for_ms: 3000, paced: true, trial: 1 }],
+    },
+    expand: looped,
   }),
   defineComposition("crash-loop", {
     fields: { target, ...repeatFields },

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
+import { parseFaults } from "./parse.js";
 import { parseBuiltIn } from "./testing/schedule-limits.js";
 
 const schema = readFileSync(new URL("../docs/schemas/fault.schema.json", import.meta.url), "utf8");
@@ -171,4 +172,27 @@ describe("parser and schema", () => {
     expect(() => parseBuiltIn({})).toThrow("faults: expected a list");
     expect(() => parseBuiltIn([null])).toThrow("faults[0]: expected an object");
   });
+});
+
+test("each pass of a loop has trials and series of its own, and the time limit may drop the later ones", () => {
+  const step = { kind: "pause", target: { by: "all" }, at_ms: 0, for_ms: 300, paced: true, start_ms: 0, series: "s" };
+  const loop = { composition: "loop", times: 2, faults: [2, 3].map((trial) => ({ ...step, trial })) };
+
+  expect(parseFaults([loop], null).map(({ trial, series, droppable }) => [trial, series, droppable])).toEqual([
+    [2, "s", undefined],
+    [3, "s", undefined],
+    [4, "s, pass 2", true],
+    [5, "s, pass 2", true],
+  ]);
+});
+
+test("a loop of faults with fixed times needs the time between its passes", () => {
+  const loop = {
+    composition: "loop",
+    times: 2,
+    faults: [{ kind: "kill", target: { by: "all" }, at_ms: 9, for_ms: 1 }],
+  };
+
+  expect(() => parseFaults([loop], null)).toThrow("faults[0].every_ms: faults with fixed times need the time");
+  expect(parseFaults([{ ...loop, every_ms: 100 }], null).map(({ at_ms }) => at_ms)).toEqual([9, 109]);
 });

@@ -34,6 +34,7 @@ export {
   prepare,
   scheduleLimits,
   withKindsLoaded,
+  workloadOptionsOf,
 } from "./prepare/prepare.js";
 export { progressLine, silentObserver, type RunObserver } from "./progress.js";
 export { frozenNote } from "./execute/real/freeze.js";

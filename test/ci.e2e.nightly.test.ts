@@ -81,12 +81,14 @@ test("a regression can run on real processes: the store passes, and fails with t
   const regression = {
     format: "minos-regression",
     version: 1,
-    kind: "campaign",
+    kind: "repeats",
     title: "Followers answered reads from their own copy.",
     took_ms: 20_000,
     known_bad: "M15",
     classes: ["stale read"],
-    seeds: [1],
+    measured: { failures: 5, trials: 5, clusters: 5 },
+    effects: [],
+    clean: { trials: 1, clusters: 1 },
   };
   writeFileSync(join(folder, "regression.json"), JSON.stringify(regression));
   const ended = await minos(["ci", "--only", "follower-reads", "--json"], { cwd });

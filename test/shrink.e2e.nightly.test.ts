@@ -10,11 +10,11 @@ test("a stale leader needs only its partition, and the new plan repeats that", {
   ];
   const plan = lenientPlan({ on: "local", nodes: 3, keys: 2, mutant: "M14", seed: 1, time_limit_ms: 8000, faults });
   expect((await minos(["run", ...plan], here)).out).toMatch(/^shrink +.* shrink store/m);
-  const shrunk = documentOf(await minos(["shrink", "store/latest", "--repeats", "1", "--json"], here));
+  const shrunk = documentOf(await minos(["shrink", "store/latest", "--budget", "5m", "--json"], here));
   expect(shrunk).toMatchObject({
-    end: "finished",
     reproduced: true,
-    faults: [{ index: 1, without: { reproduced: 0 } }],
+    faults: [{ index: 1 }],
+    measured: { effects: expect.arrayContaining(["partition", "election"]) as string[] },
   });
   expect((await minos(["run", "--plan", String(shrunk["plan"])], here)).code).toBe(1);
 });

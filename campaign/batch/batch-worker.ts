@@ -40,7 +40,7 @@ const runners = new Map<string, Promise<PlanRunner>>();
 /** The verdict of a run, and the figures about it that go into its summary. */
 type RunResult = { readonly verdict: Verdict } & Pick<
   RunSummary,
-  "sizes" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
+  "sizes" | "reached" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
 >;
 
 /** Loads the system that a request names, and returns the function that runs plans on it. */
@@ -110,7 +110,8 @@ function statesOf(run: SimulatedRun): readonly string[] {
 async function runOnRealCluster(plan: Plan, system: System): Promise<RunResult> {
   const resultsFolder = scratchFolder("run");
   try {
-    return { verdict: (await run(storedTest(plan, system), { results: resultsFolder, signal: stop.signal })).verdict };
+    const { verdict, reached } = await run(storedTest(plan, system), { results: resultsFolder, signal: stop.signal });
+    return { verdict, reached };
   } finally {
     removeFolderOfRuns(resultsFolder);
   }
@@ -131,7 +132,11 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     if (moduleError !== null) throw moduleError;
 
     const { valid, summary, counts, unknown } = verdict;
-    const violations = verdict.violations.map(withoutProof);
+    // Only a real run has trials, and the time of a violation tells in which of them it has shown.
+    const violations = verdict.violations.map((violation) => ({
+      ...withoutProof(violation),
+      ...(figures.reached !== undefined && { timeNs: violation.timeNs }),
+    }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };
     return {

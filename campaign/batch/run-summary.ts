@@ -59,7 +59,7 @@ export interface RunSummary {
    * describe the phases of a group's members. On real nodes they name crash points.
    */
   readonly states?: readonly string[];
-  /** The run's trials, workloads, elections and catch-ups. Only a run in a process has this. */
+  /** The run's trials, workloads, elections and catch-ups. Only a run on real nodes has this. */
   readonly reached?: Reached;
   /** The names of the invariants that a simulated run in a thread broke. */
   readonly invariants?: readonly string[];

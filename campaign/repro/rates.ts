@@ -45,7 +45,7 @@ export function rateLowerBound({ reproduced, runs }: Rate, errorChance: number):
 }
 
 /** Probability of at least `reproduced` failures in `runs` runs. */
-function chanceOfAtLeast(reproduced: number, runs: number, rate: number): number {
+export function chanceOfAtLeast(reproduced: number, runs: number, rate: number): number {
   let sum = 0;
   // The logarithm of the number of ways to choose `count` of the runs.
   let logBinomial = 0;

@@ -1,5 +1,5 @@
 // Runs a failed plan again and again, and counts how often the same failure comes back. A signature (`signature.ts`)
-// says which violations are the same failure. Shrinking, bisect and regressions all use `repeat`. Each of them brings
+// says which violations are the same failure. Bisect and the replays of simulated runs use `repeat`. Each brings
 // a `Runner`, which knows how to make one of its runs: in this thread, in a worker thread or in a process.
 import type { Validity } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";

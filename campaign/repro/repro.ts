@@ -6,7 +6,7 @@ import * as v from "valibot";
 import type { Validity, Violation } from "../../checker/index.js";
 import { checkedPlan, parseContent, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { readJson, readStoredVerdict, runDirectoryAt, type Plan } from "../../run/index.js";
+import { noRequirements, readJson, readStoredVerdict, runDirectoryAt, type Plan } from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import { readReplayFile, type ReplayFile } from "./replay-file.js";
 import { noFailure, signatureOf, type Signature } from "./signature.js";
@@ -70,7 +70,7 @@ function readReplay(path: string): StoredRepro {
 function readRunFolder(path: string): StoredRepro {
   const directory = runDirectoryAt(path);
   const planFile = join(path, "plan.json");
-  const plan = checkedPlan(readJson(planFile), planFile);
+  const plan = checkedPlan(withAllRequirements(readJson(planFile), path), planFile);
   if (!existsSync(directory.verdictFile)) return { path, plan, signature: noFailure, summary: "", classes: [] };
 
   const { valid, summary, violations } = readStoredVerdict(directory);
@@ -79,6 +79,14 @@ function readRunFolder(path: string): StoredRepro {
   const fingerprints = [...new Set(violations.map(({ fingerprint }) => fingerprint))];
   return { path, plan, signature, valid, summary, classes, fingerprints, violations };
 }
+
+/** The plan of a regression may leave requirements of test strength to `minos run`. As a repro, it has none of these. */
+function withAllRequirements(plan: unknown, path: string): unknown {
+  if (!existsSync(join(path, "regression.json")) || !v.is(hasRequirements, plan)) return plan;
+  return { ...plan, requirements: { ...noRequirements, ...plan.requirements } };
+}
+
+const hasRequirements = v.looseObject({ requirements: v.record(v.string(), v.unknown()) });
 
 /** Throws UsageError unless the recorded run had a violation. */
 export function assertViolation({ path, valid, summary }: StoredRepro): void {

@@ -5,11 +5,11 @@
 // is a list of classes, such as "stale read". A fingerprint is narrower: it also tells, for example, which assertion
 // failed.
 import { isAsBad, type Violation } from "../../checker/index.js";
-import { UsageError } from "../../common/index.js";
+import { kindOfCrash, UsageError } from "../../common/index.js";
 
 /** What a signature reads of a violation. A summary or a replay file may know only some of it. */
 export type Symptom = Pick<Violation, "class"> &
-  Partial<Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence">>;
+  Partial<Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence" | "logLine">>;
 
 export interface Signature {
   /** A violation of any of these classes counts. */
@@ -20,6 +20,8 @@ export interface Signature {
   readonly excludesDocumented?: boolean;
   /** Narrows the failure to these fingerprints, whatever their classes are. */
   readonly fingerprints?: readonly string[] | undefined;
+  /** Narrows a crash to those that the same kind of log line reports (`kindOfCrash`). */
+  readonly crash?: string;
   /** Widens the failure to all that this checker finds. */
   readonly checker?: string;
 }
@@ -71,9 +73,10 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
 
 /** Whether a violation is the failure that the signature describes. */
 export function matches(signature: Signature, violation: Symptom): boolean {
-  const { classes, isLoss = false, excludesDocumented = false, fingerprints, checker } = signature;
+  const { classes, isLoss = false, excludesDocumented = false, fingerprints, crash, checker } = signature;
   if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
   if (excludesDocumented && violation.documented !== undefined) return false;
+  if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;
   if (checker !== undefined) return violation.checker === checker;
   return classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
 }
@@ -86,7 +89,7 @@ export const classesOfSignature = ({ classes, isLoss = false }: Signature): read
 /**
  * The time of the earliest violation. No later fault can have caused the failure. Infinity if no violation has a time.
  */
-export function firstSeenMs(violations: readonly Pick<Violation, "checker" | "timeNs">[]): number {
+export function firstSeenMs(violations: readonly Partial<Pick<Violation, "checker" | "timeNs">>[]): number {
   // The checker `acknowledged` dates a lost write by when it was written. The fault that lost it came later, so this
   // checker's times are ignored.
   const timed = violations.filter(({ checker }) => checker !== "acknowledged");

@@ -2,13 +2,22 @@
 // campaign/ has the search itself. This file declares the options, and prints the progress and the answer.
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { assertBugOfBuild, bisect, commitRunners, readRepro, Repository } from "../../campaign/index.js";
+import {
+  assertBugOfBuild,
+  bisect,
+  commitRunners,
+  loopedPlanOf,
+  readFind,
+  readRepro,
+  Repository,
+} from "../../campaign/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import { isSimulated, knownBadOf, assertNoCode, withKnownBad } from "../../plan/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption, durationOption, largestSeed, numberOption, parallelOption } from "../options.js";
+import { showRepeats } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
 
 interface BisectOptions {
@@ -23,6 +32,9 @@ interface BisectOptions {
   readonly parallel: number;
   readonly seed?: number;
 }
+
+/** This share of the budget may go into finding a way to repeat a real run often. */
+const shareForLoop = 0.2;
 
 export function registerBisect(command: Command, session: Session): void {
   command
@@ -73,24 +85,38 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
       terminal.err(`recorded: ${recorded.summary}`);
 
       const system = options.system === undefined ? plan.system : resolve(options.system);
+      const commits = await repository.commitsBetween(good, bad);
+      const atCommit = commitRunners({
+        plan,
+        threads: options.parallel,
+        executable: process.argv[1] ?? "",
+        repository,
+        system,
+        prepare: options.prepare ?? null,
+        signal,
+      });
+
+      // Only the folder of a real run has trials to loop. The plan of a regression has its loop already.
+      const beganMs = performance.now();
+      const hasTrials = !isSimulated(plan) && fingerprints !== undefined;
+      const find = hasTrials ? await readFind({ ...recorded, plan: { ...withKnownBad(plan, null), system } }) : null;
+      const budgetMs = shareForLoop * options.budget;
+      const looped =
+        find &&
+        (await showRepeats(terminal, (observer) =>
+          loopedPlanOf(find, { ...observer, atCommit, bad, budgetMs, signal }),
+        ));
+
       return await bisect({
-        commits: await repository.commitsBetween(good, bad),
+        commits,
         // Other bugs may come and go between the commits, so the signature is narrowed to the fingerprints of the
         // recorded violations. A regression (a failed run that `minos ci` keeps) has no fingerprints to pass here, and
         // `bisect` then takes them from its first failing runs.
-        repro: { plan, signature: { ...signature, fingerprints } },
-        atCommit: commitRunners({
-          plan,
-          threads: options.parallel,
-          executable: process.argv[1] ?? "",
-          repository,
-          system,
-          prepare: options.prepare ?? null,
-          signal,
-        }),
+        repro: { plan: looped ?? plan, signature: { ...signature, fingerprints } },
+        atCommit,
         isSimulated: isSimulated(plan),
         firstSeed: options.seed ?? plan.seed + 1,
-        budgetMs: options.budget,
+        budgetMs: options.budget - (performance.now() - beganMs),
         signal,
         onProgress: (progress) => terminal.status(bisectProgressLine(progress)),
         onDecided: (entry) => terminal.err(entryLine(entry)),

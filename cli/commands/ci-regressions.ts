@@ -14,25 +14,27 @@ import {
   measureNames,
   readRegressions,
   renewRegression,
-  defaultRepeats,
   whyRenew,
   type AddInput,
   type RegressionFile,
 } from "../../campaign/index.js";
-import { UsageError } from "../../common/index.js";
+import { formatDuration, plural, UsageError } from "../../common/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { allowCodeOption, durationOption, numberOption } from "../options.js";
+import { allowCodeOption, durationOption } from "../options.js";
+import { describeRate, showRepeats } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
 
 /** Options of the parent command, minos ci. */
 interface SharedFlags {
   readonly regressions: string;
   readonly results: string;
+  /** In milliseconds. */
+  readonly budget?: number;
 }
 
-type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "repeats">;
+type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad">;
 
 interface RenewFlags {
   /** In milliseconds. */
@@ -42,20 +44,12 @@ interface RenewFlags {
 export function registerRegressionCommands(ci: Command, session: Session): void {
   ci.command("add")
     .description(
-      "keep a failed run as a regression. Without a known-bad build, it must be the replay file of a Maelstrom program, or a real run whose bug is not fixed yet",
+      "keep a failed run as a regression. Without a known-bad build, it must be the replay file of a Maelstrom program, or a real run whose bug is not fixed yet or was shrunk before the fix. A real run is repeated for up to --budget (default: 10m), to measure how often it fails",
     )
     .argument("<run>", "a replay file of minos hunt, or the folder of a stored run")
     .option("--name <name>", "name of the regression's folder (default: the bug and the seed)")
     .option("--title <text>", "what went wrong (default: derived from the run)")
     .option("--known-bad <id, patch or module>", "a build that has the bug (default: the run's mutant)")
-    .addOption(
-      numberOption(
-        "--repeats <n>",
-        "without a known-bad build: repeat the run at most this often, to measure how often it fails",
-        [1, 1000],
-        defaultRepeats,
-      ),
-    )
     .addOption(
       new Option("--measure <what>", "compare what an operation costs instead of judging its answers").choices(
         measureNames,
@@ -77,15 +71,19 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
 
 async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal: Terminal): Promise<ExitCode> {
   const { folder, regression, notes } = await interruptible(terminal, null, (signal) =>
-    addRegression({
-      ...flags,
-      root: flags.regressions,
-      from: path,
-      executable: process.argv[1] ?? "",
-      resultsFolder: flags.results,
-      signal,
-      onProgress: terminal.live ? terminal.status : terminal.err,
-    }),
+    showRepeats(terminal, (observer) =>
+      addRegression({
+        ...flags,
+        ...observer,
+        ...(flags.budget !== undefined && { budgetMs: flags.budget }),
+        root: flags.regressions,
+        from: path,
+        executable: process.argv[1] ?? "",
+        resultsFolder: flags.results,
+        signal,
+        onProgress: terminal.live ? terminal.status : terminal.err,
+      }),
+    ),
   );
 
   terminal.out(`${folder}: ${regression.title}`);
@@ -143,17 +141,17 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
     // The shrunk run of a Maelstrom program, which only has to pass.
     case "case":
       return [];
-    // Real runs with several seeds, of which one must fail on the known-bad build.
-    case "campaign":
-      return [
-        `known bad ${regression.known_bad}: ${regression.classes.join(", ")}, seeds ${regression.seeds.join(", ")}`,
-      ];
-    // A real run without a known-bad build, which must be valid (clean) in enough repeats.
+    // A real run, which must be valid (clean) in enough trials.
     case "repeats": {
-      const { classes, measured, clean_repeats: needed } = regression;
+      const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
+      const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
+      const confidence = `with ${fixedConfidence * 100} % confidence on a machine like this`;
       return [
-        `fails    in ${measured.shown} of ${measured.runs} repeats now: ${classes.join(", ")}`,
-        `fixed    after ${needed} clean repeats, with ${fixedConfidence * 100} % confidence on a machine like this; until then minos ci is red`,
+        knownBad === undefined
+          ? `fails    in ${describeRate(measured)}; until it is fixed, minos ci is red`
+          : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
+        `fixed    after ${needed}, ${confidence}; that takes about ${formatDuration(tookMs)}`,
+        ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
       ];
     }
     // A measured cost, which may grow by at most the share `band`.

@@ -53,7 +53,7 @@ export function registerCi(ci: Command, session: Session): void {
     .addOption(
       durationOption(
         "--budget <duration>",
-        "skip (and list) what would not end within this time; spend the rest on seeds derived from the commit",
+        "skip (and list) what would not end within this time; spend the rest on seeds derived from the commit. For ci add: how long to measure",
       ),
     )
     .option(

@@ -67,7 +67,7 @@ export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: 
   const shrinkFinds = async ({ finds, stopped }: Summary): Promise<object> => {
     if (shrinkTime === undefined || finds === null || stopped === "interrupted") return {};
     const shrinkable = finds.filter(({ shrink }) => shrink !== undefined);
-    const limits = { ...words, budget: shrinkTime / shrinkable.length, maxRuns: 200, repeats: 3, allowCode: true };
+    const limits = { ...words, budget: shrinkTime / shrinkable.length, allowCode: true };
 
     // The document of --json belongs to the hunt, so shrinking must not replace it.
     const withoutDocument = { ...terminal, document: () => undefined };

@@ -1,4 +1,5 @@
-// minos replay: repeats the run in a replay file, which `minos hunt` has written. It works in one of three ways:
+// minos replay: repeats a failed run. `replay-find.ts` does that for the folder of a run on real nodes. This file takes the
+// replay file that a simulated `minos hunt` has written, in one of three ways:
 //
 // - Normally the run is simulated again and stored, and its history must be the recorded one, byte for byte.
 // - The user edits a Maelstrom program between replays (`isEditedInPlace`), so its history may differ. If the violation
@@ -43,6 +44,7 @@ import {
   historyHash,
   inRealTime,
   isModule,
+  isSimulated,
   loadBuild,
   patchFileOf,
   simulateAndJudge,
@@ -51,40 +53,41 @@ import {
 } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom, joinRepeated } from "../run-options.js";
-import { allowCodeOption, largestSeed, numberOption, resultsOption } from "../options.js";
+import { allowCodeOption, durationOption, largestSeed, numberOption, resultsOption } from "../options.js";
 import { performRun, runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
+import { replayOnRealNodes, type ReplayFindFlags } from "./replay-find.js";
 import { addTraceOptions, printTrace, type TraceOptions } from "./trace.js";
 import { printVerdict } from "../verdict-text.js";
 import type { Verdict } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 
-interface ReplayFlags extends TraceOptions {
-  readonly results: string;
+interface ReplayFlags extends TraceOptions, ReplayFindFlags {
   readonly anyBuild?: boolean;
-  readonly allowCode?: boolean;
   readonly on: string;
   readonly repeats: number;
   readonly rate?: number | "max";
-  readonly set?: string;
   readonly program?: string;
-  readonly seed?: number;
   readonly trace?: boolean;
 }
 
 export function registerReplay(command: Command, session: Session): void {
   command
-    .description("repeat a replay file of minos hunt in simulation; the history is the same, byte for byte")
-    .argument("<file>", "the replay file")
+    .description(
+      "repeat a failed run: a simulated one exactly, and one on real nodes until it fails again or is known to be fixed",
+    )
+    .argument("<run>", "the replay file of a simulated hunt, or the folder of a run on real nodes")
+    .addOption(durationOption("--budget <duration>", "for a run on real nodes: start no repeat after this time", "10m"))
+    .option("--system-version <version>", "for a run on real nodes: test this version, such as one with the fix")
     .addOption(
       new Option(
         "--on <cluster>",
-        "where to run; on local or docker, real nodes get the recorded faults several times, and Minos reports how often the violation occurs",
+        "where to run a replay file; on local or docker, real nodes get the recorded faults several times, and Minos reports how often the violation occurs",
       )
         .choices(["simulation", "local", "docker"])
         .default("simulation"),
     )
-    .addOption(numberOption("--repeats <count>", "number of tries on a real cluster", [1, 1000], 5))
+    .addOption(numberOption("--repeats <count>", "how often a replay file is tried on a real cluster", [1, 1000], 5))
     .addOption(
       new Option(
         "--rate <operations per second>",
@@ -106,11 +109,35 @@ export function registerReplay(command: Command, session: Session): void {
     .option("--trace", "also print the trace; with --json one object per line, then the document");
   addTraceOptions(command).action(async (path: string, flags: ReplayFlags) => {
     const repro = readRepro(path);
+    const isRealRun = repro.replay === undefined && !isSimulated(repro.plan);
+    assertOptionsFit(command, isRealRun);
+    if (isRealRun) {
+      session.exitCode = await replayOnRealNodes(repro, flags, session.terminal);
+      return;
+    }
+
     const replay = await withOptions(repro, flags);
     session.exitCode = await (flags.on === "simulation"
       ? simulateReplay(replay, flags, session.terminal)
       : replayOnRealCluster({ ...repro, ...replay }, flags, session.terminal));
   });
+}
+
+/** The options that only a run on real nodes takes, and those that both kinds of runs take. */
+const optionsOfRealRuns = ["budget", "systemVersion"];
+const optionsOfBoth = ["set", "seed", "allowCode", "results", "json"];
+
+/** Throws UsageError for an option that the user has given, and that this kind of run would ignore. */
+function assertOptionsFit(command: Command, isRealRun: boolean): void {
+  const misplaced = command.options.find((option) => {
+    const name = option.attributeName();
+    const fits = optionsOfBoth.includes(name) || optionsOfRealRuns.includes(name) === isRealRun;
+    return command.getOptionValueSource(name) === "cli" && !fits;
+  });
+  if (misplaced === undefined) return;
+
+  const kind = isRealRun ? "the replay file of a simulated hunt" : "the folder of a run on real nodes";
+  throw new UsageError(`${misplaced.long} goes only with ${kind}`);
 }
 
 /** A replay file, with its plan and its system after the options have been applied to them. */

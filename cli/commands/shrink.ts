@@ -1,32 +1,32 @@
-// minos shrink: finds out which faults the violation of a real run needs, by repeating the run with fewer of them.
+// minos shrink: takes a violation on real nodes to a small plan that fails often, and measures how often.
 // campaign/ has the search, and ../shrink-text.ts formats its results.
 import { join } from "node:path";
 import type { Command } from "commander";
-import { prepareShrink, readRepro, shrinkRun } from "../../campaign/index.js";
+import { readFind, readRepro, shrinkRun } from "../../campaign/index.js";
+import { plural } from "../../common/index.js";
+import { assertNoCode } from "../../plan/index.js";
 import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
+import { labelled } from "../labelled.js";
+import { allowCodeOption, durationOption } from "../options.js";
+import { showRepeats } from "../repeat-text.js";
 import { addClusterOptions, clusterSettingsFrom, joinRepeated, type RunFlags } from "../run-options.js";
-import { allowCodeOption, durationOption, numberOption } from "../options.js";
-import { endedLine, faultsText, openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
+import { openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
 import type { Terminal } from "../terminal.js";
 
 interface ShrinkFlags extends Pick<RunFlags, "allowCode" | "toxiproxy" | "baseImage"> {
   /** In milliseconds. */
   readonly budget: number;
-  readonly maxRuns: number;
-  readonly repeats: number;
   readonly class?: string;
 }
 
 export function registerShrink(command: Command, session: Session): void {
   command
-    .description("repeat a real run with fewer faults, and say which of them its violation needs")
+    .description("take a violation on real nodes to a small plan that fails often, and measure how often")
     .argument("<run>", "the folder of a stored run with a violation")
-    .addOption(durationOption("--budget <duration>", "start no run after this time", "30m"))
-    .addOption(numberOption("--max-runs <n>", "make at most this many runs", [2], 200))
     .addOption(
-      numberOption("--repeats <n>", "how often the smallest plan is run again, to count its failures", [1, 1000], 10),
+      durationOption("--budget <duration>", "start no run after this time; the same command goes on from there", "30m"),
     )
     .option(
       "--class <names>",
@@ -39,33 +39,26 @@ export function registerShrink(command: Command, session: Session): void {
   });
 }
 
-/** Shrinks the run at `path`. The exit code is 0 if the search finished and its smallest plan fails again. */
+/** Shrinks the run at `path`. The exit code is 0 if fresh runs of the result have failed, so that its rate is known. */
 export async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
-  const prepared = await prepareShrink(readRepro(path), {
-    allowCode: flags.allowCode === true,
-    classes: flags.class?.split(",").map((name) => name.trim()),
-    cluster: clusterSettingsFrom(flags),
-  });
-  for (const line of openingLines(prepared)) terminal.err(line);
+  const repro = readRepro(path);
+  if (flags.allowCode !== true) assertNoCode(repro.plan, join(path, "plan.json"));
 
+  const cluster = clusterSettingsFrom(flags);
+  const find = await readFind(repro, { classes: flags.class?.split(",").map((name) => name.trim()), cluster });
+  for (const line of openingLines(find)) terminal.err(line);
+
+  const onResume = (runs: number): void => terminal.err(labelled("goes on", `after ${plural(runs, "earlier run")}`));
+  const options = { budgetMs: flags.budget, executable: process.argv[1], cluster, onResume };
   const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
-    shrinkRun(prepared, {
-      budgetMs: flags.budget,
-      maxRuns: flags.maxRuns,
-      repeats: flags.repeats,
-      executable: process.argv[1],
-      signal,
-      onStart: (candidate) => terminal.status(`running with ${faultsText(candidate)}`),
-      onRun: (ended) => terminal.err(endedLine(ended)),
-    }),
+    showRepeats(terminal, (observer) => shrinkRun(find, { ...options, ...observer, signal })),
   );
 
-  const document = shrinkDocument(prepared, shrunk);
+  const document = shrinkDocument(find, shrunk);
   for (const line of shrinkLines(document)) terminal.out(line);
   terminal.document(document);
   writeJson(join(shrunk.folder, "result.json"), document);
 
-  // `withAll` counts the final repeats of the smallest plan, with all of its faults.
-  const isConfirmed = shrunk.end === "finished" && shrunk.withAll.reproduced > 0;
-  return isConfirmed ? exitCodes.valid : exitCodes.unknown;
+  const hasRate = shrunk.end !== "interrupted" && shrunk.measurement.failures > 0;
+  return hasRate ? exitCodes.valid : exitCodes.unknown;
 }

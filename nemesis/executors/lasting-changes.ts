@@ -74,7 +74,9 @@ export class LastingChanges {
 
     const needsWholeGroup = (fault: Fault): boolean =>
       definitionOf(fault, this.kinds).tests?.some((id) => id === "membership-changes" || id === "damaged-disks") ===
-        true || needsOf(fault, this.kinds).includes("replace-leader") || fault.kind === "left-behind";
+        true ||
+      needsOf(fault, this.kinds).includes("replace-leader") ||
+      fault.kind === "left-behind";
     return this.faults.some((fault) => fault.trial === nextTrial && needsWholeGroup(fault));
   }
 }

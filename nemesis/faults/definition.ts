@@ -36,7 +36,7 @@ export const timed = {
     "The load rests for this long before this paced fault. Only the readers at each node go on.",
   ),
   droppable: optional(flag, "This paced fault is left out if the time limit has passed when its turn comes."),
-  trial: optional(whole(1), "Consecutive paced faults with the same number form one [trial](#trials)."),
+  trial: optional(whole(1), "Consecutive faults with the same number form one [trial](#trials)."),
   family: optional(name, "The name by which the record and the verdict call the fault's trial."),
   background: optional(
     flag,

@@ -3,7 +3,7 @@
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
 import type { Verdict } from "../../checker/index.js";
-import { trialsOf, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { runnerEvents, trialAt, trialsOf, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import { countTransitions, type TransitionCounts } from "../../nemesis/index.js";
 
 /** The trials, the workloads and the transitions of one run. */
@@ -14,6 +14,8 @@ export interface Reached {
     readonly family: string;
     readonly begin_ns: TimeNs;
     readonly confirmed: boolean;
+    /** What the trial has done: the kinds of its confirmed faults, and "election" and "snapshot-transfer" if it had one. */
+    readonly effects?: readonly string[];
   }[];
   /** Each workload of the run. It is `judged` if it is valid or has a violation. */
   readonly workloads: readonly { readonly name: string; readonly judged: boolean }[];
@@ -21,13 +23,22 @@ export interface Reached {
   readonly transitions: TransitionCounts;
 }
 
+/** The transitions that count as effects of a trial. Others are so short that whether Minos sees them is chance. */
+const effectTransitions: ReadonlySet<string> = new Set(["election", "snapshot-transfer"]);
+
 /** `events` need not include the operations. `workloadName` is that of the plan. */
 export function reachedBy(verdict: Verdict, events: readonly HistoryEvent[], workloadName: string): Reached {
-  const trials = trialsOf(events).map(({ trial, family, beginNs, confirmedKinds }) => ({
+  const begun = trialsOf(events);
+  const transitions = runnerEvents(events, "transition").filter(({ detail }) => effectTransitions.has(detail.kind));
+  const transitionsIn = (trial: number): readonly string[] =>
+    transitions.flatMap(({ detail }) => (trialAt(begun, detail.ended_ns)?.trial === trial ? [detail.kind] : []));
+
+  const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
     trial,
     family,
     begin_ns: beginNs,
     confirmed: confirmedKinds.length > 0,
+    effects: [...new Set([...confirmedKinds, ...transitionsIn(trial)])],
   }));
 
   const ofWorkloads = verdict.workloads ?? [{ name: workloadName, valid: verdict.valid }];

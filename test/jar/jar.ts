@@ -17,6 +17,8 @@ export const jarFile = (name: string): string => join(here, name);
 const filesIn = (folder: string): string[] => readdirSync(jarFile(folder)).map((name) => jarFile(join(folder, name)));
 const variantsIn = (folder: string): string[] => filesIn(folder).map((path) => basename(path, ".patch"));
 
+const variantFolders = ["right", "wrong", "rare"];
+
 /** The variants that keep their promises, and those with one mistake each. */
 export const rightVariants: readonly string[] = ["plain", ...variantsIn("right")];
 export const wrongVariants: readonly string[] = variantsIn("wrong");
@@ -28,7 +30,7 @@ export const jarClient = ["--client", `python3 ${jarFile("compose/client.py")}`]
 /** The folder's name depends on the sources, so a changed source is never tested by an old program. */
 function folderOfPrograms(): string {
   const hash = createHash("sha256");
-  for (const path of ["server", "right", "wrong"].flatMap(filesIn)) hash.update(readFileSync(path));
+  for (const path of ["server", ...variantFolders].flatMap(filesIn)) hash.update(readFileSync(path));
   return process.env["JARS"] ?? resolve(".cache/jar", hash.digest("hex").slice(0, 12));
 }
 
@@ -39,7 +41,8 @@ export function jarProgram(variant: string): string {
   const cwd = mkdtempSync(join(tmpdir(), "minos-jar-"));
   try {
     cpSync(jarFile("server"), cwd, { recursive: true });
-    const patch = jarFile(`${rightVariants.includes(variant) ? "right" : "wrong"}/${variant}.patch`);
+    const folder = variantFolders.find((name) => variantsIn(name).includes(variant));
+    const patch = jarFile(`${folder}/${variant}.patch`);
     if (variant !== "plain") execFileSync("git", ["apply", "--unidiff-zero", patch], { cwd });
     mkdirSync(join(path, ".."), { recursive: true });
     const env = { ...process.env, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };

@@ -54,10 +54,13 @@ export interface BisectInput {
  * that failed and started the search.
  * Throws Untestable if the commit cannot run the plan.
  */
-export type CommitRunner = Runner<Plan, Result & { readonly summary: string }, number | null>;
+export type CommitRunner<R = Result & { readonly summary: string }> = Runner<Plan, R, number | null>;
 
 /** Builds the system of a commit, and calls `use` with its runner. Rejects with Untestable if it does not build. */
-export type AtCommit = (commit: Commit, use: (runner: CommitRunner) => Promise<unknown>) => Promise<unknown>;
+export type AtCommit<R = Result & { readonly summary: string }> = (
+  commit: Commit,
+  use: (runner: CommitRunner<R>) => Promise<unknown>,
+) => Promise<unknown>;
 
 /** A commit does not build, or cannot run the plan. The search skips it, like `git bisect skip`. */
 export class Untestable extends Error {}

@@ -16,6 +16,7 @@ import {
 } from "../../../plan/index.js";
 import { exitCodes, writeJson, noRequirements, scheduleLimits, type Plan } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
+import type { RunSummary } from "../../batch/run-summary.js";
 import { huntPlan, loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
 import { Untestable, type AtCommit, type CommitRunner } from "./bisect.js";
@@ -37,7 +38,7 @@ interface RunnersInput extends Omit<SystemAtCommitInput, "commit"> {
 
 /** Builds the system of a commit, passes its runner to `use`, and removes the build. Rejects if the signal aborts. */
 export const commitRunners =
-  (input: RunnersInput): AtCommit =>
+  (input: RunnersInput): AtCommit<RunSummary> =>
   (commit, use) =>
     withSystemAt({ ...input, commit }, async (built) => {
       if ("reason" in built) throw new Untestable(built.reason);
@@ -46,7 +47,7 @@ export const commitRunners =
     });
 
 /** Runs seeds in worker threads, which load the commit's build. */
-const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRunner =>
+const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRunner<RunSummary> =>
   async function* (plan, seeds) {
     // The failed run may have had a deliberate bug (a mutant). Leave it out, because the commit itself is under test.
     const build = { ...built, settings: withKnownBad(plan, null).settings };
@@ -73,7 +74,7 @@ const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRu
  * Runs each seed as a process in the commit's checkout. The paths in a compose file or in a client's command start at
  * the working directory, which a thread cannot change. All seeds get the recorded schedule of faults.
  */
-const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner =>
+const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner<RunSummary> =>
   async function* (plan, seeds) {
     const folder = scratchFolder("bisect");
     const planFile = join(folder, "plan.json");

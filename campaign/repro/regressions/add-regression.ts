@@ -6,13 +6,11 @@
 //   the system is a Maelstrom program                    case
 //   a known-bad build and a measure are given            performance
 //   a known-bad build is given, the run was simulated    schedule
-//   a known-bad build is given, the run was real         campaign
-//   there is no known-bad build, the run was real        repeats
+//   the run was real, with or without a known-bad build  repeats
 //
 // A simulated run without a known-bad build is refused, unless it is that of a Maelstrom program.
-import { rmSync } from "node:fs";
 import { basename, join, relative } from "node:path";
-import { processFolder, scratchFolder } from "../../../cluster/index.js";
+import { processFolder } from "../../../cluster/index.js";
 import {
   isModule,
   isPath,
@@ -25,23 +23,19 @@ import {
   withRelativePaths,
 } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
-import { writeJson, type Plan } from "../../../run/index.js";
 import { unpackPlan } from "../replay-file.js";
 import { assertBugOfBuild, assertViolation, noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
+import { withPlanFile, type RepeatObserver } from "../trials/repeater.js";
 import { createCaseRegression } from "./case-regression.js";
 import { createPerformanceRegression } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
 import type { CiContext } from "./cluster-runs.js";
 import { regressionFolder, writeRegression, type RegressionDraft, type RegressionFile } from "./regressions.js";
-import {
-  createRealRegressionWithKnownBad,
-  createRepeatsRegression,
-  describePinnedFields,
-  defaultRepeats,
-} from "./real-regression.js";
+import { createRepeatsRegression } from "./add-repeats.js";
+import { describePinnedFields } from "./real-regression.js";
 import { createScheduleRegression } from "./schedule-regression.js";
 
-export interface AddInput extends CiContext {
+export interface AddInput extends CiContext, RepeatObserver {
   /** The folder of all regressions. */
   readonly root: string;
   /** A replay file, or a run's folder. */
@@ -57,8 +51,8 @@ export interface AddInput extends CiContext {
    * patch or of a module. Default: the mutant or the patch with which the run was made, if any.
    */
   readonly knownBad?: string;
-  /** Without a known-bad build, the run is repeated to measure how often it fails. This limits those repeats. */
-  readonly repeats?: number;
+  /** A real run is repeated to measure how often it fails. No repeat starts after this time. Default: ten minutes. */
+  readonly budgetMs?: number;
   /** Whether a module or patch that the run names may run. Default: false. */
   readonly allowCode?: boolean;
 }
@@ -73,6 +67,8 @@ interface AddedRegression {
 /** A regression that is ready to be written, and the user's patch that goes with it. */
 type NewRegression = RegressionDraft &
   Partial<Pick<AddedRegression, "notes">> & { readonly patch?: string | undefined };
+
+const defaultBudgetMs = 10 * 60_000;
 
 const slugOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
 
@@ -117,10 +113,9 @@ function createRegression(repro: StoredRepro, input: MakeInput, knownBad: string
 
 async function createWithoutKnownBad(repro: StoredRepro, input: MakeInput): Promise<NewRegression> {
   assertBugOfBuild(repro);
-  const { folder, repeats: maxRepeats = defaultRepeats } = input;
-  // With `on_violation: freeze`, a failing run would wait for a person, and so hold up CI.
-  const { on_violation: _, ...plan } = withRelativePaths({ ...repro.plan, build: null });
-  const file = await withPlanFile(plan, (planFile) => createRepeatsRegression(repro, { planFile, maxRepeats }, input));
+  const { folder, budgetMs = defaultBudgetMs } = input;
+  const plan = withRelativePaths(repro.plan);
+  const draft = await createRepeatsRegression(repro, { ...input, knownBad: null, budgetMs });
 
   // Paths that lead out of the working directory, and commands with its absolute path, may work only on this machine.
   const { paths, commands } = sourceOf(plan);
@@ -132,21 +127,12 @@ async function createWithoutKnownBad(repro: StoredRepro, input: MakeInput): Prom
       (path) => `another checkout may lack ${path}: give it a path below this folder in plan.json`,
     ),
   ];
-  return { file, run: plan, notes };
+  return { ...draft, notes };
 }
 
 async function createWithKnownBad(repro: StoredRepro, input: MakeInput, knownBad: string): Promise<NewRegression> {
-  const { from, folder, measure } = input;
-  const plan = { ...withKnownBad(repro.plan, null), build: null };
-  const portable = withRelativePaths(plan);
-  const measureWithPlanFile = (planFile: string): Promise<RegressionFile> =>
-    measure === undefined
-      ? createRealRegressionWithKnownBad(repro, { planFile, knownBad }, input)
-      : createPerformanceRegression(from, { plan: portable, planFile, knownBad, measure }, input);
-  const { file, run } =
-    measure === undefined && isSimulated(plan)
-      ? await createScheduleRegression(from, plan, knownBad)
-      : { file: await withPlanFile(portable, measureWithPlanFile), run: portable };
+  const { file, run } = await draftWithKnownBad(repro, input, knownBad);
+  const { folder } = input;
 
   // A patch is copied into the regression's folder. A module is only referred to, because it may import other files.
   const patch = isPath(knownBad) && !isModule(knownBad) ? knownBad : undefined;
@@ -156,18 +142,21 @@ async function createWithKnownBad(repro: StoredRepro, input: MakeInput, knownBad
   return { file: { ...file, ...named }, run, patch };
 }
 
+async function draftWithKnownBad(repro: StoredRepro, input: MakeInput, knownBad: string): Promise<RegressionDraft> {
+  const { from, measure, budgetMs = defaultBudgetMs } = input;
+  const plan = { ...withKnownBad(repro.plan, null), build: null };
+  if (measure === undefined)
+    return isSimulated(plan)
+      ? createScheduleRegression(from, plan, knownBad)
+      : createRepeatsRegression(repro, { ...input, knownBad, budgetMs });
+
+  const portable = withRelativePaths(plan);
+  const file = await withPlanFile(portable, (planFile) =>
+    createPerformanceRegression(from, { plan: portable, planFile, knownBad, measure }, input),
+  );
+  return { file, run: portable };
+}
+
 /** The value of `known_bad` for a regression in `folder`: a mutant's id as it is, or a module's path from there. */
 const knownBadFrom = (folder: string, knownBad: string): string =>
   isPath(knownBad) ? relative(folder, knownBad) : knownBad;
-
-/** Writes the plan to a temporary file for `use`, so that the trial runs read exactly what will be stored. */
-async function withPlanFile<T>(plan: Plan, use: (planFile: string) => Promise<T>): Promise<T> {
-  const temporary = scratchFolder("plan");
-  try {
-    const planFile = join(temporary, "plan.json");
-    writeJson(planFile, plan);
-    return await use(planFile);
-  } finally {
-    rmSync(temporary, { recursive: true, force: true });
-  }
-}

@@ -1,11 +1,9 @@
-// Runs a regression's plan on a real cluster, once or repeatedly. Each run is a `minos run` in a process of its own.
+// Runs a regression's plan on a real cluster. Each run is a `minos run` in a process of its own.
 import { flagsOfKnownBad, readPlanFields } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { isStarved } from "../../batch/parallel.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
-import { oneByOne, repeat, type Tally } from "../repeat.js";
-import type { Repro } from "../repro.js";
 import { reasonOf, type Outcome } from "./check.js";
 
 /** What runs on real clusters need. */
@@ -19,11 +17,12 @@ export interface CiContext {
 }
 
 /** What is known of a run that has ended. The outcome `passed` means that it was valid. */
-export type ClusterResult = Partial<RunSummary> & { readonly outcome: Outcome };
+export type ClusterResult = RunSummary & { readonly outcome: Outcome };
 
 export interface ClusterRun {
   readonly planFile: string;
-  readonly seed: number;
+  /** Default: the seed of the plan. */
+  readonly seed?: number;
   /** The known-bad build to run (a version of the system that still has the bug), or null for the current build. */
   readonly knownBad: string | null;
 }
@@ -34,38 +33,15 @@ export async function runOnCluster(
   { executable, resultsFolder, signal }: CiContext,
 ): Promise<ClusterResult> {
   // A regression is part of the project, like a test, so the code that its plan names is trusted.
-  const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
+  const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad)];
+  if (seed !== undefined) args.push("--seed", String(seed));
+
   const requests = [{ args: [...args, "--results", resultsFolder] }];
   for await (const [, run] of batch(requests, { workers: 1, executable, signal }))
     return { ...run, outcome: outcomeOf(run, `minos run ${args.map(quoted).join(" ")}`, planFile) };
-  return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
-}
 
-interface ClusterRepeats extends Pick<ClusterRun, "knownBad"> {
-  readonly seeds: Iterable<number>;
-  /** Asked before each run, with the outcome of the previous one. True ends the repeats. */
-  until?(tally: Tally, last: Outcome | undefined): boolean;
-  /** Says how far the runs have come, before each of them. */
-  progressOf?(tally: Tally): string;
-}
-
-/** Repeats the plan in the file `repro.plan`, on the current build or on a known-bad one. */
-export async function repeatOnCluster(repro: Repro<string>, context: CiContext, options: ClusterRepeats) {
-  const { knownBad, seeds, until, progressOf } = options;
-  const runs: ClusterResult[] = [];
-  const runner = oneByOne((planFile: string, seed) => runOnCluster({ planFile, seed, knownBad }, context));
-
-  const tally = await repeat(repro, {
-    runner,
-    seeds,
-    until: (soFar) => {
-      if (until?.(soFar, runs.at(-1)?.outcome) === true) return true;
-      if (progressOf !== undefined) context.onProgress?.(progressOf(soFar));
-      return false;
-    },
-    onRun: (run) => runs.push(run),
-  });
-  return { tally, runs, outcomes: runs.map(({ outcome }) => outcome) };
+  const interrupted = { exit_code: exitCodes.unknown, duration_ms: 0, summary: "interrupted" };
+  return { ...interrupted, outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
 }
 
 /** The worst outcome of several runs of the current build, with how many had it. Null if every run was valid. */

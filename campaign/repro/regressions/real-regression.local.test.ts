@@ -1,29 +1,137 @@
-// What a known-bad build must show. A script stands in for `minos run`.
-import { writeFileSync } from "node:fs";
+// Adds and performs regressions of the kind `repeats`. A script stands in for `minos run`, and makes up its trials.
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
+import { prepareRun } from "../../../plan/index.js";
 import type { StoredRepro } from "../repro.js";
-import { createRealRegressionWithKnownBad, performRealWithKnownBad } from "./real-regression.js";
-import type { RealRegressionWithKnownBad } from "./regressions.js";
+import { createRepeatsRegression } from "./add-repeats.js";
+import { performRepeats, type RepeatsToPerform } from "./real-regression.js";
 
-const failing = (assertion: string): string => `
-  const isBad = process.argv.join().includes("M14");
-  const violation = { class: "assertion", checker: "assertions", fingerprint: "assertion/assertions/${assertion}", message: "" };
-  console.log(JSON.stringify({ valid: !isBad, summary: "", violations: isBad ? [violation] : [] }));
-  process.exitCode = Number(isBad);`;
+interface Behaviour {
+  /** The trial in which each cluster fails, or null. */
+  readonly failsIn?: number | null;
+  /** The same for the known-bad build. */
+  readonly knownBadFailsIn?: number | null;
+  readonly effects?: readonly string[];
+  readonly fingerprint?: string;
+  readonly isStarved?: boolean;
+}
+
+const script = `
+  const { readFileSync } = require("node:fs");
+  const behaviour = JSON.parse(readFileSync(__dirname + "/behaviour.json"));
+  const { effects = ["kill", "election"], fingerprint = "one leader", isStarved = false } = behaviour;
+  const plan = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--plan") + 1]));
+  const passes = plan.nemesis.faults.at(-1)?.times ?? 0;
+  const failsIn = (process.argv.includes("M14") ? behaviour.knownBadFailsIn : behaviour.failsIn) ?? Infinity;
+  const fails = failsIn <= passes;
+
+  const trials = Array.from({ length: Math.min(passes, failsIn) }, (_, index) => ({ trial: index + 1, begin_ns: index, effects }));
+  const violation = { class: "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn };
+  console.log(JSON.stringify({
+    valid: isStarved ? "unknown" : !fails,
+    summary: "",
+    violations: fails ? [violation] : [],
+    unknown: isStarved ? [{ code: "starved", message: "no time" }] : [],
+    reached: { trials },
+  }));
+  process.exitCode = isStarved ? 2 : Number(fails);`;
+
+function projectWith(behaviour: Behaviour) {
+  const plan = {
+    nemesis: { faults: [{ composition: "loop", times: 4, every_ms: 9_000, faults: [{ ...kill, trial: 1 }] }] },
+  };
+  const files = { "plan.json": JSON.stringify(plan), "minos.cjs": script, "behaviour.json": JSON.stringify(behaviour) };
+  const folder = folderWith(files).cwd;
+  const context = {
+    executable: join(folder, "minos.cjs"),
+    resultsFolder: folder,
+    signal: new AbortController().signal,
+  };
+  return { folder, context };
+}
+
+const kill = { kind: "kill", target: { by: "leader", group: 0 }, at_ms: 2_000, for_ms: 3_000 };
+
+function perform(behaviour: Behaviour, fields: Partial<RepeatsToPerform> = {}) {
+  const { folder, context } = projectWith(behaviour);
+  const regression = {
+    name: "leaders",
+    folder,
+    classes: ["assertion"],
+    fingerprints: ["one leader"],
+    measured: { failures: 10, trials: 20, clusters: 10 },
+    effects: ["kill", "election"],
+    clean: { trials: 6, clusters: 3 },
+  };
+  return performRepeats({ ...regression, ...fields }, context);
+}
+
+test("a regression passes only when both its trials and its clusters are complete", async () => {
+  expect(await perform({})).toEqual({
+    kind: "passed",
+    why: "fixed with 95 % confidence: 12 clean trials in 3 clusters; with the bug, 10 of 20 failed",
+    runs: 3,
+  });
+});
+
+test("a violation ends the regression, and names its trial", async () => {
+  expect(await perform({ failsIn: 3 })).toMatchObject({
+    kind: "violated",
+    remarks: ["in trial 3; 6 clean trials would make it fixed"],
+  });
+});
+
+test("a regression whose trials have no election any more is ineffective", async () => {
+  const outcome = await perform({ effects: ["kill"] });
+
+  expect(outcome).toMatchObject({ kind: "ineffective" });
+  expect(outcome).toHaveProperty("why", expect.stringContaining('"election" took place in only 0 of 8 trials'));
+});
+
+test("trials without a verdict do not count, and three such runs end the regression", async () => {
+  expect(await perform({ isStarved: true })).toMatchObject({ kind: "starved", runs: 3 });
+});
 
 test("a known-bad build must fail the assertion that it failed at first", async () => {
-  const folder = folderWith({ "plan.json": "{}", "minos.cjs": failing("one leader") }).cwd;
-  const around = { executable: join(folder, "minos.cjs"), resultsFolder: folder, signal: new AbortController().signal };
-  const repro = { plan: { seed: 1 }, signature: { classes: ["assertion"] as readonly string[] } } as StoredRepro;
-  const file = await createRealRegressionWithKnownBad(
-    repro,
-    { planFile: join(folder, "plan.json"), knownBad: "M14" },
-    around,
-  );
-  const regression = { ...file, name: "leaders", folder } as RealRegressionWithKnownBad;
-  expect((await performRealWithKnownBad(regression, around)).kind).toBe("passed");
-  writeFileSync(around.executable, failing("another"));
-  expect((await performRealWithKnownBad(regression, around)).kind).toBe("ineffective");
+  const fields = { known_bad: "M14", clean: { trials: 1, clusters: 1 } };
+
+  expect(await perform({ knownBadFailsIn: 2 }, fields)).toMatchObject({ kind: "passed" });
+  expect(await perform({ knownBadFailsIn: 2, fingerprint: "another" }, fields)).toMatchObject({ kind: "ineffective" });
+});
+
+async function add(behaviour: Behaviour, { knownBad = null as string | null, budgetMs = 60_000 } = {}) {
+  const { folder, context } = projectWith(behaviour);
+  const file = { options: {}, faults: [kill], requirements: {}, workloadOptions: {} };
+  const { plan } = await prepareRun({ flags: { on: "local", nodes: 3, seed: 1 }, file });
+  const violations = [{ class: "assertion", checker: "assertions", fingerprint: "one leader", timeNs: 6e9 }];
+  const repro = { path: folder, plan, valid: false, summary: "", violations } as unknown as StoredRepro;
+
+  return { addAgain: () => createRepeatsRegression(repro, { ...context, knownBad, budgetMs }) };
+}
+
+test("a new regression has its measured rate, what its trials did, and a loop that spreads them over clusters", async () => {
+  const { file, run } = await (await add({ failsIn: 1 })).addAgain();
+
+  expect(file).toMatchObject({
+    kind: "repeats",
+    fingerprints: ["one leader"],
+    measured: { failures: 5, trials: 5, clusters: 5 },
+    effects: ["kill", "election"],
+    clean: { trials: 6, clusters: 6 },
+  });
+  expect(run).toMatchObject({ nemesis: { faults: [{ composition: "loop", times: 1 }] } });
+});
+
+test("when the time is over, no regression is added, and the same command goes on from its runs", async () => {
+  const { addAgain } = await add({ failsIn: 1 }, { budgetMs: 1 });
+
+  await expect(addAgain()).rejects.toThrow("came again, but too seldom in 1 trial to measure its rate");
+  await expect(addAgain()).rejects.toThrow("too seldom in 2 trials");
+});
+
+test("a regression with a known-bad build is refused while the current build has the bug too", async () => {
+  const { addAgain } = await add({ failsIn: 1, knownBadFailsIn: 1 }, { knownBad: "M14" });
+
+  await expect(addAgain()).rejects.toThrow(/the system does not pass .*: Two leaders/);
 });

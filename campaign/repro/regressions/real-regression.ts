@@ -1,116 +1,176 @@
-// The two kinds of regression that run a plan on a real cluster, where no run repeats exactly.
+// Performs a regression of the kind `repeats`, which runs a plan on real clusters, where no run repeats exactly.
 //
-// The first kind has a known-bad build: a version of the system that still has the bug. The current build must be valid
-// with a few seeds, and the known-bad build must fail with at least one of them. Its `kind` is stored as "campaign",
-// but it does not use `minos campaign`.
-//
-// The kind `repeats` has no known-bad build, and is added while the bug is still there. Minos measures how often the
-// plan fails, and derives from that rate how many clean (valid) repeats show that the bug is gone.
+// When the regression was added, Minos measured how often its plan fails, and derived how many clean trials in how many
+// clusters show that the bug is gone (`../trials/measurement.ts`). The current build must pass these. If the regression
+// has a known-bad build, which is a version of the system that still has the bug, that build must also still fail.
 import { join } from "node:path";
-import { UsageError } from "../../../common/index.js";
-import { type Plan } from "../../../run/index.js";
-import { sourceOf } from "../../../plan/index.js";
-import { classesOf } from "../../batch/run-summary.js";
-import { cleanRunsNeeded, rateLowerBound, type Rate } from "../rates.js";
-import { allRuns, seedsFrom, violatedRuns, type Tally } from "../repeat.js";
-import type { Repro, StoredRepro } from "../repro.js";
-import { signatureOf } from "../signature.js";
+import { formatDuration, plural } from "../../../common/index.js";
+import { readPlanFile, sourceOf } from "../../../plan/index.js";
+import type { Plan } from "../../../run/index.js";
+import { countTrials, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
+import { outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
 import { reasonOf, type Outcome } from "./check.js";
-import { outcomeOfCurrent, repeatOnCluster, type CiContext } from "./cluster-runs.js";
-import {
-  formatFields,
-  knownBadBuildOf,
-  type RealRegressionWithKnownBad,
-  type RegressionFile,
-  type RepeatsRegression,
-} from "./regressions.js";
+import { runOnCluster, type CiContext } from "./cluster-runs.js";
+import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
 
-/** A system that still has the bug fails the regression with at least this probability. */
-export const fixedConfidence = 0.95;
-/**
- * A system that still has the bug may pass for two reasons: the bug's true rate is below the lower bound that was
- * measured, or the repeats were all clean by luck. Each reason may have this probability, which makes 5 % together.
- */
-const errorChance = (1 - fixedConfidence) / 2;
-/** The measurement of the rate ends at this many failures. A more exact rate would save only a few repeats. */
-const enoughFailures = 5;
-/** The default of `--repeats`: the measurement ends after this many runs with a verdict, even with few failures. */
-export const defaultRepeats = 20;
-/** A regression that needs more clean repeats is refused, because it would hold up every commit. */
-const maxCleanRepeats = 60;
-/**
- * A check of a regression gives up after this many runs without a verdict. The measurement of the rate gives up when
- * the runs without a verdict outnumber those with one by this many.
- */
+/** A check gives up once the runs without a verdict are this many, and outnumber those with one. */
 const maxUnknownRuns = 3;
+/** The known-bad build gets this many times the clean trials. With only those, it would pass in up to 5 % of checks. */
+const factorForKnownBad = 3;
+/** A check gives up if fewer than `minShare` of its trials count, once it has made `minTrials` in two clusters. */
+const idleTrials = { minShare: 1 / 3, minTrials: 6, minClusters: 2 };
 
-/** How many clean repeats show that a bug of this rate is fixed. Infinity if the bug was never reproduced. */
-export const cleanRepeatsFor = (rate: Rate): number => cleanRunsNeeded(rateLowerBound(rate, errorChance), errorChance);
+/** What the runs of one build have shown. */
+class Series {
+  readonly runs: (TrialsOfRun & { readonly outcome: Outcome })[] = [];
 
-/** The path of a regression's plan, and the signature that says which violations count as its bug. */
-const reproOf = ({ folder, classes, ...rest }: RealRegressionWithKnownBad | RepeatsRegression): Repro<string> => ({
-  plan: join(folder, "plan.json"),
-  signature: { classes, fingerprints: rest.kind === "campaign" ? rest.fingerprints : undefined },
-});
+  constructor(private readonly effects: readonly string[]) {}
 
-/** Runs all seeds on the current build, and then on the known-bad build until that shows the bug. */
-export async function performRealWithKnownBad(
-  regression: RealRegressionWithKnownBad,
-  context: CiContext,
-): Promise<Outcome> {
-  const { seeds, known_bad: name, classes, fingerprints = classes } = regression;
-  const repro = reproOf(regression);
-  const currentRuns = await repeatOnCluster(repro, context, { knownBad: null, seeds });
-  const current = outcomeOfCurrent(currentRuns.outcomes);
-  if (current !== null) return current;
+  /** The trials that have done all that the regression requires of them. */
+  get counted(): TrialCounts {
+    return countTrials(this.runs, this.effects);
+  }
 
-  const until = ({ reproduced }: Tally): boolean => reproduced > 0;
-  const knownBad = knownBadBuildOf(regression);
-  const { tally, outcomes } = await repeatOnCluster(repro, context, { knownBad, seeds, until });
-  if (tally.reproduced > 0)
-    return { kind: "passed", why: `${name} is still detected, in run ${outcomes.length}`, runs: seeds.length };
+  get made(): TrialCounts {
+    return countTrials(this.runs, []);
+  }
 
-  const starved = outcomes.find(({ kind }) => kind === "starved");
-  if (starved !== undefined)
-    return { kind: "starved", why: `its known-bad build ${name} had no time to show anything: ${reasonOf(starved)}` };
-  const endings = outcomes.map((outcome) =>
-    outcome.kind === "violated" ? outcome.violation.class : reasonOf(outcome),
-  );
+  get unknownRuns(): number {
+    return this.runs.length - this.made.clusters;
+  }
+
+  has({ trials, clusters }: TrialCounts): boolean {
+    return this.counted.trials >= trials && this.counted.clusters >= clusters;
+  }
+
+  /** Whether most trials no longer do what they did when the regression was added. */
+  get isIdle(): boolean {
+    const { made, counted } = this;
+    const hasEvidence = made.trials >= idleTrials.minTrials && made.clusters >= idleTrials.minClusters;
+    return hasEvidence && counted.trials < idleTrials.minShare * made.trials;
+  }
+
+  get isHopeless(): boolean {
+    const hasError = this.runs.at(-1)?.outcome.kind === "crashed";
+    return hasError || this.isIdle || this.unknownRuns >= Math.max(maxUnknownRuns, this.made.clusters + 1);
+  }
+
+  /** Says which effects most trials have lacked, as in "election in 0 of 12 trials". */
+  describeLacking(): string {
+    const counts = this.effects.map((effect) => ({ effect, count: countTrials(this.runs, [effect]).trials }));
+    const lowest = Math.min(...counts.map(({ count }) => count));
+    const lacking = counts.filter(({ count }) => count === lowest).map(({ effect }) => `"${effect}"`);
+    return `${lacking.join(" and ")} took place in only ${lowest} of ${plural(this.made.trials, "trial")}`;
+  }
+}
+
+/** What `performRepeats` needs of a regression. While one is being added, its folder is a temporary one. */
+export type RepeatsToPerform = Pick<
+  RepeatsRegression,
+  "name" | "folder" | "known_bad" | "classes" | "fingerprints" | "measured" | "effects" | "clean"
+>;
+
+interface SeriesOptions {
+  readonly knownBad: string | null;
+  readonly wanted: TrialCounts;
+  /** Whether a run ends the series before it has the wanted trials. */
+  readonly endsSeries: (run: Series["runs"][number]) => boolean;
+}
+
+async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, context: CiContext): Promise<Series> {
+  const { name, folder, classes, fingerprints, effects } = regression;
+  const { knownBad, wanted, endsSeries } = options;
+  const planFile = join(folder, "plan.json");
+  const { faults } = readPlanFile(planFile);
+
+  const series = new Series(effects);
+  while (!series.has(wanted) && !series.isHopeless && !series.runs.some(endsSeries) && !context.signal.aborted) {
+    const progress = knownBad === null ? describeProgress(series, wanted) : "waiting for the known-bad build to fail";
+    context.onProgress?.(`${name}: ${progress}`);
+
+    const run = await runOnCluster({ planFile, knownBad }, context);
+    series.runs.push({ ...outcomeOf(run, faults ?? [], { classes, fingerprints }), outcome: run.outcome });
+  }
+  return series;
+}
+
+function describeProgress({ counted, runs }: Series, wanted: TrialCounts): string {
+  const text = `${counted.trials} of ${wanted.trials} clean trials, ${counted.clusters} of ${wanted.clusters} clusters`;
+  const doneShare = Math.min(counted.trials / wanted.trials, counted.clusters / wanted.clusters);
+  if (doneShare === 0) return text;
+
+  const tookMs = runs.reduce((sum, run) => sum + run.tookMs, 0);
+  return `${text}; about ${formatDuration(1000 * Math.ceil((tookMs / doneShare - tookMs) / 1000))} left`;
+}
+
+/** Runs the trials on the current build, and then on the known-bad build until that shows the bug. */
+export async function performRepeats(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
+  const { folder, known_bad: knownBad } = regression;
+  const current = await performOnCurrentBuild(regression, context);
+  if (current.kind !== "passed" || knownBad === undefined) return current;
+
+  const { clean, classes, fingerprints = classes } = regression;
+  const wanted = { trials: factorForKnownBad * clean.trials, clusters: factorForKnownBad * clean.clusters };
+  const build = knownBadBuildOf({ folder, known_bad: knownBad });
+  const endsSeries = ({ end }: TrialsOfRun): boolean => end === "failed";
+  const series = await runSeries(regression, { knownBad: build, wanted, endsSeries }, context);
+
+  const { made, runs } = series;
+  if (runs.some(endsSeries))
+    return { ...current, why: `${current.why}; ${knownBad} still fails, in trial ${made.trials}` };
+
+  const last = runs.at(-1)?.outcome;
+  if (last === undefined) return { kind: "skipped", why: "interrupted" };
+  if (last.kind === "crashed") return last;
+  if (last.kind === "starved")
+    return { kind: "starved", why: `its known-bad build ${knownBad} had no time to show anything: ${last.why}` };
+
+  const ending = last.kind === "violated" ? last.violation.class : reasonOf(last);
+  const tried = `${plural(made.trials, "trial")}; its last run: ${ending}`;
   return {
     kind: "ineffective",
-    why: `its known-bad build ${name} has no ${fingerprints.join(" or ")} in ${endings.length} runs: ${endings.join(", ")}`,
+    why: `its known-bad build ${knownBad} has no ${fingerprints.join(" or ")} in ${tried}`,
   };
 }
 
-/** Repeats the plan until enough runs were valid, or one has a violation. A run without a verdict is made again. */
-export async function performRepeats(regression: RepeatsRegression, context: CiContext): Promise<Outcome> {
-  const { name, seed, clean_repeats: needed, measured } = regression;
-  const repro = reproOf(regression);
-  const { tally, outcomes } = await repeatOnCluster(repro, context, {
-    knownBad: null,
-    seeds: seedsFrom(seed, { step: 0 }),
-    until: (soFar, last) =>
-      soFar.clean >= needed ||
-      violatedRuns(soFar) > 0 ||
-      last?.kind === "crashed" ||
-      // After an interrupt, the run that was cut short has no verdict, and ends the repeats at once.
-      soFar.unknown >= (context.signal.aborted ? 1 : maxUnknownRuns),
-    progressOf: ({ clean }) => `${name}: ${clean} of ${needed} clean repeats`,
-  });
+/** Repeats the plan until enough trials were clean, or a run has a violation. A run without a verdict is made again. */
+export async function performOnCurrentBuild(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
+  const { folder, clean: wanted, measured } = regression;
+  const endsSeries = ({ outcome }: Series["runs"][number]): boolean => ["violated", "suspect"].includes(outcome.kind);
+  const series = await runSeries(regression, { knownBad: null, wanted, endsSeries }, context);
 
-  const runs = allRuns(tally);
-  const failed = tally.clean >= needed ? null : outcomeOfCurrent(outcomes);
-  if (failed === null) {
-    const why = `fixed: ${needed} clean repeats; with the bug, ${measured.shown} of ${measured.runs} failed`;
-    return { kind: "passed", why, runs };
+  const { counted, runs } = series;
+  const last = runs.at(-1)?.outcome ?? { kind: "skipped", why: "interrupted" };
+  if (last.kind === "violated") {
+    const trial = runs.reduce((sum, { trials }) => sum + trials.length, 0);
+    const remark = `in trial ${trial}; ${plural(wanted.trials, "clean trial")} would make it fixed`;
+    const remarks = [remark, ...describePinnedFields(last.plan, join(folder, "plan.json"))];
+    return { ...last, remarks, runs: runs.length };
   }
-  if (failed.kind === "violated") {
-    const remark = `in repeat ${runs}; ${needed} clean ones make it fixed`;
-    return { ...failed, remarks: [remark, ...describePinnedFields(failed.plan, repro.plan)] };
+  if (last.kind === "crashed" || last.kind === "suspect" || last.kind === "skipped") return last;
+
+  if (series.has(wanted)) {
+    const passed = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
+    const withBug = `with the bug, ${measured.failures} of ${measured.trials} failed`;
+    return {
+      kind: "passed",
+      why: `fixed with ${fixedConfidence * 100} % confidence: ${passed}; ${withBug}`,
+      runs: runs.length,
+    };
   }
-  if (failed.kind === "crashed") return failed;
-  const why = `${tally.unknown} had no verdict: ${reasonOf(outcomes.at(-1) ?? failed)}`;
-  return { kind: failed.kind, runs, why: `only ${tally.clean} of ${needed} clean repeats; ${why}` };
+  if (series.isIdle) {
+    const advice = `if that is intended, remove it from "effects" in ${join(folder, "regression.json")}`;
+    return {
+      kind: "ineffective",
+      why: `its trials no longer do what they did: ${series.describeLacking()}; ${advice}`,
+    };
+  }
+
+  const reason = context.signal.aborted
+    ? "interrupted"
+    : `${series.unknownRuns} runs had no verdict: ${reasonOf(last)}`;
+  const why = `only ${counted.trials} of ${wanted.trials} clean trials; ${reason}`;
+  return { kind: last.kind === "starved" ? "starved" : "undecided", why, runs: runs.length };
 }
 
 /**
@@ -125,113 +185,4 @@ export function describePinnedFields(plan: Partial<Plan> | undefined, planFile: 
   return pinned
     .filter(([, value]) => value !== undefined)
     .map(([field, value]) => `with ${value}; if your fix changes that, also change "${field}" in ${planFile}`);
-}
-
-/** How many seeds a regression with a known-bad build has. */
-const seedCount = 3;
-/** When the regression is added, the known-bad build must fail with this many of them, or it would be flaky. */
-const minDetections = 2;
-
-/** Creates a regression with a known-bad build. Throws UsageError if it would not detect its bug. */
-export async function createRealRegressionWithKnownBad(
-  { path, plan, signature }: StoredRepro,
-  { planFile, knownBad }: { readonly planFile: string; readonly knownBad: string },
-  context: CiContext,
-): Promise<RegressionFile> {
-  const repro = { plan: planFile, signature };
-  const seeds = [...seedsFrom(plan.seed, { count: seedCount })];
-  const beganMs = performance.now();
-  const until = (tally: Tally): boolean => allRuns(tally) > tally.clean;
-  const { outcomes } = await repeatOnCluster(repro, context, { knownBad: null, seeds, until });
-  const failed = outcomes.find(({ kind }) => kind !== "passed");
-  if (failed !== undefined)
-    throw new UsageError(
-      `the system does not pass ${path}: ${reasonOf(failed)}`,
-      failed.kind === "violated"
-        ? `fix it first: a regression shows that a bug has not come back; the report: ${failed.report ?? "none"}`
-        : "a run that leaves the system without a verdict shows nothing",
-    );
-
-  const { runs } = await repeatOnCluster(repro, context, { knownBad, seeds });
-  const violating = runs.filter(({ valid }) => valid === false);
-  const [first] = violating;
-  if (first === undefined || violating.length < minDetections)
-    throw new UsageError(
-      `${knownBad} is detected in ${violating.length} of ${seedCount} runs like ${path}: too rarely to be relied on`,
-      "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
-    );
-
-  // All failed assertions have the same class, so only their fingerprints tell them apart. `signatureOf` gives one
-  // fingerprint for a run whose worst violation is a failed assertion, and none for any other run. If each violating
-  // run has one, the regression requires that the known-bad build fails with one of these fingerprints.
-  const assertions = violating.flatMap(({ violations = [] }) => signatureOf(violations).fingerprints ?? []);
-  return {
-    ...formatFields,
-    kind: "campaign",
-    title: reasonOf(first.outcome),
-    took_ms: Math.ceil(performance.now() - beganMs),
-    known_bad: knownBad,
-    classes: [...new Set(violating.flatMap(classesOf))],
-    ...(assertions.length === violating.length && { fingerprints: [...new Set(assertions)] }),
-    seeds,
-  };
-}
-
-/**
- * Measures how often the failure comes again, in at most `maxRepeats` runs with a verdict.
- * Throws UsageError if that is too seldom for a regression.
- */
-export async function createRepeatsRegression(
-  { path, plan, signature, classes }: StoredRepro,
-  { planFile, maxRepeats }: { readonly planFile: string; readonly maxRepeats: number },
-  context: CiContext,
-): Promise<RegressionFile> {
-  const runsWithVerdict = (tally: Tally): number => allRuns(tally) - tally.unknown;
-  const isEnough = (tally: Tally): boolean =>
-    tally.reproduced >= enoughFailures || runsWithVerdict(tally) >= maxRepeats;
-  const { tally, runs, outcomes } = await repeatOnCluster({ plan: planFile, signature }, context, {
-    knownBad: null,
-    seeds: seedsFrom(plan.seed, { step: 0 }),
-    until: (soFar, last) =>
-      isEnough(soFar) ||
-      last?.kind === "crashed" ||
-      soFar.unknown >= maxUnknownRuns + runsWithVerdict(soFar) ||
-      context.signal.aborted,
-    progressOf: (soFar) =>
-      `${soFar.reproduced} of ${runsWithVerdict(soFar)} repeats failed; it ends at ${enoughFailures} failures or ${maxRepeats} repeats`,
-  });
-
-  const last = outcomes.at(-1);
-  if (last === undefined || context.signal.aborted) throw new UsageError("interrupted: no regression was added");
-  if (!isEnough(tally)) throw new UsageError(`the repeats of ${path} come to no verdict: ${reasonOf(last)}`);
-
-  const measured = { reproduced: tally.reproduced, runs: runsWithVerdict(tally) };
-  const needed = cleanRepeatsFor(measured);
-  if (needed > maxCleanRepeats) throw tooRareError(path, measured, needed);
-  return {
-    ...formatFields,
-    kind: "repeats",
-    // The summary of the failed run would be a poor title, because it names single operations, and each repeat has
-    // other ones. So the title names only the workload, the classes of the violations, and the nemesis.
-    title: `The workload ${plan.workload.name} showed ${classes.join(" and ")} (faults: ${plan.nemesis.name}).`,
-    // `minos ci` will need this long: all clean repeats, each as slow as the slowest run here.
-    took_ms: needed * Math.max(plan.time_limit_ms, ...runs.map((run) => run.duration_ms ?? 0)),
-    classes: [...classes],
-    seed: plan.seed,
-    measured: { shown: measured.reproduced, runs: measured.runs },
-    clean_repeats: needed,
-  };
-}
-
-function tooRareError(from: string, { reproduced, runs }: Rate, needed: number): UsageError {
-  const seen = `${reproduced} of ${runs} repeats of ${from} reproduce its violation`;
-  return reproduced === 0
-    ? new UsageError(
-        `${seen}, so no number of clean repeats would show a fix`,
-        "if the bug is fixed already, add the run in a checkout that still has it; else raise --repeats",
-      )
-    : new UsageError(
-        `${seen}, so a fix would need ${needed} clean repeats; a regression may have ${maxCleanRepeats}`,
-        "raise --repeats, or find a run that fails more often: a longer --time-limit, or only the faults that matter",
-      );
 }

@@ -10,7 +10,7 @@ import { performCase } from "./case-regression.js";
 import type { CiContext } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
-import { performRealWithKnownBad, performRepeats } from "./real-regression.js";
+import { performRepeats } from "./real-regression.js";
 import { performSchedule } from "./schedule-regression.js";
 import { commitSeedsCheck, fixedSeedsCheck } from "./seed-checks.js";
 import type { Check, Outcome, Part } from "./check.js";
@@ -40,8 +40,6 @@ export function performRegression(regression: Regression, context: CiContext): P
       return performSchedule(regression);
     case "case":
       return performCase(regression.replay);
-    case "campaign":
-      return performRealWithKnownBad(regression, context);
     case "repeats":
       return performRepeats(regression, context);
     case "performance":

@@ -4,7 +4,7 @@
 // A test that passes proves little if it can no longer fail. So most regressions name a known-bad build: a version of
 // the system that still has the bug. `minos ci` requires that the current build passes, and that the known-bad build
 // fails.
-// The schemas below describe the five kinds of regression.
+// The schemas below describe the four kinds of regression.
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
@@ -61,17 +61,6 @@ const schedule = v.object({
   events: v.pipe(v.record(v.string(), integerFrom(1)), v.minEntries(1)),
 });
 
-/** Runs of `plan.json` on a real cluster, with a known-bad build. Despite its `kind`, this is no `minos campaign`. */
-const realWithKnownBad = v.object({
-  ...withKnownBad,
-  kind: v.literal("campaign"),
-  classes: strings,
-  /** The fingerprints of failed assertions. The known-bad build must fail one of these, and not just any assertion. */
-  fingerprints: v.exactOptional(strings),
-  /** The current build must pass with all seeds. The known-bad build must fail with at least one. */
-  seeds,
-});
-
 /** The cost of operations under `plan.json`. */
 const performance = v.object({
   ...withKnownBad,
@@ -87,22 +76,26 @@ const performance = v.object({
   seeds,
 });
 
-/** Repeats of `plan.json`, which failed on a real cluster. It has no known-bad build. */
+/** Trials of `plan.json`, which failed on a real cluster. A known-bad build is optional. */
 const repeats = v.object({
   ...common,
+  known_bad: v.exactOptional(withKnownBad.known_bad),
   kind: v.literal("repeats"),
   classes: strings,
-  seed: integerFrom(0),
-  /** While the system had the bug, `shown` of `runs` repeats reproduced the failure. */
-  measured: v.object({ shown: integerFrom(1), runs: integerFrom(1) }),
-  /** The system must be valid in this many repeats. */
-  clean_repeats: integerFrom(1),
+  /** The fingerprints of failed assertions. The known-bad build must fail one of these, and not just any assertion. */
+  fingerprints: v.exactOptional(strings),
+  /** While the system had the bug, it failed this often in so many trials, which were spread over so many clusters. */
+  measured: v.object({ failures: integerFrom(1), trials: integerFrom(1), clusters: integerFrom(1) }),
+  /** What a trial must do in order to count: kinds of faults that must take effect, "election" and "snapshot-transfer". */
+  effects: v.array(text),
+  /** The system must be valid in this many trials, which must be spread over at least so many clusters. */
+  clean: v.object({ trials: integerFrom(1), clusters: integerFrom(1) }),
 });
 
 /** The failing run that a hunt has found in a Maelstrom program, in `replay.json`. It has no known-bad build. */
 const huntedCase = v.object({ ...common, kind: v.literal("case"), classes: strings });
 
-const regression = v.variant("kind", [schedule, huntedCase, realWithKnownBad, performance, repeats]);
+const regression = v.variant("kind", [schedule, huntedCase, performance, repeats]);
 
 export type RegressionFile = v.InferOutput<typeof regression>;
 
@@ -112,16 +105,10 @@ interface Location {
   readonly folder: string;
 }
 export type ScheduleRegression = v.InferOutput<typeof schedule> & Location & { readonly replay: ReplayFile };
-export type RealRegressionWithKnownBad = v.InferOutput<typeof realWithKnownBad> & Location;
 export type PerformanceRegression = v.InferOutput<typeof performance> & Location;
 export type RepeatsRegression = v.InferOutput<typeof repeats> & Location;
 export type CaseRegression = v.InferOutput<typeof huntedCase> & Location & { readonly replay: ReplayFile };
-export type Regression =
-  | ScheduleRegression
-  | CaseRegression
-  | RealRegressionWithKnownBad
-  | PerformanceRegression
-  | RepeatsRegression;
+export type Regression = ScheduleRegression | CaseRegression | PerformanceRegression | RepeatsRegression;
 
 /** Whether the regression stores its run as `replay.json`. The other kinds have a `plan.json`. */
 const hasReplay = (file: RegressionFile) => file.kind === "schedule" || file.kind === "case";
@@ -179,7 +166,7 @@ export function commandOfRegression(folder: string): string {
 export function knownBadBuildOf({
   known_bad: knownBad,
   folder,
-}: Pick<RealRegressionWithKnownBad, "known_bad" | "folder">): string {
+}: Pick<PerformanceRegression, "known_bad" | "folder">): string {
   return isPath(knownBad) ? join(folder, knownBad) : knownBad;
 }
 

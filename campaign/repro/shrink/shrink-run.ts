@@ -1,137 +1,128 @@
-// `minos shrink`: looks for a shorter plan with fewer faults that fails like a stored run of a real cluster. This file
-// reads the run's faults, and runs each candidate as a `minos run --plan`. `search.ts` decides which ones to try.
-import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
+// `minos shrink` for a find on real nodes. `../trials/` has the search. This file keeps its results in the folder
+// `shrink` inside the run's own, and says what they show about each fault that is left.
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import * as v from "valibot";
-import { messageOf, UsageError, orUsageError } from "../../../common/index.js";
-import { type FaultEvent } from "../../../history/index.js";
-import { timingOf, type FaultKinds } from "../../../nemesis/index.js";
-import { isVirtualBackend, planFileOf, prepareRun, assertNoCode, type ClusterSettings } from "../../../plan/index.js";
+import { orUsageError } from "../../../common/index.js";
+import type { ClusterSettings } from "../../../plan/index.js";
+import { writeJson } from "../../../run/index.js";
+import type { InjectedFault } from "../injected-faults.js";
+import { planFileFor, type Candidate } from "../trials/candidate.js";
+import type { Find, Symptom } from "../trials/find.js";
+import { shrinkFolderOf, shrinkJournalOf } from "../trials/journal.js";
+import { cleanTrialsNeeded, type Measurement } from "../trials/measurement.js";
 import {
-  DamagedFile,
-  readStoredText,
-  runDirectoryAt,
-  runWithHistoryAt,
-  scheduleLimits,
-  writeJson,
-  type RunDirectory,
-} from "../../../run/index.js";
-import { batch } from "../../batch/batch.js";
-import { injectedFaults, type InjectedFault } from "../injected-faults.js";
-import { assertViolation, type StoredRepro } from "../repro.js";
-import { firstSeenMs, matches, signatureOf } from "../signature.js";
-import { asRecorded, compacted, inOrder, planFileFor, type Candidate } from "./candidate.js";
-import { searchFaults, type SearchLimits, type SearchOptions } from "./search.js";
+  inProcess,
+  measurementIn,
+  measuringAttemptsIn,
+  Repeater,
+  type RepeaterOptions,
+  type RepeatObserver,
+} from "../trials/repeater.js";
+import { Search, type Attempt } from "../trials/search.js";
 
-export interface ShrinkRequest {
-  /** Whether the commands and modules that the plan names may run. */
-  readonly allowCode: boolean;
-  /** The classes that count as the failure. Default: see `signatureOf`. */
-  readonly classes: readonly string[] | undefined;
-  /** The user's options for the cluster, such as the path of Toxiproxy. */
-  readonly cluster: ClusterSettings;
-}
-
-export type PreparedShrink = Awaited<ReturnType<typeof prepareShrink>>;
-export type ShrunkRun = Awaited<ReturnType<typeof shrinkRun>>;
-
-/**
- * Loads the system of a run, and lists its faults. Throws UsageError, or ClusterError if this machine cannot repeat it.
- */
-export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cluster }: ShrinkRequest) {
-  const { path, plan, summary, violations = [] } = repro;
-  // Resolve links first: the path may be `store/latest`, which moves with every new run.
-  const directory = runDirectoryAt(realpathSync(runWithHistoryAt(path).path));
-  const file = planFileOf(plan, directory.planFile);
-  if (!allowCode) assertNoCode(plan, directory.planFile);
-  assertViolation(repro);
-  if (isVirtualBackend(plan.on))
-    throw new UsageError(`${path} is a simulated run`, "minos hunt shrinks the simulated runs that it finds");
-
-  const signature = signatureOf(violations, classes);
-  const prepared = await prepareRun({ flags: {}, file }, cluster);
-  const limits = await scheduleLimits(prepared);
-  // Faults that began after the violation cannot have caused it.
-  const untilMs = firstSeenMs(violations.filter((violation) => matches(signature, violation)));
-  const injected = inOrder(faultsOfRun(directory, limits.kinds)).filter(
-    ({ startNs }) => Math.floor(startNs / 1e6) <= untilMs,
-  );
-
-  // A workload that brings its own faults sends its operations at times that fit these faults. So such faults are never
-  // moved, and the load keeps its length.
-  const timings =
-    prepared.workload.ownFaults == null
-      ? { compacted: compacted(limits, timingOf(plan.nemesis)), asRecorded: asRecorded(limits, untilMs) }
-      : { compacted: asRecorded(limits, Infinity), asRecorded: asRecorded(limits, Infinity) };
-  return { directory, plan, summary, signature, injected, kinds: limits.kinds, cluster, ...timings };
-}
-
-const faultEvent = v.looseObject({ type: v.literal("fault"), fault: v.number(), time: v.number(), stage: v.string() });
-
-/**
- * Reads the faults from `faults.jsonl`, which has a copy of the history's fault events. That file is used because the
- * history itself may be too long to read.
- */
-function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly InjectedFault[] {
-  // The file is empty if a violation ended the run before its first fault. That is no damage.
-  if (statSync(faultsFile, { throwIfNoEntry: false })?.size === 0) return [];
-  const lines = readStoredText(faultsFile).trimEnd().split("\n");
-  try {
-    const events = lines.map((line) => JSON.parse(line) as FaultEvent);
-    v.parse(v.array(faultEvent), events);
-    return injectedFaults(events, kinds);
-  } catch (error) {
-    throw new DamagedFile(faultsFile, `is damaged: ${messageOf(error)}`);
-  }
-}
-
-export interface ShrinkRunOptions extends SearchLimits, Pick<SearchOptions, "onRun"> {
+export interface ShrinkRunOptions extends Pick<RepeaterOptions, "budgetMs" | "signal">, RepeatObserver {
   /** The file of the `minos` program. */
   readonly executable: string | undefined;
-  readonly onStart: (candidate: Candidate) => void;
+  /** The user's options for the cluster, such as the path of Toxiproxy. */
+  readonly cluster: ClusterSettings;
+  /** Called before the first run, if an earlier `minos shrink` of the same find has left this many runs. */
+  onResume?(runs: number): void;
+}
+
+/** A fault of the result, and whether the failure needs it. */
+export interface Need extends InjectedFault {
+  /** The clean trials that had all other faults of the result, but not this one. */
+  readonly cleanTrialsWithout: number;
+  /** Whether these are so many that chance cannot explain them. */
+  readonly isNeeded: boolean;
+}
+
+export interface ShrunkRun {
+  readonly end: Repeater["end"];
+  /** Whether any run has shown the failure again. If not, `best` is the whole find. */
+  readonly isReproduced: boolean;
+  readonly best: Candidate;
+  /** How often the plan loops its suspected trial. */
+  readonly passes: number;
+  readonly needs: readonly Need[];
+  /** The variations that have made the failure more frequent. */
+  readonly variations: readonly string[];
+  /** The fresh runs of the result, and what they have measured. */
+  readonly measuring: readonly Attempt[];
+  readonly measurement: Measurement;
+  /** How the result has failed, in the fresh runs or else in the run that has proved it. */
+  readonly symptoms: readonly Symptom[];
+  readonly attempts: readonly Attempt[];
+  readonly folder: string;
+  readonly planFile: string;
 }
 
 /**
- * Shrinks in a new folder `shrink-N` inside the run's folder. At any time, `planFile` there has the best plan so far.
+ * Shrinks a find, or goes on where an earlier call has stopped. At any time, `planFile` has the best plan so far.
+ * Throws UsageError if the run's folder cannot be written, or if the runs come to no verdict.
  */
-export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOptions) {
-  const { plan, cluster } = prepared;
-  const { executable, signal, onStart } = options;
-  const folder = createShrinkFolder(prepared.directory.path);
+export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<ShrunkRun> {
+  const { executable, signal, cluster } = options;
+  const folder = shrinkFolderOf(find);
+  orUsageError(
+    "the run's folder cannot be written",
+    () => mkdirSync(folder, { recursive: true }),
+    "shrink a copy of it",
+  );
+
+  const journal = shrinkJournalOf(find);
+  const search = new Search(find);
+  for (const attempt of journal.ofThisBuild()) search.add(attempt);
+  if (search.attempts.length > 0) options.onResume?.(search.attempts.length);
+
   // The name matters: `minos run` treats a `plan.json` as a stored plan, whose code runs only with --allow-code.
   const planFile = join(folder, "plan.json");
-  const candidateFile = join(folder, "candidate.json");
-
-  const flags = {
-    plan: candidateFile,
-    results: join(folder, "runs"),
-    toxiproxy: cluster.toxiproxy,
-    "base-image": cluster.baseImage,
-    // Nobody is there to inspect the frozen nodes of a candidate, so its run ends at a violation instead.
-    "on-violation": plan.on_violation === "freeze" ? "end" : null,
+  const keepBest = (): void => {
+    // A plan that another build has left is worth more than one that is not known to fail.
+    if (search.isReproduced || !existsSync(planFile)) writeJson(planFile, planFileFor(find, search.result));
   };
-  const args = Object.entries(flags)
-    .filter(([, value]) => value != null)
-    .flatMap(([name, value]) => [`--${name}`, String(value)]);
+  keepBest();
 
-  const result = await searchFaults({
-    ...prepared,
+  const flags = { results: join(folder, "runs"), toxiproxy: cluster.toxiproxy, "base-image": cluster.baseImage };
+  const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
+  const repeater = new Repeater(search, {
     ...options,
-    onBest: (best) => writeJson(planFile, planFileFor(plan, best)),
-    run: async (candidate) => {
-      writeJson(candidateFile, planFileFor(plan, candidate));
-      onStart(candidate);
-      for await (const [, run] of batch([{ args }], { workers: 1, executable, signal })) return run;
-      return null;
+    run: inProcess({ executable, signal, args }),
+    onAttempt(attempt, number) {
+      journal.append(attempt);
+      keepBest();
+      options.onAttempt?.(attempt, number);
     },
-  }).finally(() => rmSync(candidateFile, { force: true }));
-  return { ...result, folder, planFile };
+  });
+
+  await repeater.shrink();
+  return { ...resultOf(search), end: repeater.end, folder, planFile };
 }
 
-function createShrinkFolder(path: string): string {
-  let number = 1;
-  while (existsSync(join(path, `shrink-${number}`))) number += 1;
-  const folder = join(path, `shrink-${number}`);
-  orUsageError("the run's folder cannot be written", () => mkdirSync(folder), "shrink a copy of it");
-  return folder;
+/** What a search has shown. */
+export function resultOf(search: Search): Omit<ShrunkRun, "end" | "folder" | "planFile"> {
+  const { best, attempts, isReproduced } = search;
+  const { passes } = search.result;
+  const measuring = measuringAttemptsIn(search);
+  const measurement = measurementIn(search);
+
+  const neededTrials = cleanTrialsNeeded(measurement).trials;
+  const needs = best.injected.map((fault) => {
+    const without = attempts.filter(({ end, candidate }) => end === "clean" && lacksOnly(fault, candidate, best));
+    const cleanTrialsWithout = without.reduce((sum, { trials }) => sum + Math.min(passes, trials.length), 0);
+    return { ...fault, cleanTrialsWithout, isNeeded: cleanTrialsWithout >= neededTrials };
+  });
+
+  const symptomsIn = (runs: readonly Attempt[]): readonly Symptom[] => runs.flatMap(({ symptom }) => symptom ?? []);
+  const symptoms = measurement.failures > 0 ? symptomsIn(measuring) : symptomsIn(attempts).slice(-1);
+  const variations = search.adoptedVariations;
+  return { isReproduced, best, passes, needs, variations, measuring, measurement, symptoms, attempts };
+}
+
+/** Whether a candidate has everything of `best` but this one fault. It may have more. */
+function lacksOnly(lacking: InjectedFault, candidate: Candidate, best: Candidate): boolean {
+  const has = ({ index }: InjectedFault): boolean => candidate.injected.some((fault) => fault.index === index);
+  const hasLoad =
+    best.workloads.every((name) => candidate.workloads.includes(name)) && (candidate.keepsTimes || !best.keepsTimes);
+  return hasLoad && best.injected.every((fault) => has(fault) === (fault.index !== lacking.index));
 }

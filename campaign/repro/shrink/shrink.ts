@@ -2,8 +2,8 @@
 //
 // A pass proposes smaller plans of one sort, such as those with fewer faults. Each proposal that reproduces the failure
 // becomes the best plan, from which the next proposals start. A failure may need luck, so the passes are repeated in
-// rounds with growing effort: a number that says how many runs a proposal gets. Real runs (`search.ts`) and simulated
-// ones (`passes.ts`) differ only in their passes, and in what it takes to reproduce the failure.
+// rounds with growing effort: a number that says how many runs a proposal gets. `passes.ts` has the passes. This
+// loop is for simulated runs, which take milliseconds; `../trials/` shrinks those on real nodes.
 import type { Repro } from "../repro.js";
 
 /** What a pass works with. `R` is a repro (a failing plan, see `../repro.ts`) with what is known about its run. */

@@ -1,6 +1,6 @@
-// Turns a subset of the faults of a failed real run into a candidate: a shorter plan that may fail too.
+// Gives new times to a subset of the faults of a failed real run.
 //
-// The faults that are kept need new times. `compacted` moves them to the start and closes the gaps, which makes the run
+// `compacted` moves the faults to the start and closes the gaps that the others have left, which makes the run
 // short. `asRecorded` leaves them where they were, for a failure that needs much data to have been written first.
 //
 //   recorded     |------A------B------C------D------|
@@ -14,28 +14,26 @@ import {
   checkSchedule,
   confirmationMs,
   endOf,
-  hasUpgrade,
   shortestGapMs,
   timingOf,
   type Fault,
   type Schedule,
   type ScheduleLimits,
 } from "../../../nemesis/index.js";
-import type { Plan } from "../../../run/index.js";
 import type { InjectedFault } from "../injected-faults.js";
 
-export interface Candidate {
+export interface TimedFaults {
   /** The faults that are kept, with their new times. */
   readonly injected: readonly InjectedFault[];
   /**
    * The length of the load. A plan with paced faults ends by itself after the last of them, and keeps its time limit.
-   * For such a plan this is only an estimate. It becomes the time limit if the plan's only remaining fault is removed.
+   * For such a plan this is only an estimate.
    */
   readonly loadMs: number;
 }
 
 /** A way to give new times to the faults that are kept: `compacted` or `asRecorded`. */
-export type Timing = (injected: readonly InjectedFault[]) => Candidate;
+export type Timing = (injected: readonly InjectedFault[]) => TimedFaults;
 
 /** The load runs this long before the first fault, so that the system has data to lose. */
 const warmUpMs = 2_000;
@@ -52,7 +50,7 @@ export const inOrder = (injected: readonly InjectedFault[]): readonly InjectedFa
     return byTime || one.index - other.index;
   });
 
-const startMsOf = ({ startNs }: InjectedFault): number => Math.floor(startNs / 1e6);
+export const startMsOf = ({ startNs }: InjectedFault): number => Math.floor(startNs / 1e6);
 const lengthMsOf = (injected: InjectedFault): number => Math.ceil(injected.endNs / 1e6) - startMsOf(injected);
 const faultsOf = (injected: readonly InjectedFault[]): readonly Fault[] => injected.map(({ fault }) => fault);
 /** Whether these faults are paced, or have fixed times. */
@@ -127,33 +125,3 @@ export const asRecorded =
     const endMs = Math.max(untilMs, ...injected.map(({ fault }) => endOf(fault, limits.kinds)));
     return { injected, loadMs: Math.min(limits.timeLimitMs, Math.ceil(endMs) + tailMs) };
   };
-
-/**
- * The content of a candidate's plan file. Of the test-strength requirements, it keeps the upper limits, and the
- * minimums that were turned off with 0, except `confirmed_faults`. The other minimums would be too high for a shorter
- * run, so they are left out, and `minos run` computes them anew.
- */
-export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
-  const { requirements, requirements_not_asked: _waived, nemesis, upgrade_to, ...rest } = plan;
-  const kept = Object.entries(requirements).filter(
-    ([name, value]) => name.startsWith("max_") || (value === 0 && name !== "confirmed_faults"),
-  );
-
-  return {
-    ...rest,
-    ...(hasUpgrade(faultsOf(injected)) ? { upgrade_to } : {}),
-    // With paced faults the load ends by itself after the last one, so the time limit can stay as it is.
-    time_limit_ms: timingOfAll(injected) === "paced" ? plan.time_limit_ms : loadMs,
-    nemesis: {
-      ...nemesis,
-      name: injected.length === 0 ? "none" : nemesis.name,
-      // Only an "overlapping" schedule can have triggers, which inject faults when a node sends or receives some
-      // message. The faults that they injected in the recorded run are in the list below, so the triggers are removed.
-      ...(timingOf(nemesis) === "overlapping" ? { options: { triggers: [] } } : {}),
-      // A run that is short of time may skip its `droppable` faults. The failure may need any fault of the candidate,
-      // so that flag is removed from all of them.
-      faults: injected.map(({ fault: { droppable: _droppable, ...fault } }): Fault => fault),
-    },
-    requirements: Object.fromEntries(kept),
-  };
-}

@@ -1,0 +1,160 @@
+// Creates a regression of the kind `repeats` from a find on real nodes: the plan that fails most often, its measured
+// rate, and the clean trials that follow from that. `real-regression.ts` performs such a regression.
+//
+// A find that `minos shrink` has measured needs no further run. Any other is repeated until its rate is known. Those
+// runs are kept in a journal, so the same command goes on after an interruption, or with more time.
+import { dirname } from "node:path";
+import { formatDuration, plural, UsageError } from "../../../common/index.js";
+import { allowingCode, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
+import { quoted, type Plan } from "../../../run/index.js";
+import { readRepro, type StoredRepro } from "../repro.js";
+import { classesOfSignature } from "../signature.js";
+import { planFileFor } from "../trials/candidate.js";
+import { readFind, type Find } from "../trials/find.js";
+import { journalIn, shrinkJournalOf } from "../trials/journal.js";
+import { cleanTrialsNeeded, passesFor } from "../trials/measurement.js";
+import { inProcess, measurementIn, Repeater, withPlanFile, type RepeatObserver } from "../trials/repeater.js";
+import { Search } from "../trials/search.js";
+import { reasonOf } from "./check.js";
+import { runOnCluster, type CiContext } from "./cluster-runs.js";
+import { performOnCurrentBuild } from "./real-regression.js";
+import { formatFields, type RegressionDraft } from "./regressions.js";
+
+export interface RepeatsOptions extends CiContext, RepeatObserver {
+  /** The build that has the bug, or null if the current one still has it. */
+  readonly knownBad: string | null;
+  /** The time for measuring the rate. */
+  readonly budgetMs: number;
+}
+
+/** A regression that would take longer is refused, because it would hold up every commit. */
+const maxCheckMs = 30 * 60_000;
+/** With fewer failures, the lower bound of the rate is so low that more measuring pays at once. */
+const minFailures = 3;
+/** A run without a violation is tried this often on the known-bad build, to get one that has the bug. */
+const triesOnKnownBad = 3;
+
+/** Throws UsageError if the failure is too rare for a regression, or if the current build should pass and does not. */
+export async function createRepeatsRegression(repro: StoredRepro, options: RepeatsOptions): Promise<RegressionDraft> {
+  const { knownBad, resultsFolder, executable, signal } = options;
+  const plan = withRelativePaths({ ...withKnownBad(repro.plan, null), build: null });
+  const failed = repro.valid === false ? repro : await failureOnKnownBad(repro.path, plan, options);
+  const find = await readFind({ ...failed, plan: { ...plan, seed: failed.plan.seed } });
+
+  // The rate must be that of the build which the regression has to detect. So a known-bad build is measured anew.
+  const ofShrinking = shrinkJournalOf(find)
+    .withBug()
+    .filter(({ stage }) => knownBad === null || stage !== "measuring");
+  const journal = journalIn(resultsFolder, find, `ci add ${knownBad}`);
+  const search = new Search(find);
+  for (const attempt of [...ofShrinking, ...journal.ofThisBuild()]) search.add(attempt);
+
+  const repeater = new Repeater(search, {
+    ...options,
+    run: inProcess({ executable, signal, args: [...flagsOfKnownBad(knownBad), "--results", resultsFolder] }),
+    onAttempt(attempt, number) {
+      journal.append(attempt);
+      options.onAttempt?.(attempt, number);
+    },
+  });
+  // If the system has changed since it was shrunk, it may have the fix already. Further runs would then spoil the rate.
+  const mayBeFixed = knownBad === null && ofShrinking.some(({ build }) => build !== find.build);
+  if (!mayBeFixed || measurementIn(search).failures < minFailures) {
+    await repeater.reproduce();
+    await repeater.measure();
+  }
+  if (signal.aborted)
+    throw new UsageError("interrupted: no regression was added", "the same command goes on from here");
+
+  const draft = draftOf(search, repro.path);
+  if (knownBad !== null) await assertCurrentBuildPasses(draft, repro.path, options);
+  journal.remove();
+  return draft;
+}
+
+/** Runs a plan that was valid on the known-bad build, and returns the first run with a violation. */
+async function failureOnKnownBad(path: string, plan: Plan, options: RepeatsOptions): Promise<StoredRepro> {
+  const { knownBad } = options;
+  return withPlanFile(plan, async (planFile) => {
+    for (let tries = 0; tries < triesOnKnownBad && !options.signal.aborted; tries += 1) {
+      const { valid, directory } = await runOnCluster({ planFile, seed: plan.seed + tries, knownBad }, options);
+      if (valid === false && typeof directory === "string") return readRepro(directory);
+    }
+    throw new UsageError(
+      `${knownBad} has no violation in ${triesOnKnownBad} runs like ${path}`,
+      "hunt for the bug in that build, and add the run that shows it",
+    );
+  });
+}
+
+function draftOf(search: Search, path: string) {
+  const { find } = search;
+  const { effects, ...measured } = measurementIn(search);
+  const clean = cleanTrialsNeeded(measured);
+  if (measured.failures < minFailures) throw neverFailedError(search, path);
+
+  const { candidate, passes: measuredPasses } = search.result;
+  const choice = { candidate, passes: passesFor(clean, measuredPasses) };
+  const checkMs = Math.max(clean.clusters, Math.ceil(clean.trials / choice.passes)) * search.durationMsOf(choice);
+  if (checkMs > maxCheckMs) {
+    const seen = `${measured.failures} of ${plural(measured.trials, "trial")} of ${path} reproduce its violation`;
+    throw new UsageError(
+      `${seen}, so a fix would need ${clean.trials} clean trials, which take about ${formatDuration(checkMs)}`,
+      `${shrinkCommandOf(find, path)} makes the failure more frequent; the same minos ci add measures on`,
+    );
+  }
+
+  const { signature, symptom, plan } = find;
+  const file = {
+    ...formatFields,
+    kind: "repeats" as const,
+    // The summary of the failed run would be a poor title, because it names single operations, and each repeat has
+    // other ones. So the title names only the workload, the class of the violation, and the kinds of faults.
+    title: `The workload ${symptom.workload ?? plan.workload.name} showed ${symptom.class} (faults: ${kindsOf(search)}).`,
+    took_ms: Math.ceil(checkMs),
+    classes: [...classesOfSignature(signature)],
+    ...(signature.fingerprints !== undefined && { fingerprints: [...signature.fingerprints] }),
+    measured,
+    effects: [...effects],
+    clean,
+  };
+  return { file, run: planFileFor(find, choice) };
+}
+
+const kindsOf = ({ best }: Search): string =>
+  [...new Set(best.injected.map(({ fault }) => fault.kind))].join(", ") || "none";
+
+const shrinkCommandOf = ({ plan }: Find, path: string): string => allowingCode(`minos shrink ${quoted(path)}`, plan);
+
+function neverFailedError({ attempts, isReproduced }: Search, path: string): UsageError {
+  const trials = plural(
+    attempts.reduce((sum, attempt) => sum + attempt.trials.length, 0),
+    "trial",
+  );
+  if (isReproduced)
+    return new UsageError(
+      `the violation of ${path} came again, but too seldom in ${trials} to measure its rate`,
+      "the same command measures on, and --budget gives it more time",
+    );
+
+  const last = attempts.findLast(({ end }) => end !== "clean");
+  return new UsageError(
+    `none of ${trials} of ${path} reproduces its violation${last === undefined ? "" : `; one run ended so: ${last.summary}`}`,
+    "if the bug is fixed already, add the run in a checkout that still has it; else the same command tries on",
+  );
+}
+
+/** A regression with a known-bad build is added after the fix, so it must be green from the start. */
+async function assertCurrentBuildPasses({ file, run }: ReturnType<typeof draftOf>, path: string, context: CiContext) {
+  const outcome = await withPlanFile(run, (planFile) =>
+    performOnCurrentBuild({ ...file, name: "the current build", folder: dirname(planFile) }, context),
+  );
+  if (outcome.kind === "passed") return;
+
+  throw new UsageError(
+    `the system does not pass ${path}: ${reasonOf(outcome)}`,
+    outcome.kind === "violated"
+      ? `fix it first: a regression shows that a bug has not come back; the report: ${outcome.report ?? "none"}`
+      : "a run that leaves the system without a verdict shows nothing",
+  );
+}

@@ -1,0 +1,136 @@
+// Tests which faults a shorter plan has, and that Minos accepts it.
+import { expect, test } from "vitest";
+import { builtInKinds, type Fault } from "../../../nemesis/index.js";
+import { planFileOf, prepareRun } from "../../../plan/index.js";
+import { scheduleLimits } from "../../../run/index.js";
+import { injectedFaults } from "../injected-faults.js";
+import { simulatedFind } from "../../testing/simulated-find.js";
+import { canLoop, planFileFor, recordedCandidateOf, type Candidate } from "./candidate.js";
+import { plannedFaults, withTrials, type Find } from "./find.js";
+import { asRecorded, compacted, type TimedFaults } from "./timing.js";
+
+const flags = { on: "simulation", nemesis: "standard", seed: 1, time_limit_ms: 60_000 };
+const prepared = await prepareRun({ flags, file: null });
+const limits = await scheduleLimits(prepared);
+const pause = (at_ms: number, more = {}): Fault => ({
+  kind: "pause",
+  target: { by: "all" },
+  at_ms,
+  for_ms: 1000,
+  glitch: true,
+  ...more,
+});
+const injectedOf = (faults: readonly Fault[]) =>
+  faults.map((fault, index) => {
+    const startNs = (50 + 2 * index) * 1e9;
+    return { index, fault, targets: [], startNs, healNs: null, endNs: startNs + 1e9 };
+  });
+const startsOf = ({ injected }: TimedFaults) => injected.map(({ fault }) => fault.at_ms);
+
+test("a fault comes from its last event, and skipped faults go", () => {
+  const resolved = pause(0, { target: { by: "name", nodes: ["n2"] } });
+  const events = [
+    { fault: 0, time: 1e9, stage: "requested", spec: pause(0) },
+    { fault: 0, time: 2e9, stage: "void", spec: pause(0) },
+    { fault: 1, time: 3e9, stage: "requested", spec: pause(0) },
+    { fault: 1, time: 5e9, stage: "confirmed-off", spec: resolved },
+  ].map((event) => ({ type: "fault", ...event }));
+  expect(injectedFaults(events, builtInKinds)).toEqual([
+    { index: 1, fault: resolved, startNs: 3e9, healNs: null, endNs: 5e9 },
+  ]);
+});
+
+test("faults move to the start, but overlaps and series keep their distances", () => {
+  const faults = [pause(30_000), pause(30_400), pause(60_000, { series: "s" }), pause(69_000, { series: "s" })];
+  const candidate = compacted(limits)(injectedOf(faults));
+  expect([...startsOf(candidate), candidate.loadMs]).toEqual([2000, 2400, 6600, 15_600, 19_600]);
+});
+
+test("paced faults that keep their times begin when they did in the recorded run", () => {
+  const injected = injectedOf([pause(0, { paced: true }), pause(0, { paced: true })]);
+
+  expect(startsOf(asRecorded(limits, 60_000)(injected))).toEqual([50_000, 52_000]);
+});
+
+test("in a run without trials, the faults that overlap or share a series become one trial", () => {
+  const faults = [pause(0), pause(400), pause(9_000), pause(20_000, { series: "s" }), pause(29_000, { series: "s" })];
+
+  const trials = withTrials(injectedOf(faults), builtInKinds).map(({ fault }) => fault.trial);
+
+  expect(trials).toEqual([1, 1, 2, 3, 3]);
+});
+
+const preparedFrom = async (file: unknown) =>
+  (await prepareRun({ flags: {}, file: planFileOf(JSON.parse(JSON.stringify(file)), "plan.json") })).plan;
+
+function candidateOf(find: Find, indexes: readonly number[], more: Partial<Candidate> = {}): Candidate {
+  const injected = find.injected.filter(({ index }) => indexes.includes(index));
+  return { ...recordedCandidateOf(find), injected, keepsTimes: false, ...more };
+}
+
+test("a plan has the earlier trials once, and then the last one in a loop that the time limit may end", () => {
+  const candidate = candidateOf(simulatedFind, [4, 21, 23]);
+
+  const { faults } = planFileFor(simulatedFind, { candidate, passes: 6 }).nemesis;
+
+  expect(faults).toMatchObject([
+    { trial: 1, series: "s2" },
+    { composition: "loop", times: 6, faults: [{ trial: 2 }, { trial: 2 }] },
+  ]);
+});
+
+test("a workload that is left alone keeps its options and its clients, and gets the whole rate", () => {
+  const workload = { name: "register,set", options: { register: { burst: 3 }, set: { read_share: 0.5 } } };
+  const find = { ...simulatedFind, plan: { ...simulatedFind.plan, workload } };
+
+  const file = planFileFor(find, { candidate: candidateOf(find, [23], { workloads: ["register"] }), passes: 1 });
+
+  expect(file.workload).toEqual({ name: "register", options: { burst: 3 } });
+  expect(file).toMatchObject({ concurrency: 6, rate_per_s: find.plan.rate_per_s });
+});
+
+const withFixedTimes: Find = {
+  ...simulatedFind,
+  plan: prepared.plan,
+  limits,
+  injected: withTrials(plannedFaults(prepared.plan), builtInKinds),
+  seenMs: 59_000,
+};
+
+test("each end of a schedule with fixed times can be looped, and is then a plan that Minos accepts", async () => {
+  const indexes = withFixedTimes.injected.map(({ index }) => index);
+
+  for (const from of indexes) {
+    const candidate = candidateOf(withFixedTimes, indexes.slice(from));
+    const plan = await preparedFrom(planFileFor(withFixedTimes, { candidate, passes: 3 }));
+
+    const lastTrial = plan.nemesis.faults.at(-1)?.trial;
+    expect(lastTrial).toBe(new Set(candidate.injected.map(({ fault }) => fault.trial)).size + 2);
+  }
+});
+
+test("a plan without faults has requirements of its own", async () => {
+  const plan = await preparedFrom(
+    planFileFor(withFixedTimes, { candidate: candidateOf(withFixedTimes, []), passes: 1 }),
+  );
+
+  expect(plan).toMatchObject({ seed: 1, nemesis: { name: "none" }, requirements: { confirmed_faults: 0 } });
+  expect(plan.requirements.completed_operations).toBeLessThan(prepared.plan.requirements.completed_operations / 4);
+});
+
+test.each([
+  ["damage to a file", { kind: "damage-file" }],
+  ["a lasting change of members", { kind: "member-remove", for_trials: 2 }],
+  ["an upgrade", { kind: "upgrade-node" }],
+])("%s is never looped", (_, fields) => {
+  const candidate = { ...recordedCandidateOf(simulatedFind), injected: injectedOf([pause(0, fields)]) };
+
+  expect(canLoop(simulatedFind, candidate)).toBe(false);
+});
+
+test("a shrunk schedule of overlapping faults stays overlapping, and its triggers do not fire a second time", () => {
+  const plan = { ...prepared.plan, nemesis: { name: "rough", faults: [], options: { triggers: [{ do: "kill" }] } } };
+  const find = { ...withFixedTimes, plan, hasFixedTimes: true };
+
+  expect(planFileFor(find, { candidate: candidateOf(find, [0]), passes: 1 }).nemesis.options).toEqual({ triggers: [] });
+});

@@ -1,0 +1,171 @@
+// Reads a *find*: a stored run on real nodes that has a violation, in the form in which Minos can repeat parts of it.
+//
+// Each fault of a find belongs to a trial. A hunt has drawn its faults as trials already. In any other run, the faults
+// that overlap or belong to one series become a trial, so that all finds can be treated alike.
+import { existsSync, realpathSync, statSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import type { Violation } from "../../../checker/index.js";
+import { kindOfCrash, messageOf, UsageError } from "../../../common/index.js";
+import type { FaultEvent } from "../../../history/index.js";
+import { endOf, timingOf, type FaultKinds, type ScheduleLimits } from "../../../nemesis/index.js";
+import { isVirtualBackend, planFileOf, prepareRun, type ClusterSettings } from "../../../plan/index.js";
+import {
+  DamagedFile,
+  readStoredText,
+  runDirectoryAt,
+  scheduleLimits,
+  workloadOptionsOf,
+  type Plan,
+  type PreparedTest,
+  type RunDirectory,
+} from "../../../run/index.js";
+import { sharesOf } from "../../../workloads/index.js";
+import { injectedFaults, type InjectedFault } from "../injected-faults.js";
+import { commandOfRegression } from "../regressions/regressions.js";
+import { assertViolation, type StoredRepro } from "../repro.js";
+import { firstSeenMs, matches, signatureOf, type Signature } from "../signature.js";
+import { inOrder } from "./timing.js";
+
+/** How a failure shows: the class of its violation, and the workload that has seen it if the run had several. */
+export interface Symptom {
+  readonly class: string;
+  readonly workload: string | null;
+}
+
+export interface Find {
+  /** The real path of the run's folder. */
+  readonly folder: string;
+  /** The plan of the recorded run, with the changes that the user has asked for. */
+  readonly plan: Plan;
+  readonly summary: string;
+  /** Which violations count as the same failure. */
+  readonly signature: Signature;
+  readonly symptom: Symptom;
+  /** The faults that began before the violation, in their order. Each has the number of its trial. */
+  readonly injected: readonly InjectedFault[];
+  /** When the violation showed, in milliseconds since the run began. Infinity if it has no such time. */
+  readonly seenMs: number;
+  readonly limits: ScheduleLimits;
+  /** How many clients each workload has had. Empty if the run had only one. */
+  readonly clientsByWorkload: ReadonlyMap<string, number>;
+  /** A workload that brings its own faults times its operations to fit them, so such faults can neither move nor loop. */
+  readonly hasFixedTimes: boolean;
+  /** Identifies the code and the settings that would run now. It changes with most fixes, but not with all. */
+  readonly build: string;
+}
+
+export interface FindOptions {
+  /** The classes that count as the failure. Default: see `signatureOf`. */
+  readonly classes?: readonly string[] | undefined;
+  /** The user's options for the cluster, such as the path of Toxiproxy. */
+  readonly cluster?: ClusterSettings;
+}
+
+/**
+ * Loads the system of a stored run, and lists its trials. The caller must have checked that the plan's code may run.
+ * Throws UsageError, or ClusterError if this machine cannot repeat the run.
+ */
+export async function readFind(repro: StoredRepro, { classes, cluster = {} }: FindOptions = {}): Promise<Find> {
+  const { path, plan, summary, violations = [] } = repro;
+  assertViolation(repro);
+  if (isVirtualBackend(plan.on))
+    throw new UsageError(`${path} is a simulated run`, "minos hunt shrinks the simulated runs that it finds");
+  if (existsSync(join(path, "regression.json")))
+    throw new UsageError(`${path} is a regression, and no stored run`, `${commandOfRegression(path)} repeats it`);
+
+  // Resolve links first: the path may be `store/latest`, which moves with every new run.
+  const directory = runDirectoryAt(realpathSync(path));
+
+  const prepared = await prepareRun({ flags: {}, file: planFileOf(plan, directory.planFile) }, cluster);
+  const limits = await scheduleLimits(prepared);
+  const signature = narrowedToCrash(signatureOf(violations, classes), violations);
+  const matching = violations.filter((violation) => matches(signature, violation));
+
+  // Faults that began after the violation cannot have caused it.
+  const seenMs = firstSeenMs(matching);
+  const all = existsSync(directory.faultsFile) ? faultsOfRun(directory, limits.kinds) : plannedFaults(plan);
+  const injected = inOrder(all).filter(({ startNs }) => startNs / 1e6 < seenMs + 1);
+
+  const { build, system_version: version, settings } = prepared.plan;
+  return {
+    folder: directory.path,
+    plan,
+    summary,
+    signature,
+    symptom: symptomOf(matching[0] ?? { class: "violation" }),
+    injected: withTrials(injected, limits.kinds),
+    seenMs,
+    limits,
+    clientsByWorkload: clientsByWorkloadOf(prepared, limits),
+    hasFixedTimes: prepared.workload.ownFaults != null || timingOf(plan.nemesis) === "overlapping",
+    build: [build, version, settings].join(" "),
+  };
+}
+
+export const symptomOf = (violation: Pick<Violation, "class" | "workload">): Symptom => ({
+  class: violation.class,
+  workload: violation.workload ?? null,
+});
+
+/** All crashes have the same class. One that another log line reports is another bug, which a search must not follow. */
+function narrowedToCrash(signature: Signature, violations: readonly Violation[]): Signature {
+  const worst = violations.find((violation) => matches(signature, violation));
+  return worst?.class === "crash" && worst.logLine !== undefined
+    ? { ...signature, crash: kindOfCrash(worst.logLine) }
+    : signature;
+}
+
+function clientsByWorkloadOf(prepared: PreparedTest, { groups }: ScheduleLimits): ReadonlyMap<string, number> {
+  const { parts } = prepared.workload;
+  const shares = parts === undefined ? [] : sharesOf(parts, workloadOptionsOf(prepared, groups));
+  return new Map(shares.map(({ workload, options }) => [workload.name, options.concurrency]));
+}
+
+/** Gives each fault a trial, unless all have one. A new trial begins unless a fault continues a series or overlaps. */
+export function withTrials(injected: readonly InjectedFault[], kinds: FaultKinds): readonly InjectedFault[] {
+  if (injected.every(({ fault }) => fault.trial !== undefined)) return injected;
+
+  const lastIndexOfSeries = new Map(injected.map(({ fault }, index) => [fault.series, index]));
+  let trial = 0;
+  /** Up to this index, the faults lie within a series of the current trial. */
+  let tiedUntil = -1;
+  /** The planned end of the current trial's faults. Paced faults have no planned times. */
+  let endMs = 0;
+
+  return injected.map((recorded, index) => {
+    const { fault } = recorded;
+    const overlaps = fault.paced !== true && fault.at_ms < endMs;
+    if (index > tiedUntil && !overlaps) trial += 1;
+
+    if (fault.series !== undefined) tiedUntil = Math.max(tiedUntil, lastIndexOfSeries.get(fault.series) ?? index);
+    endMs = Math.max(endMs, endOf(fault, kinds));
+    return { ...recorded, fault: { ...fault, trial } };
+  });
+}
+
+/** The faults of a plan at their planned times, for a run of which only the plan and the verdict were kept. */
+export const plannedFaults = ({ nemesis }: Pick<Plan, "nemesis">): readonly InjectedFault[] =>
+  nemesis.faults.map((fault, index) => {
+    const endNs = (fault.at_ms + fault.for_ms) * 1e6;
+    return { index, fault, targets: [], startNs: fault.at_ms * 1e6, healNs: endNs, endNs };
+  });
+
+const faultEvent = v.looseObject({ type: v.literal("fault"), fault: v.number(), time: v.number(), stage: v.string() });
+
+/**
+ * Reads the faults from `faults.jsonl`, which has a copy of the history's fault events. That file is used because the
+ * history itself may be too long to read.
+ */
+function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly InjectedFault[] {
+  // The file is empty if a violation ended the run before its first fault. That is no damage.
+  if (statSync(faultsFile, { throwIfNoEntry: false })?.size === 0) return [];
+  const lines = readStoredText(faultsFile).trimEnd().split("\n");
+  try {
+    const events = lines.map((line) => JSON.parse(line) as FaultEvent);
+    v.parse(v.array(faultEvent), events);
+    return injectedFaults(events, kinds);
+  } catch (error) {
+    throw new DamagedFile(faultsFile, `is damaged: ${messageOf(error)}`);
+  }
+}

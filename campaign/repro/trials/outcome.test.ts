@@ -1,0 +1,74 @@
+// To which trial a failure is attributed. The plan has one earlier trial and a loop, and a trial begins every 10 s.
+import { expect, test } from "vitest";
+import type { RunSummary, SeenViolation } from "../../batch/run-summary.js";
+import { outcomeOf } from "./outcome.js";
+
+const faults = [{ trial: 1 }, { composition: "loop", times: 5, faults: [{ trial: 2 }] }];
+const signature = { classes: ["stale read"] };
+
+const violationAt = (seconds: number | null, more: Partial<SeenViolation> = {}): SeenViolation => ({
+  class: "stale read",
+  checker: "linearizability",
+  fingerprint: "f",
+  message: "",
+  timeNs: seconds === null ? null : seconds * 1e9,
+  ...more,
+});
+
+function runWith(...violations: readonly SeenViolation[]): RunSummary {
+  const trials = [1, 2, 3, 4, 5, 6].map((trial) => {
+    return {
+      trial,
+      family: "listed",
+      begin_ns: trial * 10e9,
+      confirmed: true,
+      effects: [trial === 1 ? "kill" : "pause"],
+    };
+  });
+  const valid = violations.length === 0;
+  return { exit_code: valid ? 0 : 1, duration_ms: 1, summary: "", valid, violations, reached: { trials } } as never;
+}
+
+test("each pass of a valid run is a trial, which also lists what the earlier trials did", () => {
+  const { end, trials } = outcomeOf(runWith(), faults, signature);
+
+  expect(end).toBe("clean");
+  expect(trials).toEqual(Array.from({ length: 5 }, () => ["earlier kill", "pause"]));
+});
+
+test("damage that shows again and again is one failure, in the trial in which it first showed", () => {
+  const { end, trials } = outcomeOf(runWith(violationAt(55), violationAt(35), violationAt(45)), faults, signature);
+
+  expect([end, trials.length]).toEqual(["failed", 2]);
+});
+
+test("a lost write is dated by when it was written, so it is attributed to the last trial", () => {
+  const lost = violationAt(21, { checker: "acknowledged" });
+
+  expect(outcomeOf(runWith(lost), faults, signature)).toMatchObject({ trials: { length: 5 }, seenAfterTrials: null });
+});
+
+test.each([
+  [5, 0],
+  [15, 1],
+  [25, 2],
+  [35, null],
+])("a failure after %i s says that %s trials of the plan were enough", (seconds, seenAfterTrials) => {
+  expect(outcomeOf(runWith(violationAt(seconds)), faults, signature).seenAfterTrials).toBe(seenAfterTrials);
+});
+
+test("another violation is not the failure", () => {
+  const outcome = outcomeOf(runWith(violationAt(35, { class: "crash" })), faults, signature);
+
+  expect(outcome).toMatchObject({ end: "other", symptom: null });
+});
+
+test("a crash that another log line reports is another failure", () => {
+  const crash = violationAt(35, { class: "crash", logLine: "panic: index out of range" });
+
+  expect(outcomeOf(runWith(crash), faults, { classes: ["crash"], crash: "5d41a0" }).end).toBe("other");
+});
+
+test("a plan without a loop is one trial", () => {
+  expect(outcomeOf(runWith(), [{ trial: 1 }], signature).trials).toEqual([["kill", "pause"]]);
+});

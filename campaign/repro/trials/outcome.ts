@@ -1,0 +1,94 @@
+// Reads how a run that repeats a failure has ended, and counts it in trials.
+//
+//   plan      | earlier | pass 1 | pass 2 | pass 3 | pass 4 | pass 5 |
+//   the run   |---------|--------|--------|----✗
+//
+// This run has made three trials, of which one failed. Only the first failure of a run counts, and nothing after it,
+// because the damage that it has done may last and would show again and again. A plan without a loop is one trial.
+import * as v from "valibot";
+import type { Reached } from "../../../run/index.js";
+import { exitCodes } from "../../../run/index.js";
+import type { RunSummary } from "../../batch/run-summary.js";
+import { firstSeenMs, matches, type Signature } from "../signature.js";
+import { symptomOf, type Symptom } from "./find.js";
+
+/** The ways in which such a run ends. With `other`, it had only another failure. Minos has `refused` an invalid plan. */
+export const ends = ["failed", "clean", "other", "unknown", "refused"] as const;
+
+export interface Outcome {
+  readonly end: (typeof ends)[number];
+  /**
+   * For each trial up to the first violation, what it has done, such as `["pause", "election"]`. What the earlier trials
+   * have done is listed in each, as in "earlier kill".
+   */
+  readonly trials: readonly (readonly string[])[];
+  /** How many of the plan's trials had begun when the violation showed, if that was before the end of the first pass. */
+  readonly seenAfterTrials: number | null;
+  /** How the failure has shown. Null unless the run has `failed`. */
+  readonly symptom: Symptom | null;
+  readonly tookMs: number;
+  readonly summary: string;
+  readonly report: string | null;
+}
+
+/** Where the loop lies among the trials of a plan. */
+interface Loop {
+  readonly firstTrial: number;
+  readonly trialsPerPass: number;
+}
+
+const loopEntry = v.object({
+  composition: v.literal("loop"),
+  faults: v.pipe(v.array(v.object({ trial: v.number() })), v.minLength(1)),
+});
+
+/** Finds the loop among the faults of a plan file. Without one, all trials of the plan form a single pass. */
+function loopOf(faults: readonly unknown[]): Loop {
+  const trials = faults.find((entry) => v.is(loopEntry, entry))?.faults.map(({ trial }) => trial);
+  if (trials === undefined) return { firstTrial: 1, trialsPerPass: Infinity };
+  return { firstTrial: Math.min(...trials), trialsPerPass: Math.max(...trials) - Math.min(...trials) + 1 };
+}
+
+/** `faults` is the list in the plan file of the run. */
+export function outcomeOf(run: RunSummary, faults: readonly unknown[], signature: Signature): Outcome {
+  const violations = run.valid === false ? (run.violations ?? []) : [];
+  const matching = violations.filter((violation) => matches(signature, violation));
+  const [failure] = matching;
+
+  // A violation without a time is blamed on the last trial. That can only make the failure seem rarer than it is.
+  const seenMs = firstSeenMs(failure === undefined ? violations : matching);
+  const begun = (run.reached?.trials ?? []).filter(({ begin_ns: beginNs }) => beginNs / 1e6 <= seenMs);
+  const loop = loopOf(faults);
+  const isInFirstPass =
+    seenMs < Infinity && run.reached !== undefined && begun.length < loop.firstTrial + loop.trialsPerPass;
+
+  return {
+    end: failure === undefined ? endWithoutFailure(run) : "failed",
+    trials: run.valid === undefined ? [] : effectsByPass(begun, loop),
+    seenAfterTrials: isInFirstPass ? begun.length : null,
+    symptom: failure === undefined ? null : symptomOf(failure),
+    tookMs: run.duration_ms,
+    summary: run.summary,
+    report: run.report ?? null,
+  };
+}
+
+function endWithoutFailure({ valid, exit_code: exitCode }: RunSummary): Outcome["end"] {
+  if (exitCode === exitCodes.usage) return "refused";
+  if (typeof valid !== "boolean") return "unknown";
+  return valid ? "clean" : "other";
+}
+
+/** The effects of each pass that has begun. A run that has not reached its loop has still made one try. */
+function effectsByPass(begun: Reached["trials"], { firstTrial, trialsPerPass }: Loop): readonly (readonly string[])[] {
+  const earlierEffects = begun
+    .filter(({ trial }) => trial < firstTrial)
+    .flatMap(({ effects = [] }) => effects.map((effect) => `earlier ${effect}`));
+
+  const passes = new Map([[0, earlierEffects]]);
+  for (const { trial, effects = [] } of begun.filter(({ trial: number }) => number >= firstTrial)) {
+    const pass = Math.floor((trial - firstTrial) / trialsPerPass);
+    passes.set(pass, [...(passes.get(pass) ?? earlierEffects), ...effects]);
+  }
+  return [...passes.values()].map((effects) => [...new Set(effects)]);
+}

@@ -1,0 +1,130 @@
+// Divides a candidate into the *parts* that a search can remove, and guesses which of them a failure needs.
+//
+// The smallest things that a failure can need are a single fault, a workload, and the load that ran before the faults.
+// Each has a *key*, such as "fault 17". A trial or a sequence is one part as long as it is probably not needed, so that a
+// single run can get rid of it. Once it probably is needed, it is taken apart:
+//
+//   trial 1   trial 2   trial 3 (suspected)
+//                       slow disk   sequence 1   sequence 2 (the last before the violation)
+//                                                step 1   step 2   step 3
+//
+// The guesses follow one rule: what came last before the violation is most likely needed.
+import { groupBy } from "../../../checker/index.js";
+import type { Random } from "../../../common/index.js";
+import type { InjectedFault } from "../injected-faults.js";
+import { disturbancesOf, trialOf, type Candidate } from "./candidate.js";
+import type { Find } from "./find.js";
+
+export type Key = string;
+
+const keyOfFault = ({ index }: InjectedFault): Key => `fault ${index}`;
+const keyOfWorkload = (name: string): Key => `workload ${name}`;
+const keyOfRecordedTimes: Key = "recorded times";
+
+/** The keys of all that a candidate has. */
+export const keysOf = ({ injected, workloads, keepsTimes }: Candidate): ReadonlySet<Key> =>
+  new Set([...injected.map(keyOfFault), ...workloads.map(keyOfWorkload), ...(keepsTimes ? [keyOfRecordedTimes] : [])]);
+
+export const withoutKeys = (candidate: Candidate, keys: readonly Key[]): Candidate => ({
+  ...candidate,
+  injected: candidate.injected.filter((fault) => !keys.includes(keyOfFault(fault))),
+  workloads: candidate.workloads.filter((name) => !keys.includes(keyOfWorkload(name))),
+  keepsTimes: candidate.keepsTimes && !keys.includes(keyOfRecordedTimes),
+});
+
+export interface Part {
+  readonly keys: readonly Key[];
+  /** The belief that the failure needs any of these, from 0 to 1. */
+  readonly need: number;
+  /** How much its removal is worth: the number of its keys. */
+  readonly size: number;
+}
+
+/** The recorded times make each run wait for its first fault, so their removal is worth that of this many faults. */
+const sizeOfRecordedTimes = 10;
+
+/** A trial or a sequence is taken apart from this belief on. */
+const takeApartFrom = 0.7;
+
+/** `needOf` gives the belief that the failure needs any of some keys. */
+export function partsOf(find: Find, candidate: Candidate, needOf: (keys: readonly Key[]) => number): readonly Part[] {
+  const partOf = (keys: readonly Key[]): Part => ({ keys, need: needOf(keys), size: keys.length });
+  const wholeOr = (faults: readonly InjectedFault[], takeApart: () => readonly Part[]): readonly Part[] => {
+    const whole = partOf(faults.map(keyOfFault));
+    return whole.need < takeApartFrom || faults.length === 1 ? [whole] : takeApart();
+  };
+
+  const partsOfSequence = (steps: readonly InjectedFault[]): readonly Part[] =>
+    wholeOr(steps, () => steps.map((step) => partOf([keyOfFault(step)])));
+  const partsOfTrial = (faults: readonly InjectedFault[]): readonly Part[] =>
+    wholeOr(faults, () => disturbancesOf(faults).flatMap(partsOfSequence));
+
+  const { injected, workloads, keepsTimes } = candidate;
+  return [
+    ...[...groupBy(injected, trialOf).values()].flatMap(partsOfTrial),
+    ...(workloads.length > 1 ? workloads.map((name) => partOf([keyOfWorkload(name)])) : []),
+    ...(keepsTimes && !find.hasFixedTimes ? [{ ...partOf([keyOfRecordedTimes]), size: sizeOfRecordedTimes }] : []),
+  ];
+}
+
+/** The chances that a failure needs the last of several things, the one before it, and any of the earlier ones. */
+interface Chances {
+  readonly last: number;
+  readonly previous: number;
+  readonly anyEarlier: number;
+}
+const chancesOfTrials: Chances = { last: 0.9, previous: 0.12, anyEarlier: 0.3 };
+const chancesOfDisturbances: Chances = { last: 0.85, previous: 0.25, anyEarlier: 0.25 };
+const chanceOfBackground = 0.3;
+/** The last step of a sequence has the chance `last`, and each earlier one `decay` times that of its successor. */
+const chancesOfSteps = { last: 0.55, decay: 0.9, min: 0.1 };
+/** The workload that has seen the failure, and any of the others. */
+const chancesOfWorkloads = { witness: 0.97, anyOther: 0.1 };
+const chanceOfRecordedTimes = 0.05;
+
+function chanceAt(index: number, count: number, { last, previous, anyEarlier }: Chances): number {
+  if (index === count - 1) return last;
+  return index === count - 2 ? previous : Math.min(previous, anyEarlier / (count - 2));
+}
+
+/** The chance of each of several things, if nothing tells them apart and about one of them is needed. */
+const equalChance = (count: number): number => Math.min(0.5, 1.3 / count);
+
+/** Returns a function that draws one guess at all that the failure needs of a candidate. */
+export function guesserFor({ seenMs, symptom }: Find, candidate: Candidate): (random: Random) => readonly Key[] {
+  const { injected, workloads, keepsTimes } = candidate;
+  const trials = [...groupBy(injected, trialOf).values()].map(disturbancesOf);
+
+  const chanceOfTrial = (index: number): number =>
+    seenMs === Infinity ? equalChance(trials.length) : chanceAt(index, trials.length, chancesOfTrials);
+  const chanceOfWorkload = (name: string): number => {
+    if (symptom.workload === null) return equalChance(workloads.length);
+    const { witness, anyOther } = chancesOfWorkloads;
+    return name === symptom.workload ? witness : anyOther / Math.max(1, workloads.length - 1);
+  };
+
+  return (random) => [
+    ...trials.flatMap((trial, index) => (random.chance(chanceOfTrial(index)) ? guessInTrial(trial, random) : [])),
+    ...workloads.filter((name) => random.chance(chanceOfWorkload(name))).map(keyOfWorkload),
+    ...(keepsTimes && random.chance(chanceOfRecordedTimes) ? [keyOfRecordedTimes] : []),
+  ];
+}
+
+function guessInTrial(disturbances: readonly (readonly InjectedFault[])[], random: Random): readonly Key[] {
+  const foreground = disturbances.filter(([first]) => first?.fault.background !== true);
+  const chanceOfDisturbance = (steps: readonly InjectedFault[]): number => {
+    const position = foreground.indexOf(steps);
+    return position < 0 ? chanceOfBackground : chanceAt(position, foreground.length, chancesOfDisturbances);
+  };
+
+  const { last, decay, min } = chancesOfSteps;
+  const guessInSequence = (steps: readonly InjectedFault[]): readonly InjectedFault[] =>
+    atLeastOneOf(steps, (_, position) => Math.max(min, last * decay ** (steps.length - 1 - position)), random);
+  return atLeastOneOf(disturbances, chanceOfDisturbance, random).flatMap(guessInSequence).map(keyOfFault);
+}
+
+/** Keeps each item with its chance. A trial or a sequence that is needed has a part that is, so one item always stays. */
+function atLeastOneOf<T>(items: readonly T[], chanceOf: (item: T, index: number) => number, random: Random): T[] {
+  const kept = items.filter((item, index) => random.chance(chanceOf(item, index)));
+  return kept.length > 0 ? kept : [random.pick(items)];
+}

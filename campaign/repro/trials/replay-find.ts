@@ -1,0 +1,124 @@
+// `minos replay` for a find on real nodes: repeats it until it fails, or until enough clean trials show that it is gone.
+//
+// Clean trials mean something only beside a rate that was measured while the bug was there. That rate comes from
+// `minos shrink`, or else from the earlier replays of the same find, up to the last one that failed:
+//
+//   earlier replays   ✓ ✓ ✗ | ✗ | ✓ ✗ | ✓ ✓ ✓ (over) | ✓ ✓ (interrupted)      this replay
+//                     |-- with the bug --|              |--- clean trials, which it continues ---|
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { readStoredText } from "../../../run/index.js";
+import type { Find } from "./find.js";
+import { journalIn, shrinkJournalOf, type Entry } from "./journal.js";
+import {
+  cleanTrialsNeeded,
+  confidenceAfter,
+  countTrials,
+  fixedConfidence,
+  measurementOf,
+  passesFor,
+  type Measurement,
+  type TrialCounts,
+} from "./measurement.js";
+import { measuringAttemptsIn, Repeater, type RepeaterOptions } from "./repeater.js";
+import { isSameCandidate, Search, type Attempt, type Step } from "./search.js";
+
+export interface Replayed {
+  readonly end: Repeater["end"];
+  /** The runs of this replay, with those of the interrupted one that it has continued. */
+  readonly attempts: readonly Attempt[];
+  /** The run that has shown a violation, which may be another one than the find's. Null if none has. */
+  readonly violated: Attempt | null;
+  /** The trials of `attempts` that have done what the measured ones did. */
+  readonly counted: TrialCounts;
+  /** How often the failure came in all runs with the bug, those of this replay included. Null if it never did. */
+  readonly withBug: Measurement | null;
+  /** How sure it is that the bug is gone, from 0 to 1. Null if the failure has come, or its rate is not known. */
+  readonly confidence: number | null;
+}
+
+export interface ReplayOptions extends RepeaterOptions {
+  readonly resultsFolder: string;
+}
+
+const isFailure = ({ end }: Attempt): boolean => end === "failed";
+
+export async function replayFind(find: Find, options: ReplayOptions): Promise<Replayed> {
+  const journal = journalIn(options.resultsFolder, find, "replay");
+  const earlier = journal.read();
+  const progress = new UnfinishedReplay(`${journal.file}.unfinished`);
+  const continued = progress.continuedIn(earlier).filter(({ build }) => build === find.build);
+
+  // Runs after the last failure may have had the fix already, so the search must not learn from them that the bug is rare.
+  const lastFailure = earlier.findLast(isFailure);
+  const untilLastFailure = earlier.slice(0, earlier.findLastIndex(isFailure) + 1);
+  const earlierWithBug = untilLastFailure.filter(({ build }) => build === lastFailure?.build);
+  const search = new Search(find);
+  for (const attempt of [...shrinkJournalOf(find).withBug(), ...earlierWithBug]) search.add(attempt);
+
+  const { candidate, passes } = search.result;
+  const measureWith = (further: readonly Attempt[]): Measurement => {
+    const replays = [...earlierWithBug, ...further].filter((run) => isSameCandidate(run.candidate, search.best));
+    return measurementOf([...measuringAttemptsIn(search), ...replays], search.result.passes);
+  };
+  const known = search.isReproduced ? measureWith([]) : null;
+  if (known === null) for (const attempt of continued) search.add(attempt);
+
+  const attempts: Attempt[] = [...continued];
+  const countedSoFar = (): TrialCounts => countTrials(attempts, known?.effects ?? []);
+  const confidenceSoFar = (): number | null =>
+    known === null || known.failures === 0 ? null : confidenceAfter(countedSoFar(), known);
+
+  // Where the rate is known, each cluster gets only as many passes as a regression would give it.
+  const knownPasses = known === null || known.failures === 0 ? passes : passesFor(cleanTrialsNeeded(known), passes);
+  const nextStep = (leftMs: number): Step | null => {
+    if (attempts.some(isFailure) || (confidenceSoFar() ?? 0) >= fixedConfidence) return null;
+    if (known === null) return search.mostFrequent(leftMs);
+    return { candidate, passes: Math.min(knownPasses, search.resultWithin(leftMs).passes), stage: "repeating" };
+  };
+
+  const repeater = new Repeater(search, {
+    ...options,
+    onAttempt(attempt) {
+      attempts.push(attempt);
+      journal.append(attempt);
+      options.onAttempt?.(attempt, attempts.length);
+    },
+  });
+  progress.begin(earlier.length - continued.length);
+  await repeater.makeRuns(nextStep);
+
+  const failed = attempts.find(isFailure);
+  if (!repeater.isInterrupted || failed !== undefined) progress.finish();
+  const withBug = failed === undefined ? known : measureWith(attempts);
+  return {
+    end: repeater.end,
+    attempts,
+    violated: failed ?? attempts.find(({ end }) => end === "other") ?? null,
+    counted: countedSoFar(),
+    withBug: withBug?.failures === 0 ? null : withBug,
+    confidence: failed === undefined ? confidenceSoFar() : null,
+  };
+}
+
+/** A file that exists while a replay is under way, and so also after its interruption. It says where that replay began. */
+class UnfinishedReplay {
+  constructor(private readonly file: string) {}
+
+  /** The entries of the journal that belong to an interrupted replay. */
+  continuedIn(entries: readonly Entry[]): readonly Entry[] {
+    if (!existsSync(this.file)) return [];
+    const firstIndex = Number(readStoredText(this.file));
+    const ofReplay = Number.isInteger(firstIndex) ? entries.slice(firstIndex) : [];
+    return ofReplay.some(isFailure) ? [] : ofReplay;
+  }
+
+  begin(firstIndex: number): void {
+    mkdirSync(dirname(this.file), { recursive: true });
+    writeFileSync(this.file, `${firstIndex}\n`);
+  }
+
+  finish(): void {
+    rmSync(this.file, { force: true });
+  }
+}

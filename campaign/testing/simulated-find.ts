@@ -1,0 +1,121 @@
+// A system that exists only as a rule, for tests of the search for rare failures (`../repro/trials/`).
+//
+// Its find has eight trials, each a sequence of three steps. A trial takes 5 s and a fresh cluster 12 s more, but only in
+// the runs' summaries, so a search of half an hour takes milliseconds. Each step carries its index in `for_ms`, by which
+// the rule recognises it in any plan.
+import { createRandom } from "../../common/index.js";
+import { parseFaults, type Fault } from "../../nemesis/index.js";
+import { prepareRun } from "../../plan/index.js";
+import { scheduleLimits } from "../../run/index.js";
+import type { RunSummary } from "../batch/run-summary.js";
+import type { CandidatePlan } from "../repro/trials/candidate.js";
+import type { Find } from "../repro/trials/find.js";
+import type { RunPlan } from "../repro/trials/repeater.js";
+
+const trialMs = 5_000;
+const clusterMs = 12_000;
+const warmUpMs = 3_000;
+const firstLengthMs = 3_000;
+
+const prepared = await prepareRun({ flags: { on: "simulation", nemesis: "none", seed: 1 }, file: null });
+const limits = await scheduleLimits(prepared);
+
+const steps = Array.from({ length: 24 }, (_, index) => {
+  const trial = Math.floor(index / 3) + 1;
+  const timing = { at_ms: 0, start_ms: 100 * (index % 3), for_ms: firstLengthMs + index, paced: true, glitch: true };
+  const fault: Fault = { kind: "pause", target: { by: "all" }, ...timing, trial, series: `s${trial}` };
+  const startNs = (warmUpMs + (trial - 1) * trialMs) * 1e6;
+  return { index, fault, targets: [], startNs, healNs: null, endNs: startNs + 3.5e9 };
+});
+
+export const simulatedFind: Find = {
+  folder: "store/latest",
+  plan: {
+    ...prepared.plan,
+    workload: { name: "register,set", options: {} },
+    nemesis: { name: "explore", options: {}, faults: steps.map(({ fault }) => fault) },
+  },
+  summary: "Violation: stale read.",
+  signature: { classes: ["stale read"] },
+  symptom: { class: "stale read", workload: "register" },
+  injected: steps,
+  seenMs: 43_000,
+  limits,
+  clientsByWorkload: new Map([
+    ["register", 6],
+    ["set", 3],
+  ]),
+  hasFixedTimes: false,
+  build: "with the bug",
+};
+
+export interface Bug {
+  /** The indexes of the steps that it needs. Those of the same trial as the last one must come together. */
+  readonly needs: readonly number[];
+  /** The chance that a trial fails if all that is needed has come. */
+  rateIn(plan: CandidatePlan): number;
+  /** Only the first such trial in a cluster can fail. */
+  readonly needsFreshCluster?: boolean;
+  /** What each trial does. Default: a pause and an election. */
+  readonly effects?: readonly string[];
+}
+
+/** A step that the search has stretched or shortened has another length, and so counts as another step. */
+const indexOf = (fault: Fault): number => fault.for_ms - firstLengthMs;
+
+/** Runs plans on a system with this bug. */
+export function runsWith(bug: Bug, seed: number): RunPlan {
+  const { needs, needsFreshCluster = false, effects = ["pause", "election"] } = bug;
+  const random = createRandom(seed, "simulated find");
+  const lastTrial = Math.floor(Math.max(...needs) / 3);
+  const triggers = needs.filter((index) => Math.floor(index / 3) === lastTrial);
+
+  return (plan) => {
+    const hasWorkload = plan.workload.name.split(",").includes("register");
+    const seenSteps = new Set<number>();
+    const trials = [];
+    let nowMs = warmUpMs;
+    let chances = 0;
+
+    for (const [trial, faults] of trialsIn(plan)) {
+      nowMs = Math.max(nowMs, faults[0]?.at_ms ?? 0);
+      trials.push({ trial, family: "listed", begin_ns: nowMs * 1e6, confirmed: true, effects });
+      nowMs += trialMs;
+
+      const indexes = faults.map(indexOf);
+      for (const index of indexes) seenSteps.add(index);
+      const hasAll = needs.every((index) => seenSteps.has(index)) && triggers.every((index) => indexes.includes(index));
+      if (!hasAll || !hasWorkload) continue;
+
+      chances += 1;
+      if ((chances === 1 || !needsFreshCluster) && random.chance(bug.rateIn(plan)))
+        return Promise.resolve(summaryOf(trials, nowMs, true));
+    }
+    return Promise.resolve(summaryOf(trials, nowMs, false));
+  };
+}
+
+function trialsIn(plan: CandidatePlan): ReadonlyMap<number, readonly Fault[]> {
+  const trials = new Map<number, Fault[]>();
+  for (const fault of parseFaults(plan.nemesis.faults, null)) {
+    const trial = fault.trial ?? 0;
+    trials.set(trial, [...(trials.get(trial) ?? []), fault]);
+  }
+  return trials;
+}
+
+function summaryOf(
+  trials: NonNullable<RunSummary["reached"]>["trials"],
+  endMs: number,
+  hasFailed: boolean,
+): RunSummary {
+  const violation = { class: "stale read", checker: "linearizability", fingerprint: "f", message: "It was stale." };
+  return {
+    exit_code: hasFailed ? 1 : 0,
+    valid: !hasFailed,
+    summary: hasFailed ? "Violation: stale read." : "Valid.",
+    violations: hasFailed ? [{ ...violation, timeNs: (endMs - 1) * 1e6 }] : [],
+    duration_ms: clusterMs - warmUpMs + endMs,
+    reached: { trials, workloads: [], transitions: {} as never },
+  };
+}

@@ -1,0 +1,130 @@
+// minos replay for the folder of a run on real nodes. campaign/repro/trials/ repeats the find, and this file says what
+// came of that: the failure is still there, it is gone with a stated confidence, or nothing is known yet.
+import {
+  fixedConfidence,
+  inProcess,
+  readFind,
+  replayFind,
+  type Find,
+  type Replayed,
+  type StoredRepro,
+} from "../../campaign/index.js";
+import { formatDuration, plural } from "../../common/index.js";
+import { allowingCode, assertNoCode } from "../../plan/index.js";
+import { exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
+import { interruptible } from "../interrupt.js";
+import { folded, labelled } from "../labelled.js";
+import { fromHere } from "../perform-run.js";
+import { describeRate, percentAtLeast, showRepeats } from "../repeat-text.js";
+import { joinRepeated, optionsFrom } from "../run-options.js";
+import type { Terminal } from "../terminal.js";
+
+export interface ReplayFindFlags {
+  readonly results: string;
+  readonly allowCode?: boolean;
+  /** In milliseconds. */
+  readonly budget: number;
+  readonly systemVersion?: string;
+  readonly set?: string;
+  readonly seed?: number;
+}
+
+/** The exit code is 1 if a run has a violation, 0 if the bug is gone with 95 % confidence, and otherwise 2. */
+export async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFlags, terminal: Terminal) {
+  if (flags.allowCode !== true) assertNoCode(repro.plan, repro.path);
+  const find = await readFind({ ...repro, plan: withChanges(repro.plan, flags) });
+  for (const line of folded("recorded", find.summary)) terminal.err(line);
+
+  const { budget: budgetMs, results: resultsFolder } = flags;
+  const replayed = await interruptible(terminal, "ending this run, and keeping the earlier ones", (signal) => {
+    const run = inProcess({ executable: process.argv[1], signal, args: ["--results", resultsFolder] });
+    return showRepeats(terminal, (observer) => replayFind(find, { ...observer, budgetMs, resultsFolder, signal, run }));
+  });
+
+  for (const line of replayedLines(replayed, { ...find, folder: repro.path })) terminal.out(line);
+  const exitCode = exitCodeOfReplay(replayed);
+  terminal.document(documentOf(replayed, find, exitCode));
+  return exitCode;
+}
+
+function withChanges(plan: Plan, { systemVersion, set, seed = plan.seed }: ReplayFindFlags): Plan {
+  const { settings, system_version: version } = optionsFrom({ set, systemVersion });
+  return {
+    ...plan,
+    seed,
+    ...(version !== undefined && { system_version: version }),
+    ...(settings !== undefined && { settings: joinRepeated(settings, plan.settings ?? undefined) }),
+  };
+}
+
+function exitCodeOfReplay({ violated, confidence }: Replayed): ExitCode {
+  if (violated !== null) return exitCodes.violation;
+  return (confidence ?? 0) >= fixedConfidence ? exitCodes.valid : exitCodes.unknown;
+}
+
+const trialsOf = ({ attempts }: Replayed): number => attempts.reduce((sum, { trials }) => sum + trials.length, 0);
+
+export function replayedLines(replayed: Replayed, find: Pick<Find, "folder" | "plan" | "symptom">): readonly string[] {
+  const { violated, withBug, attempts, end } = replayed;
+  const tookMs = attempts.reduce((sum, attempt) => sum + attempt.tookMs, 0);
+  const unknownRuns = attempts.filter((attempt) => attempt.end === "unknown").length;
+  const notCounted = unknownRuns === 0 ? "" : `, of which ${unknownRuns} had no verdict`;
+  const ending = end === "interrupted" && violated === null ? "; interrupted: the same command goes on from here" : "";
+
+  return [
+    ...answerLines(replayed, find),
+    ...(withBug === null ? [] : folded("with the bug", `it has failed in ${describeRate(withBug)}`)),
+    ...folded("stats", `${plural(attempts.length, "run")} in ${formatDuration(tookMs)}${notCounted}${ending}`),
+    ...(violated?.report == null ? [] : [labelled("report", fromHere(violated.report))]),
+  ];
+}
+
+function answerLines(replayed: Replayed, { folder, plan, symptom }: Pick<Find, "folder" | "plan" | "symptom">) {
+  const { violated, counted, confidence, withBug } = replayed;
+  if (violated?.symptom != null) {
+    const shown = violated.symptom.class;
+    const change = shown === symptom.class ? "" : ` The recorded run showed it as ${symptom.class}.`;
+    return folded(
+      "REPRODUCED",
+      `The failure came again in 1 of ${plural(trialsOf(replayed), "trial")}: ${shown}.${change}`,
+    );
+  }
+  if (violated !== null)
+    return folded("VIOLATION", `The failure did not come again, but another one did. ${violated.summary}`);
+
+  const clean = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
+  const shrink = allowingCode(`minos shrink ${quoted(folder)}`, plan);
+  if (confidence === null) {
+    const text = `The failure did not come in ${clean}. That proves little, because nobody has measured how often it comes.`;
+    return [...folded("UNKNOWN", text), labelled("advice", `where the system has the bug, run ${shrink}`)];
+  }
+  if (confidence >= fixedConfidence)
+    return folded("FIXED", `The bug is gone with ${percentAtLeast(confidence)} confidence, after ${clean}.`);
+
+  const idleTrials = trialsOf(replayed) - counted.trials;
+  const idle =
+    idleTrials <= 0
+      ? ""
+      : ` ${idleTrials} more do not count, for lack of a verdict or of ${withBug?.effects.join(", ")}.`;
+  return [
+    ...folded("UNKNOWN", `After ${clean}, the bug is gone with only ${percentAtLeast(confidence)} confidence.${idle}`),
+    labelled("advice", `raise --budget, or make the failure frequent where the system has the bug: ${shrink}`),
+  ];
+}
+
+function documentOf(replayed: Replayed, find: Find, exitCode: ExitCode): object {
+  const { violated, counted, withBug, confidence, attempts, end } = replayed;
+  return {
+    run: find.folder,
+    end,
+    reproduced: violated?.end === "failed",
+    fixed: exitCode === exitCodes.valid,
+    confidence,
+    runs: attempts.length,
+    trials: trialsOf(replayed),
+    counted,
+    with_bug: withBug,
+    symptom: violated?.symptom ?? null,
+    report: violated?.report ?? null,
+  };
+}

@@ -1,0 +1,69 @@
+// Shows the runs with which `minos replay`, `shrink`, `ci add` and `bisect` repeat a find, and the rate of its failure.
+import { lowerBoundsOf, type Attempt, type Measurement, type RepeatObserver, type Step } from "../campaign/index.js";
+import { formatDuration, plural } from "../common/index.js";
+import { labelled } from "./labelled.js";
+import type { Terminal } from "./terminal.js";
+
+/** Calls `work` with an observer that prints a line for each run, and keeps the time that is left in the status line. */
+export async function showRepeats<T>(terminal: Terminal, work: (observer: RepeatObserver) => Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  /** When the budget ends, by `performance.now()`. */
+  let untilMs = 0;
+  const timeLeft = (): string => {
+    const seconds = Math.round((untilMs - performance.now()) / 1000);
+    return seconds > 0 ? formatDuration(1000 * seconds) : "no time";
+  };
+
+  const observer: RepeatObserver = {
+    onStart(step, leftMs) {
+      untilMs = performance.now() + leftMs;
+      const showStatus = (): void => terminal.status(`${describeStep(step)}; ${timeLeft()} left`);
+      showStatus();
+      clearInterval(timer);
+      timer = setInterval(showStatus, 1000);
+    },
+    onAttempt(attempt, number) {
+      clearInterval(timer);
+      terminal.err(labelled(`run ${number}`, `${describeAttempt(attempt)}; ${timeLeft()} left`));
+    },
+  };
+
+  try {
+    return await work(observer);
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+/** As in "shrinking with 3 faults and 1 workload", or "tuning with twice the rate". */
+function describeStep({ stage, candidate: { injected, workloads }, variation }: Step): string {
+  const faults = injected.length === 0 ? "no fault" : plural(injected.length, "fault");
+  return `${stage} with ${variation ?? `${faults} and ${plural(workloads.length, "workload")}`}`;
+}
+
+function describeAttempt(attempt: Attempt): string {
+  const { end, trials, symptom, summary, tookMs } = attempt;
+  const reason = summary.split("\n")[0];
+  const results = {
+    failed: `${symptom?.class} in trial ${trials.length}`,
+    clean: plural(trials.length, "clean trial"),
+    other: `another failure: ${reason}`,
+    unknown: `does not count: ${reason}`,
+    refused: `cannot run: ${reason}`,
+  };
+  return `${describeStep(attempt)}, ${formatDuration(tookMs)}: ${results[end]}`;
+}
+
+/** Rounds down, so that neither a bound nor a confidence is ever overstated. */
+export function percentAtLeast(share: number): string {
+  const percent = share * 100;
+  return `${percent >= 10 ? Math.floor(percent) : Math.floor(percent * 10) / 10} %`;
+}
+
+/** As in "10 of 34 trials (at least 15 %), and in 10 of 11 clusters". */
+export function describeRate(measurement: Omit<Measurement, "effects">): string {
+  const { failures, trials, clusters } = measurement;
+  const bound = failures === 0 ? "" : ` (at least ${percentAtLeast(lowerBoundsOf(measurement).ofTrials)})`;
+  const ofTrials = `${failures} of ${plural(trials, "trial")}${bound}`;
+  return trials === clusters ? ofTrials : `${ofTrials}, and in ${failures} of ${plural(clusters, "cluster")}`;
+}
