@@ -212,3 +212,13 @@ test("after a run without one workload, new families come before those that only
 
   expect(next.families.slice(-2)).toEqual(ended[0]?.begunFamilies);
 });
+
+test("the first large cluster begins with the family that overlaps outages, although a small one has tried it", () => {
+  const choices = [...oneSet, { nodes: 5, weight: 1, pairs: pairsOf(keyValue, families) }];
+  const overlapping = { name: "c", weight: 1, overlapsOutages: true } as const;
+
+  const [small, large] = hunt({ runs: 2, choices, families: [overlapping] });
+
+  expect(small).toMatchObject({ nodes: 3, begunFamilies: expect.arrayContaining(["c"]) as string[] });
+  expect([large?.nodes, large?.families[0]]).toEqual([5, "c"]);
+});

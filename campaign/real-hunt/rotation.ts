@@ -17,7 +17,7 @@
 // therefore left out for some runs. Its workload and its family both go on, but in different runs. The very next run
 // does without the workload, because a bug that only watchers see, for example, often shows under many families.
 import { createRandom } from "../../common/index.js";
-import type { FaultFamily } from "../../nemesis/index.js";
+import { minLargeGroup, type FaultFamily } from "../../nemesis/index.js";
 import { keyOfPair, type Pair } from "../record/reach.js";
 import type { Shard } from "../record/shards.js";
 
@@ -46,7 +46,7 @@ export interface EndedTurn extends Turn {
   readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
 }
 
-export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun">;
+export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "overlapsOutages">;
 
 export interface Rotation<C extends Choice> {
   readonly choices: readonly C[];
@@ -107,7 +107,22 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const due = queue
     .filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family))
     .filter(({ family, place }) => !isSlow(family, rotation) || place < head.place + 1);
-  return { choice, nodes: choice.nodes, workloads, families: familiesOfRun(due, rotation) };
+  const forLargeGroup = choice.nodes >= minLargeGroup ? untriedInLargeGroup(familiesIn(due), rotation) : [];
+  const families = distinct([...forLargeGroup, ...familiesOfRun(due, rotation)]);
+  return { choice, nodes: choice.nodes, workloads, families };
+}
+
+/**
+ * The families that a large cluster is there for, and that none has had yet. They come first, even if a small cluster
+ * has tried them, because only in a large one can two nodes fall behind at once.
+ */
+function untriedInLargeGroup(names: readonly string[], rotation: Rotation<Choice>): readonly string[] {
+  const isLarge = ({ nodes }: Turn): boolean => nodes >= minLargeGroup;
+  const begun = rotation.ended.filter(isLarge).flatMap(({ begunFamilies }) => begunFamilies);
+  const planned = rotation.underWay.filter(isLarge).flatMap(({ families }) => families);
+
+  const tried = new Set([...begun, ...planned]);
+  return names.filter((name) => familyNamed(name, rotation).overlapsOutages === true && !tried.has(name));
 }
 
 /** A pair with its place in the queue. */

@@ -87,3 +87,10 @@ test("at the start of a pause, even a load with a low rate sends a put and its d
     { function: "delete-entry", intendedMs: 1 },
   ]);
 });
+
+test("even under a low rate, each watching thread asks several times a second", () => {
+  const operations = operationsOf({ ratePerS: 1, events: nothingNew });
+
+  const counts = threads.slice(0, 9).map((watcher) => operations.filter(({ thread }) => thread === watcher).length);
+  expect(Math.min(...counts)).toBeGreaterThan(15);
+});

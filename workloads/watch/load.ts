@@ -24,10 +24,11 @@ const maxEnded = 8;
  */
 const furtherWriteEveryMs = 8;
 /**
- * While clients are slow or catch up, each watching thread sends a request at least this often. A client gets a new
- * connection when it becomes slow, and its watcher cannot fall behind until the thread has noticed that and opened it anew.
+ * Each watching thread sends a request at least this often, however low the rate is. A watcher ends with its
+ * connection, and its thread learns of that only from its next request. If that came seconds later, a node would have
+ * no watcher during the very fault that was meant for it.
  */
-const slowWatcherAsksEveryMs = 200;
+const maxWatcherSilenceMs = 250;
 /**
  * The chance that the third watcher of a node starts far in the future. Its node then has time to fall behind and to
  * catch up again, before the watcher's first event is due. The chance is high, because a slow load opens few watchers.
@@ -103,7 +104,7 @@ export class WatchLoad implements Generator {
     return { type: "wait", untilMs: Math.min(untilMs, nowMs + askEveryMs) };
   }
 
-  /** An operation beyond the workload's rate, which a pause or a fault with slow clients needs, or null if none is due. */
+  /** An operation beyond the workload's rate, which a fault needs, or null if none is due. */
   #furtherOperation(context: GeneratorContext): PlannedOperation | null {
     const { nowMs, freeThreads, keepGoing, slowClients = null } = context;
     if (keepGoing !== true) return null;
@@ -113,9 +114,8 @@ export class WatchLoad implements Generator {
     const writer = freeThreads.findLast((thread) => !this.#isWatchingThread(thread));
     if (writer !== undefined && this.#lastWrites !== null)
       return { ...this.#nextWrite(context), thread: writer, ...timing };
-    if (slowClients === null) return null;
 
-    const watcher = freeThreads.find((thread) => nowMs >= (this.#dueMs[thread] ?? Infinity) + slowWatcherAsksEveryMs);
+    const watcher = freeThreads.find((thread) => nowMs >= (this.#dueMs[thread] ?? Infinity) + maxWatcherSilenceMs);
     if (watcher !== undefined) return { ...this.#nextWatchRequest(watcher, nowMs), thread: watcher, ...timing };
 
     if (writer === undefined || slowClients !== "slow" || nowMs < this.#furtherWriteDueMs) return null;

@@ -15,7 +15,6 @@
 // No code here is for one particular system, but we tuned the ranges and the chances on the published bugs of
 // bench/YARDSTICK.md. Changing the order of the random draws changes the faults that a seed gives.
 import { needsLeader } from "../../../cluster/index.js";
-import type { ScheduleLimits } from "../../check-schedule.js";
 import { offsetWithin, rateWithin } from "../../faults/clocks.js";
 import type { Fault } from "../../faults/index.js";
 import { cutModes } from "../../faults/partitions.js";
@@ -61,13 +60,25 @@ const allOutages: WeightedOutages = [
 ];
 
 /**
- * The chance that `staleLeader` pauses only a part of the node, which tests leases best. So it is high if the system's
- * leaders hold leases, or all clients do, and lower if other workloads run beside the one with leases.
+ * Cuts the leader off from its peers until it has been replaced, while its clients still reach it. A leader that does
+ * not make sure of its majority then answers from its old state, or acknowledges writes that no other node has.
  */
-function partialPauseChance({ system, workload }: ScheduleLimits): number {
-  if (system.timing.leaseMs !== undefined) return 0.7;
-  if (workload?.functions.includes("lease-acquire") !== true) return 0.1;
-  return workload.functions.includes("get") ? 0.25 : 0.7;
+export function isolatedLeader(sequence: SequenceBuilder): readonly Fault[] {
+  const [leader = ""] = sequence.roles;
+  const length = sequence.between(1.3, 1.9);
+  sequence.add(0, length, sequence.outageStep(sequence.random.pick(cutModes), leader));
+  return sequence.finish();
+}
+
+/**
+ * Lets only the leader's disk, or one of its programs, hang until the leader has been replaced. The rest of it goes on
+ * talking, and its timers go on too. So it may expire leases that were renewed elsewhere, or keep a lock that it has lost.
+ */
+export function stalledLeader(sequence: SequenceBuilder): readonly Fault[] {
+  const [leader = ""] = sequence.roles;
+  const length = sequence.between(2, 4);
+  sequence.add(0, length, sequence.outageStep(sequence.drawOutageKind(partialPauses), leader));
+  return sequence.finish();
 }
 
 /**
@@ -93,30 +104,12 @@ function partialPauseChance({ system, workload }: ScheduleLimits): number {
  * fault (run/execute/real/background-readers.ts). Users know this sequence as the family `absence`. The fault
  * `late-answers` provokes the same bug, but waits for each step instead of timing it.
  *
- * Each of the timeline's first three lines has variants. Some sequences are one of two simpler cases instead: a pause
- * of only a part of the node, or a plain partition. For a system with leases, the partial pause is the most likely.
+ * Each of the timeline's first three lines has variants.
  */
 export function staleLeader(sequence: SequenceBuilder): readonly Fault[] {
   const { random, roles } = sequence;
   const targetsLeader = random.chance(0.9);
   const [node = "", ...peers] = targetsLeader ? roles : roles.toReversed();
-
-  // Only the node's disk or one of its programs hangs. The rest goes on talking, and its timers go on too.
-  const isPartialPause = random.chance(partialPauseChance(sequence.limits));
-  if (isPartialPause) {
-    const length = sequence.between(2, 4);
-    sequence.add(0, length, sequence.outageStep(sequence.drawOutageKind(partialPauses), node));
-    return sequence.finish();
-  }
-
-  // A plain partition loses messages. It is drawn here as a case of its own, so that the timeline below can concentrate
-  // on messages that are late. It is rare, because other families have plain partitions too.
-  const isPlainPartition = random.chance(0.05);
-  if (isPlainPartition) {
-    const length = sequence.between(1.3, 1.9);
-    sequence.add(0, length, sequence.outageStep(random.pick(cutModes), node));
-    return sequence.finish();
-  }
 
   const pauseAt = sequence.between(0.36, 0.55);
   const resumeAt = pauseAt + sequence.between(1.4, 1.9);

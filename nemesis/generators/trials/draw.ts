@@ -45,6 +45,10 @@ const requiredFaults = 3;
 const maxEmptyTurns = 24;
 /** The first turn is drawn below this number, which the usual numbers of variants divide. */
 const firstTurns = 5_040;
+/** A group with this many members still has a majority while two of them are out. */
+export const minLargeGroup = 5;
+/** A large group is costly and gets few runs, so a family with `overlapsOutages` gets this many draws in each trial. */
+const drawsInLargeGroup = 3;
 
 interface Trial {
   readonly family: Family;
@@ -132,7 +136,9 @@ class TrialDrawer {
     for (const group of random.shuffle(this.limits.groups)) {
       const scopes = scopesOf(this.limits, group, this.random.fork(`tiers of ${family.name}`));
       // A trial of quick faults reaches each tier, because a slow system may get no second one.
-      const drawCount = family.drawsPerTrial === undefined ? 1 : Math.max(family.drawsPerTrial, scopes.length);
+      const isOfLargeGroup = family.overlapsOutages === true && group.members.length >= minLargeGroup;
+      const wantedDraws = isOfLargeGroup ? drawsInLargeGroup : family.drawsPerTrial;
+      const drawCount = wantedDraws === undefined ? 1 : Math.max(wantedDraws, scopes.length);
 
       const faults: Fault[] = [];
       for (let count = 0; count < drawCount; count += 1) {

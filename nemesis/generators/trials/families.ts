@@ -5,7 +5,14 @@ import { toleratedKinds } from "../../faults/clocks.js";
 import type { Fault } from "../../faults/index.js";
 import { connectionFault } from "../paced/connections.js";
 import type { SequenceBuilder } from "../paced/sequence-builder.js";
-import { churn, memberChangeDuringOutage, staleLeader, wrongClock } from "../paced/sequences.js";
+import {
+  churn,
+  isolatedLeader,
+  memberChangeDuringOutage,
+  staleLeader,
+  stalledLeader,
+  wrongClock,
+} from "../paced/sequences.js";
 import {
   crashDuringAdminAction,
   crashDuringRecovery,
@@ -74,7 +81,9 @@ function wrongClocks(context: TrialContext): readonly Fault[] {
 
 export const families: readonly Family[] = [
   { name: "absence", weight: 16, drawsPerTrial: 12, draw: outagesOf(staleLeader) },
-  { name: "churn", weight: 8, draw: outagesOf(churn) },
+  { name: "churn", weight: 8, overlapsOutages: true, draw: outagesOf(churn) },
+  { name: "isolated-leaders", weight: 10, drawsPerTrial: 4, draw: outagesOf(isolatedLeader) },
+  { name: "stalled-leaders", weight: 6, drawsPerTrial: 4, draw: outagesOf(stalledLeader) },
   { name: "crash-points", weight: 2, drawsPerTrial: 2, draw: crashWhileServing },
   { name: "recovery", weight: 2, draw: crashDuringRecovery },
   { name: "restarts", weight: 3, draw: restartOfAll },
@@ -92,7 +101,7 @@ export const families: readonly Family[] = [
   { name: "snapshot-transfers", weight: 8, draw: duringSnapshotTransfer },
   { name: "starts", weight: 2, draw: duringStart },
   { name: "shutdowns", weight: 2, draw: duringShutdown },
-  { name: "successive-leaders", weight: 3, draw: successiveLeaders },
+  { name: "successive-leaders", weight: 3, overlapsOutages: true, draw: successiveLeaders },
   { name: "orderly-stops", weight: 2.5, drawsPerTrial: 2, draw: orderlyStop },
   { name: "processes", weight: 1, drawsPerTrial: 2, draw: faultOfProcesses },
   { name: "partitions", weight: 1.5, draw: partitionOfAnyShape },

@@ -38,6 +38,11 @@ export interface FaultFamily {
    */
   readonly slowsRun?: true;
   /**
+   * Set if the family takes a second node out while the first still recovers. Only a large group keeps serving then, and
+   * so leaves both nodes behind. There, each trial gets several draws.
+   */
+  readonly overlapsOutages?: true;
+  /**
    * The family's damage lasts, so it gets one trial, which is the last of its run. That trial comes even after the time
    * limit.
    */
