@@ -13,6 +13,7 @@ export { BatchRecord } from "./record/record.js";
 export * from "./record/session.js";
 export { describeMissingShards, parseShard } from "./record/shards.js";
 export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow } from "./record/summary.js";
+export { findLines } from "./record/finds.js";
 export { summaryPage } from "./record/summary-page.js";
 export { confidenceLines, figuresLine, describeSummary } from "./record/summary-text.js";
 export { waitForJob } from "./record/wait-for-job.js";
@@ -45,7 +46,7 @@ export {
   resourcesOfSimulation,
 } from "./batch/parallel.js";
 export { archivedPlan, archiveOf, type Archive } from "./repro/archive/archive.js";
-export { readStatuses, rebuildReport, type StoredReport } from "./rebuild-report.js";
+export { readReport, readStatuses, rebuildReport, type StoredReport } from "./rebuild-report.js";
 export { realPlan } from "./repro/injected-faults.js";
 export { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repro/repeat.js";
 export { assertBugOfBuild, readRepro, type StoredRepro } from "./repro/repro.js";

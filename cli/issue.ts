@@ -24,7 +24,6 @@ import {
 } from "../plan/index.js";
 import { issueParagraphs, markdownList, systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
 import {
-  logExcerpt,
   maskLogs,
   quoted,
   runDirectoryAt,
@@ -166,14 +165,10 @@ export async function writeIssue(
   const command = isHistory
     ? checkCommand(subject, asked)
     : allowingCode(`minos ${subcommand} ${archivedPlan}`, subject);
-  // The Unix time at which the run's clock showed zero. It relates the timestamps in the logs to the history.
-  const zeroMs = environment?.clock_zero_unix_ms ?? null;
-  const logAt = (node: string, causeNs: number) =>
-    logExcerpt({ folder: join(dirname(page), "nodes", node), node, zeroMs, causeNs });
   const publicInput = isHistory ? input : { ...input, subject: { ...input.subject, title: publicTitleOf(subject) } };
   const configuration = configurationOf(packed.named);
   const paragraphs = [
-    ...issueParagraphs(publicInput, builtInKinds, logAt),
+    ...issueParagraphs(publicInput, builtInKinds),
     ...configuration.paragraphs,
     "## How to repeat it",
     `You need the attached archive and Node.js 20.19 or later.${isHistory ? "" : needsOf(subject)}`,

@@ -8,7 +8,9 @@ import {
   cellOf,
   cellTitle,
   classesOf,
+  findLines,
   isJob,
+  isRealHunt,
   isCanaryRun,
   isShardDone,
   isSimulatedHunt,
@@ -32,6 +34,7 @@ import { strengthOf } from "../checker/index.js";
 import { BatchProgress, showProgress, loudLabelOf, openEvents, type Events } from "./batch-live.js";
 import { printSummary } from "./batch-text.js";
 import { interruptible } from "./interrupt.js";
+import { keepPageLive } from "./live-page.js";
 import type { Terminal } from "./terminal.js";
 
 export interface BatchSession extends Session {
@@ -154,6 +157,10 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   const left = total === null ? null : total - tally.runs;
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });
 
+  // The workers of a job share its folder, and each knows only its own shard. `minos serve` shows all of them.
+  const page = isJob(header) ? null : keepPageLive(record);
+  if (page !== null) terminal.err(`Follow it on ${page.path}`);
+
   const live = new BatchProgress(tally, parallelRuns, untilMs);
   const drawing = showProgress(live, terminal);
   return performSession(session, {
@@ -173,9 +180,22 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
       const position = String(tally.runs).padStart(4) + (total === null ? "" : `/${total}`);
       const head = isCanaryRun(header, run) ? "canary   " : position;
       terminal.err(`${head} ${runLine(titleOf(record, run), result)}`);
+      for (const line of newFindLines(record, run, result)) terminal.err(line);
       drawing.refresh();
     },
-  }).finally(() => drawing.stop());
+  }).finally(() => {
+    drawing.stop();
+    page?.stop();
+  });
+}
+
+/** Tells of a violation as soon as its run has ended. A hunt on real nodes does so only for the first run of each find. */
+function newFindLines({ header, tally }: BatchRecord, run: number, result: RunSummary): readonly string[] {
+  if (result.valid !== false || isCanaryRun(header, run)) return [];
+  if (!isRealHunt(header)) return result.report === undefined ? [] : [`  report ${result.report}`];
+
+  const find = summarise(tally, null).finds?.find(({ runs }) => runs.length === 1 && runs[0] === run + 1);
+  return find === undefined ? [] : findLines(find);
 }
 
 /**

@@ -118,12 +118,13 @@ export async function runAndPrint(
 
   const end = {
     verdict,
+    story: result.story,
     faults: faultSpans(readJsonLines(directory.faultsFile) as readonly HistoryEvent[]),
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
     shrink: allowingCode(`minos shrink ${quoted(fromHere(directory.path))}`, prepared.plan),
-    control: controlLine(prepared.plan, prepared.provenance),
+    control: verdict.valid === false ? await controlLine(prepared.plan, prepared.provenance) : undefined,
     isSimulated: prepared.on.isVirtual === true,
     source: sourceOf(prepared.plan),
   };
@@ -131,6 +132,7 @@ export async function runAndPrint(
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
+    ...(verdict.valid === false && !end.isSimulated && { shrink: end.shrink }),
     machine: result.machine,
     figures: figuresOf(verdict),
   });

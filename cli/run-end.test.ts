@@ -34,7 +34,14 @@ const notTested = [...topics.map(entry), { id: "full-disks", message: "" }];
 
 function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
   const paths = { directory: "store/latest", report: "store/latest/report.html", again: "minos run --seed 3" };
-  const end = { verdict: { ...valid, notTested, ...verdict }, faults, ...paths, isSimulated: false, ...more };
+  const end = {
+    verdict: { ...valid, notTested, ...verdict },
+    story: [],
+    faults,
+    ...paths,
+    isSimulated: false,
+    ...more,
+  };
   return endOfRun(end, createColors(false));
 }
 
@@ -94,11 +101,17 @@ test("an unknown run says what that means, why, and what to do next", () => {
   expect(lines.join("\n")).toMatch(/this kind\)\nadvice +the report shows what Minos saw/);
 });
 
-test("a violation says what is wrong first, and where to look", () => {
+test("a violation tells its story, where to look, and what to run", () => {
   const violation = { class: "stale read", key: "k3", message: "The read is older than the write." } as Violation;
   const broken = { valid: false, violations: [violation, violation] } as const;
-  expect(said(broken)[0]).toBe('✗ VIOLATION  stale read (key "k3"): The read is older than the write. And 1');
-  expect(said(broken)).toContain("inspect      minos logs store/latest --around violation");
+  expect(said(broken, { story: ["Minos paused n1 for 3.00 s.", "n1 returned an old value of k3."] })).toEqual([
+    '✗ VIOLATION  stale read (key "k3")',
+    "             Minos paused n1 for 3.00 s. n1 returned an old value of k3. The run",
+    "             has one more violation: stale read.",
+    "inspect      minos logs store/latest --around violation",
+    "report       store/latest/report.html",
+    "rerun        minos run --seed 3",
+  ]);
   expect(said(broken, { isSimulated: true })).toContain("inspect      minos trace store/latest");
 });
 
@@ -118,7 +131,7 @@ test("a documented violation names its source, and the violations that the sourc
   const documented = { message: "Replicas may lag.", source: "https://example.org/reads" };
   const stale = { class: "stale read", message: "It was old.", key: null, documented };
   const violations = [stale, { class: "crash" }] as unknown as Violation[];
-  expect(said({ valid: false, violations }).slice(1, 4)).toEqual([
+  expect(said({ valid: false, violations }).slice(2, 5)).toEqual([
     "documented   Replicas may lag.",
     "             https://example.org/reads",
     "             Minos knows no such source for: crash.",

@@ -1,5 +1,5 @@
 // Formats the closing lines of a run. They begin with the verdict, and end with the report and the command that repeats
-// the run. In between, a valid run says what to test next, a violation says how to look into it, and an unknown
+// the run. In between, a valid run says what to test next, a violation tells its story and how to look into it, and an unknown
 // run says why and what to change.
 import { describeKnown, knownBugsIn, quoted } from "../run/index.js";
 import {
@@ -13,15 +13,16 @@ import {
   type Verdict,
 } from "../checker/index.js";
 import { speedText } from "../history/index.js";
-import { figuresOf, isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
+import { describeFurtherViolations, figuresOf, meaningOf, ownerSentences } from "../reports/index.js";
 import type { SystemSource } from "../plan/index.js";
-import { counterexampleLines, levelLines } from "./isolation-text.js";
 import { folded, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
 import { verdictLabel, violationTitle, withModel } from "./verdict-text.js";
 
 export interface EndOfRun {
   readonly verdict: Verdict;
+  /** The sentences that tell how the first violation came about. */
+  readonly story: readonly string[];
   readonly faults: readonly FaultSpan[];
   /** The path of the run's folder. */
   readonly directory: string;
@@ -51,13 +52,9 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
   else if (verdict.valid) lines = validLines(end, label);
   else lines = violationLines(end, label);
 
-  return [
-    ...lines,
-    ...speedLines(verdict),
-    ...checkerLines(verdict),
-    labelled("report", report),
-    labelled("rerun", again),
-  ];
+  // The story of a violation has the speed, and figures would only distract from it.
+  const details = verdict.valid === false ? warningLines(verdict) : [...speedLines(verdict), ...checkerLines(verdict)];
+  return [...lines, ...details, labelled("report", report), labelled("rerun", again)];
 }
 
 function speedLines({ speed }: Verdict): readonly string[] {
@@ -71,11 +68,11 @@ function checkerLines(verdict: Verdict): readonly string[] {
   const figures = figuresOf(verdict).map(({ name, value, unit, detail }) =>
     [`${name}:`, value, unit ?? [], detail === undefined ? [] : `(${detail})`].flat().join(" "),
   );
-  return [
-    ...verdict.checkers.flatMap(({ warnings = [] }) => warnings).flatMap((message) => folded("warning", message)),
-    ...(figures.length === 0 ? [] : folded("metrics", figures.join("; "))),
-  ];
+  return [...warningLines(verdict), ...(figures.length === 0 ? [] : folded("metrics", figures.join("; ")))];
 }
+
+const warningLines = ({ checkers }: Verdict): readonly string[] =>
+  checkers.flatMap(({ warnings = [] }) => warnings).flatMap((message) => folded("warning", message));
 
 function validLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
   return [
@@ -92,46 +89,24 @@ function notTestedLines({ notTested = [] }: Verdict): readonly string[] {
   return texts.flatMap((text, index) => folded(index === 0 ? "not tested" : "", text));
 }
 
+/** What happened, where to look, and what to run. The proof and the statistics are in the report and in --json. */
 function violationLines(end: EndOfRun, label: string): readonly string[] {
-  const { verdict, faults, shrink, control, isSimulated } = end;
-  const lines = [...folded(label, withModel(verdict, violationHeadline(verdict)))];
+  const { verdict, story, faults, shrink, control, isSimulated } = end;
+  const [first] = verdict.violations;
+  const title = first === undefined ? verdict.summary : violationTitle(first);
 
-  const counterexample = verdict.violations[0]?.counterexample;
-  if (counterexample !== undefined)
-    lines.push(...counterexampleLines(counterexample).map((line) => labelled("", line)));
-  const isolation = isolationOf(verdict);
-  if (isolation?.valid === false) lines.push(labelled("required", isolation.level ?? ""), ...levelLines(isolation));
-
-  lines.push(
-    ...stillHolding(verdict).flatMap((message) => folded("", message)),
-    ...trialLines(verdict),
+  const lines = [
+    ...folded(label, withModel(verdict, title)),
+    ...folded("", [...story, ...describeFurtherViolations(verdict)].join(" ")),
     ...documentedLines(verdict),
-    ...describeKnown(verdict.violations).flatMap((message) => folded("known", message)),
-    ...folded("stats", statsText(verdict, faults)),
+    ...(first?.known === undefined ? [] : describeKnown(verdict.violations)).flatMap((text) => folded("known", text)),
     labelled("inspect", inspectCommand(end)),
-  );
+  ];
 
   const hadFaults = faults.some(({ requested }) => requested !== null);
   if (shrink !== undefined && !isSimulated && hadFaults) lines.push(labelled("shrink", shrink));
   if (control !== undefined) lines.push(labelled("control", control));
   return lines;
-}
-
-/** Names the trial in which the first violation showed. */
-function trialLines({ violations }: Verdict): readonly string[] {
-  const mark = violations[0]?.trial;
-  return mark === undefined ? [] : [labelled("seen", `in trial ${mark.trial}, ${mark.family}`)];
-}
-
-/** Describes the first violation, and counts the others. */
-function violationHeadline({ violations, summary }: Verdict): string {
-  const [first] = violations;
-  if (first === undefined) return summary;
-
-  const headline = `${violationTitle(first)}: ${first.message}`;
-  if (violations.length === 1) return headline;
-  const period = first.message.endsWith(".") ? "" : ".";
-  return `${headline}${period} And ${violations.length - 1} more.`;
 }
 
 /** The command that best shows what led to the violation. */

@@ -128,6 +128,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     valid: verdict.valid,
     consistency: verdict.consistency,
     summary: verdict.summary,
+    story: result.story,
     ...(isolation === undefined ? {} : { level: isolation.level, levels: isolation.levels }),
     seed,
     directory: directory.path,

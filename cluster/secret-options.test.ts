@@ -9,7 +9,7 @@ import { masked, maskedValue, type FaultEvidence } from "../history/index.js";
 import { chosenSettings } from "../plan/settings.js";
 import { quotedForPosix } from "../run/command-line.js";
 import type { Environment } from "../run/environment.js";
-import { maskLogs } from "../run/stored-runs/log-excerpts.js";
+import { maskLogs } from "../run/stored-runs/mask-logs.js";
 import { runDirectoryAt } from "../run/stored-runs/results-folder.js";
 import { hideCommand, hideSetting, keepSecretsOf, unmasked } from "./secret-options.js";
 

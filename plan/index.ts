@@ -34,10 +34,10 @@ export {
   withKnownBad,
   type BuildChoice,
 } from "./mutants.js";
-export { prepareRun, storedTest, testOf, type PreparedRun } from "./prepare.js";
+export { controlLine, prepareRun, storedTest, testOf, type PreparedRun } from "./prepare.js";
 export { entryNamed, installClient, installDebian, installVersion } from "./sources/catalogue.js";
 export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
-export { controlLine, rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
+export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { parseSettingPairs } from "./settings.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { moduleAdvice, type SetupAdvice } from "./sources/advice.js";

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parsePlanFile } from "./plan-file.js";
-import { prepareRun } from "./prepare.js";
-import { controlLine, rerunLine } from "./rerun.js";
+import { controlLine, prepareRun } from "./prepare.js";
+import { rerunLine } from "./rerun.js";
 
 const settings = { toxiproxy: null, baseImage: null };
 const planFile = join(process.cwd(), "store", "x", "plan.json");
@@ -28,10 +28,18 @@ test("the control of a run with a client command is the same run without it", as
     settings,
   );
   const withClient = { ...provenance, client: { value: "./client", from: "flag" } } as const;
-  expect(controlLine(plan, provenance)).toBeUndefined();
-  expect(controlLine({ ...plan, client: "./client" }, withClient)).toBe(
+  expect(await controlLine(plan, provenance)).toBeUndefined();
+  expect(await controlLine({ ...plan, client: "./client" }, withClient)).toBe(
     "minos run --on simulation --workload register --nodes 3 --seed 7",
   );
+});
+
+test("no control is suggested if the system's own client lacks the workload", async () => {
+  const flags = { on: "simulation", nodes: 3, seed: 7 };
+  const { plan, provenance } = await prepareRun({ flags, file: null }, settings);
+  const withClient = { ...plan, client: "./client", workload: { name: "log", options: {} } };
+
+  expect(await controlLine(withClient, provenance)).toBeUndefined();
 });
 
 test("options from a plan file become flags", async () => {

@@ -26,7 +26,7 @@ import { withSyncedCopies } from "../run/synced-copies/index.js";
 import { formOf, hasTransactions, withDefaultOptions, type Workload } from "../workloads/index.js";
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
-import { provenanceOf } from "./rerun.js";
+import { controlRunOf, provenanceOf } from "./rerun.js";
 import { slowedDown } from "./slow-down.js";
 import { sourceOf } from "./sources/index.js";
 import { reportSubjectOf } from "./systems.js";
@@ -51,6 +51,17 @@ export function storedTest(plan: Plan, system: System): PreparedTest {
 export async function prepareRun(request: PlanRequest, settings: ClusterSettings = {}): Promise<PreparedRun> {
   const prepared = await prepare(await testOf(request, settings));
   return { ...prepared, subject: reportSubjectOf(prepared.plan), provenance: provenanceOf(request, prepared) };
+}
+
+/** The command of a control run (see `controlRunOf`). Undefined if there is none, or if Minos would refuse it. */
+export async function controlLine(plan: Plan, provenance: Provenance | null): Promise<string | undefined> {
+  const control = controlRunOf(plan, provenance);
+  if (control === undefined) return undefined;
+
+  return prepareRun(control.request).then(
+    () => control.command,
+    () => undefined,
+  );
 }
 
 /**

@@ -73,36 +73,46 @@ const alwaysNamedOptions = ["on", "seed", "system_version"];
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
   if (!canRepeatWithFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
 
+  const words = optionsToRepeat(plan, provenance).map(({ option: { name, flag, type }, value }) => {
+    const text = type.format(value);
+    const argument = name === "system" && isPath(text) ? shortPath(text) : text;
+    return `--${flag} ${quoted(argument)}`;
+  });
+  return ["minos run", ...words].join(" ");
+}
+
+/** The options that the command for a rerun names, with their values. */
+function optionsToRepeat(plan: Plan, provenance: Provenance) {
   const values = optionValuesOf(plan);
   // Some options follow from others, as `--on` follows from `--compose`. The command need not name these implied ones.
   const { implied = [] } = sourceOf(plan);
-  const words = ["minos run"];
-  for (const { name, flag, type } of runOptions) {
+
+  return runOptions.flatMap((option) => {
+    const { name } = option;
     const value = values[name];
-    if (value == null || implied.includes(name)) continue;
+    if (value == null || implied.includes(name)) return [];
 
     // An option that the user did not choose is left out. The next run derives the same value from the chosen ones.
     const origin = provenance[name]?.from;
     const isChosenByUser = origin === "flag" || origin === "plan";
-    if (!isChosenByUser && !alwaysNamedOptions.includes(name)) continue;
-
-    const text = type.format(value);
-    const argument = name === "system" && isPath(text) ? shortPath(text) : text;
-    words.push(`--${flag} ${quoted(argument)}`);
-  }
-  return words.join(" ");
+    return isChosenByUser || alwaysNamedOptions.includes(name) ? { option, value } : [];
+  });
 }
 
 /**
- * The command of a control run: the same run with the system's own client in place of the user's. It shows whether a
- * violation is the client's fault. Undefined if the system has no client of its own, or if the run needs a plan file.
+ * A control run: the same run with the system's own client in place of the user's. It shows whether a violation is the
+ * client's fault. Undefined if the system has no client of its own, or if the run needs a plan file. The system's own
+ * client may still lack the workload, so the caller must try to prepare `request` before it suggests `command`.
  */
-export function controlLine(plan: Plan, provenance: Provenance | null): string | undefined {
+export function controlRunOf(plan: Plan, provenance: Provenance | null) {
   const controlPlan = sourceOf(plan).withOwnClient?.(plan);
   if (controlPlan === undefined || !canRepeatWithFlags(provenance)) return undefined;
 
   // The default workload may depend on the client. So the command names the workload, to get the same one.
-  return rerunLine(controlPlan, { ...provenance, workload: { value: plan.workload.name, from: "flag" } }, "");
+  const ofControl: Provenance = { ...provenance, workload: { value: plan.workload.name, from: "flag" } };
+  const flags = optionsToRepeat(controlPlan, ofControl).map(({ option, value }) => [option.name, value]);
+  const request: PlanRequest = { flags: Object.fromEntries(flags) as PlanRequest["flags"], file: null };
+  return { command: rerunLine(controlPlan, ofControl, ""), request };
 }
 
 /**

@@ -29,7 +29,7 @@ function hostileRun(): ReturnType<typeof sampleRun> {
     plan: { ...run.plan, name: hostile },
     rerun: hostile,
     environment: { [hostile]: hostile },
-    logs: [{ node: hostile, title: hostile, lines: [hostile] }],
+    logs: [{ node: hostile, lines: [hostile] }],
     events: run.events.map((event): HistoryEvent => {
       if (event.type === "fail") return { ...event, error: hostile };
       if (event.type === "fault") return { ...event, evidence: { extra: { [hostile]: hostile } } };
@@ -51,7 +51,7 @@ test("no text of a run is markup in the report: only escaped text and letters", 
   const html = fillViewer(shell, hostileRun());
   expect(html).not.toContain("<img");
   expect(html).not.toContain('onerror="');
-  expect(html.match(/<\/script>/g)).toHaveLength(2);
+  expect(html.match(/<\/script>/g)).toHaveLength(4);
   expect(html.match(/<!--/g)).toBeNull();
   expect(html).toContain(
     "&lt;/script&gt;&lt;img src=x onerror=&quot;alert(&#39;broken&#39;)&quot;&gt;&lt;!-- $&amp; $1 ${x}",

@@ -12,7 +12,6 @@ function run(
   const common = {
     seed: place,
     settings: null,
-    violations: [],
     unknownShare: 0.01,
     detail: state === "valid" ? "" : `why ${place}`,
     attempts: 1,
@@ -39,6 +38,7 @@ const page = (runs: readonly CampaignPageRun[], valid: boolean | "unknown" = "un
     name: "nightly",
     valid,
     headline: "some sentence",
+    finds: [],
     runs,
     lines: ["pairs 3 of 4", "bound"],
     canary: null,
@@ -76,25 +76,22 @@ test("each run appears in its row and column, and links to its report", () => {
   expect(matrix).toContain('href="run-2/report.html"');
 });
 
-test("runs that are not valid are listed with their reasons, violations first", () => {
-  const html = page(
-    [
-      run(1, "set", "none", "not run", { link: null }),
-      run(2, "set", "none", "unknown"),
-      run(3, "set", "none", "violation"),
-    ],
-    false,
+test("runs without a verdict are listed by who must act, the system's first", () => {
+  const html = page([
+    run(1, "set", "none", "not run", { link: null }),
+    run(2, "set", "none", "unknown", { owner: "machine" }),
+    run(3, "set", "none", "unknown", { owner: "system", advice: "read the logs" }),
+    run(4, "set", "none", "violation"),
+  ]);
+
+  expect(sectionOf(html, "Without a verdict: 3 of 4 runs")).toMatch(
+    /Look at the system.*why 3.*Advice: read the logs.*calmer machine.*why 2.*Not made.*why 1/,
   );
-  const list = /<ul class="runs">.*?<\/ul>/s.exec(html)?.[0] ?? "";
-  expect(marksIn(list)).toEqual(["✗", "?", "–"]);
-  expect(list).toContain("why 3");
-  expect(html).toContain("Not valid: 3 of 3");
-  expect(html).toContain('<header class="bad"><h1>Violation</h1>');
 });
 
-test("a valid campaign has no list of runs that are not valid", () => {
+test("a valid campaign has neither finds nor runs without a verdict", () => {
   const html = page([run(1, "set", "none", "valid")], true);
-  expect(html).not.toContain("Not valid");
+  expect(html).not.toMatch(/Without a verdict|<article/);
   expect(html).toContain('<header class="good"><h1>Valid</h1>');
 });
 
@@ -104,6 +101,7 @@ test("no text of a run is markup, and the page loads nothing", () => {
     name: evil,
     valid: false,
     headline: evil,
+    finds: [{ title: evil, story: evil, explanation: evil, origin: evil, runs: [1], next: evil }],
     lines: [evil],
     canary: [{ canary: evil, outcome: "caught", detail: evil }],
     runs: [
@@ -111,7 +109,6 @@ test("no text of a run is markup, and the page loads nothing", () => {
         title: evil,
         detail: evil,
         settings: evil,
-        violations: [{ fingerprint: evil, class: evil, message: evil }],
         link: `"><script>`,
       }),
     ],
@@ -121,9 +118,6 @@ test("no text of a run is markup, and the page loads nothing", () => {
   expect(html.match(/(?:src|href)="(?!&quot;)[^"]*"/g)).toBeNull();
   expect(html).toContain("default-src 'none'");
 });
-
-const stale = { fingerprint: "stale read/linearizability/get", class: "stale read", message: "a get returned 1" };
-const lost = { fingerprint: "lost write/linearizability/write", class: "lost write", message: "a put is gone" };
 
 const sectionOf = (html: string, title: string): string =>
   html.split("<section>").find((part) => part.startsWith(`<h2>${title}`)) ?? "";
@@ -140,19 +134,47 @@ test("a cell says how its worst runs ended, and names the seeds", () => {
   expect(html).not.toContain("<small>4000000000</small>");
 });
 
-test("violations are grouped by fingerprint, each run once, the most frequent first", () => {
-  const part = sectionOf(
-    page([
-      run(1, "set", "none", "violation", { violations: [lost, stale] }),
-      run(2, "set", "none", "violation", { violations: [stale, stale] }),
-      run(3, "set", "none", "valid"),
-    ]),
-    "Violations of 2 kinds",
+test("the page begins with a card for each find: its story, how often it showed, its report and the next command", () => {
+  const runs = [run(1, "set", "none", "valid"), run(2, "set", "none", "violation")];
+  const find = {
+    title: "stale read",
+    story: "n1 was paused.",
+    explanation: null,
+    origin: "",
+    runs: [2],
+    next: "minos shrink x",
+  };
+
+  const html = campaignPage({
+    name: "nightly",
+    valid: false,
+    headline: "",
+    finds: [find],
+    runs,
+    lines: [],
+    canary: null,
+  });
+
+  expect(html).toMatch(
+    /<main><section><h2>1 find<.*n1 was paused.*1 of 2 runs, first in run 2.*href="run-2\/report.html">Open the report.*minos shrink x/,
   );
-  expect(part.indexOf("stale read/linear")).toBeLessThan(part.indexOf("lost write/linear"));
-  expect(part).toContain("<td>2 of 3</td>");
-  expect(part).toContain("<td>1 of 3</td>");
-  expect(marksIn(part)).toHaveLength(3);
+});
+
+test("a page that is still live does not call its runs valid, and reloads itself", () => {
+  const runs = [run(1, "set", "none", "valid")];
+
+  const html = campaignPage({
+    name: "x",
+    valid: true,
+    headline: "",
+    finds: [],
+    runs,
+    lines: [],
+    canary: null,
+    live: true,
+  });
+
+  expect(html).toMatch(/http-equiv="refresh"[^]*<h1>Under way<\/h1>/);
 });
 
 test("a mutant's score counts the runs that detected it, and the headline says that the system is not to blame", () => {

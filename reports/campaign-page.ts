@@ -1,8 +1,8 @@
-// The summary page of a campaign (many runs with one summary) or a hunt (a search through many short runs). Its centre
-// is a matrix with a row for each workload and a column for each nemesis, in which every run is a small coloured mark
-// that links to its report. Lists of the violations, of the runs that were not valid, and of the machines follow. The
-// page has no script, and loads nothing.
-import type { Violation } from "../checker/index.js";
+// The page of a campaign (many runs with one summary) or a hunt (a search through many short runs). It begins with a
+// card for each find. Then come what a hunt has reached, the grid of workloads and faults, and the runs without a
+// verdict. In the grid of a campaign, every run is a small coloured mark that links to its report. The page has no
+// script, and loads nothing.
+import type { Owner } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { redactedValue } from "../history/index.js";
 import {
@@ -16,15 +16,10 @@ import {
   type Content,
   type Html,
 } from "./html.js";
+import { findsSection, undecidedSection, type FindCard } from "./campaign-finds.js";
+import { growthSection, pairsSection, type Growth, type PairCell } from "./campaign-reach.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
-import {
-  extremesSection,
-  fingerprintsSection,
-  mark,
-  scoresSection,
-  seedMark,
-  type CanaryRow,
-} from "./campaign-sections.js";
+import { extremesSection, mark, scoresSection, seedMark, type CanaryRow } from "./campaign-sections.js";
 
 /** How a run ended: with one of the three verdicts, or without one (`crash`, `bad usage`, `not run`). */
 export type RunState = keyof typeof stateStyles;
@@ -45,7 +40,9 @@ export interface CampaignPageRun {
    * Minos' own store) counts as a setting.
    */
   readonly settings: string | null;
-  readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "message" | "known">[];
+  /** Who must act, and what they can do. Only a run that has ended without a verdict has these. */
+  readonly owner?: Owner;
+  readonly advice?: string;
   /** The share of operations that were not answered, or null without operations. */
   readonly unknownShare: number | null;
   /** A sentence that says why the run is not valid. It is empty for a valid run. */
@@ -89,14 +86,21 @@ export interface CampaignPage {
   readonly heading?: string | null;
   /** The result in one sentence. */
   readonly headline: string;
+  readonly finds: readonly FindCard[];
+  /** Only for a hunt: how its counts have grown, sentences on whether more time would help, and its pairs. */
+  readonly reach?: {
+    readonly growths: readonly Growth[];
+    readonly notes: readonly string[];
+    readonly pairs: readonly PairCell[];
+  };
   readonly runs: readonly CampaignPageRun[];
   /** The number of all runs. It is set only if there were too many to list, so that `runs` holds only some of them. */
   readonly allRuns?: number;
   /** If `allRuns` is set, a table of these counts replaces the matrix. */
   readonly combinations?: readonly Combination[];
   /**
-   * Sentences about what the runs have covered, and about how rare a violation must be to have escaped them. They are
-   * the lines that the terminal shows too.
+   * Sentences about what the runs have covered, and about how rare a violation must be to have escaped them. The
+   * terminal shows them too.
    */
   readonly lines: readonly string[];
   /** The results of the canaries: runs in which Minos falsifies answers to show that the test can fail. */
@@ -111,14 +115,18 @@ const statesWorstFirst: readonly RunState[] = ["violation", "crash", "bad usage"
 /** The page as HTML, with all secrets masked. */
 export function campaignPage(unmasked: CampaignPage): string {
   const page = redactedValue(unmasked);
-  const { name, valid, headline, runs, lines, canary, allRuns, combinations = [], live = false } = page;
-  const verdict = page.heading ?? verdictTitles[`${valid}`];
-  const items = lines.map((line) => markup`<li>${line}</li>`);
-  const confidence = section("Coverage and confidence", markup`<ul class="lines">${items}</ul>`);
+  const { name, valid, headline, finds, reach, runs, lines, canary, allRuns, combinations = [], live = false } = page;
+  // Until the last run has ended, only a violation is certain.
+  const isOpen = live && valid !== false;
+  const verdict = isOpen ? "Under way" : (page.heading ?? verdictTitles[`${valid}`]);
+
+  const cards = findsSection(finds, runs, allRuns ?? runs.length);
+  const undecided = undecidedSection(runs, allRuns ?? runs.length);
+  const confidence = lines.length > 0 && section("Coverage and confidence", markup`<pre>${lines.join("\n")}</pre>`);
 
   const header = {
     title: `${verdict} · ${name}`,
-    kind: stateStyles[verdictNames[`${valid}`]].kind,
+    kind: isOpen ? "none" : stateStyles[verdictNames[`${valid}`]].kind,
     heading: verdict,
     live,
     headline: markup`<strong>${name}</strong> · ${headline}${combinations.length === 0 && noteOnVariants(runs)}`,
@@ -126,16 +134,17 @@ export function campaignPage(unmasked: CampaignPage): string {
 
   // A campaign with too many runs to list gets a shorter page, with counts in place of the matrix.
   if (allRuns !== undefined) {
-    const lists = [fingerprintsSection(runs, allRuns), notValidSection(runs, allRuns)];
-    return htmlPage({ ...header, main: [countsSection(combinations), confidence, scoresSection([], canary), lists] });
+    const reached = reach !== undefined && [growthSection(reach.growths, reach.notes), pairsSection(reach.pairs)];
+    const main = [cards, reached, countsSection(combinations), undecided, confidence, scoresSection([], canary)];
+    return htmlPage({ ...header, main });
   }
 
   return htmlPage({
     ...header,
     main: [
+      cards,
       section(`${name}: ${plural(runs.length, "run")}, workload by nemesis`, [matrix(runs), legend]),
-      fingerprintsSection(runs),
-      notValidSection(runs),
+      undecided,
       repeatedRunsSection(runs),
       scoresSection(runs, canary),
       extremesSection(runs),
@@ -184,7 +193,7 @@ function countsSection(combinations: readonly Combination[]): Content {
     column,
     ...states.map((state) => counts[state] ?? 0),
   ]);
-  const note = markup`<p class="muted">This table counts all runs. The lists below have only the first runs of each result.</p>`;
+  const note = markup`<p class="muted">This table counts all runs. The cards and the lists have only the first runs of each result.</p>`;
   return (
     rows.length > 0 && section("Runs by workload and nemesis", [table(["workload", "nemesis", ...states], rows), note])
   );
@@ -204,21 +213,6 @@ function cellLabel(runs: readonly CampaignPageRun[]): string {
 const legend = markup`<p class="muted">${(["valid", "violation", "unknown", "crash", "not run"] as const).map(
   (state) => markup`${stateSign(state)} ${state} &nbsp; `,
 )}A cell has the colour of its worst run; a mark is a run, with its seed, and leads to its report.</p>`;
-
-const rerunCommand = (run: CampaignPageRun): Content =>
-  run.again !== undefined && markup`<br><code>${run.again}</code>`;
-
-function notValidSection(runs: readonly CampaignPageRun[], runCount = runs.length): Content {
-  const notValid = runs.filter(({ state }) => state !== "valid");
-  if (notValid.length === 0) return null;
-  const items = notValid
-    .toSorted((a, b) => statesWorstFirst.indexOf(a.state) - statesWorstFirst.indexOf(b.state) || a.run - b.run)
-    .map(
-      (run) =>
-        markup`<li>${mark(run)} <span><strong>${run.title}</strong> ${run.detail}${rerunCommand(run)}</span></li>`,
-    );
-  return section(`Not valid: ${notValid.length} of ${runCount}`, markup`<ul class="runs">${items}</ul>`);
-}
 
 function runsTable(runs: readonly CampaignPageRun[]): Html {
   return table(

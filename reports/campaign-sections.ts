@@ -1,8 +1,7 @@
-// The lower half of a campaign's page (`campaign-page.ts`): the violations grouped by kind, how many deliberate bugs
+// The lower half of a campaign's page (`campaign-page.ts`): how many deliberate bugs
 // were detected, and the slowest and the least available runs. A deliberate bug is a canary (see `CanaryRow`) or a
 // mutant, which is a copy of Minos' own store with a bug.
 import { groupBy } from "../checker/index.js";
-import { plural } from "../common/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 
@@ -38,42 +37,11 @@ export function seedMark(run: CampaignPageRun): Html {
 
 /** The list of the slowest runs, and the list of the least available runs, each have at most this many entries. */
 const maxExtremeRuns = 5;
-/** The most marks in one table cell, and the most kinds of violation in the table. */
+/** The most marks in one table cell, or on one card. */
 const maxListed = 30;
 
-const marks = (runs: readonly CampaignPageRun[]): Html =>
+export const marks = (runs: readonly CampaignPageRun[]): Html =>
   markup`<div class="marks">${runs.slice(0, maxListed).map(seedMark)}</div>`;
-
-/**
- * The table of violations, with one row for each known bug. The violations that match no known bug get one row for each
- * fingerprint, a short text that violations of one kind share. `allRuns` is the number of runs in the whole campaign.
- */
-export function fingerprintsSection(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
-  const violations = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
-  const groups = [...groupBy(violations, (violation) => violation.known?.title ?? violation.fingerprint)].map(
-    ([fingerprint, sameKind]) => ({
-      fingerprint,
-      name: sameKind[0]?.class ?? "",
-      message: sameKind[0]?.message ?? "",
-      runs: [...new Set(sameKind.map(({ run }) => run))],
-    }),
-  );
-  if (groups.length === 0) return null;
-
-  const sorted = groups.toSorted((a, b) => b.runs.length - a.runs.length);
-  const rows = sorted
-    .slice(0, maxListed)
-    .map((group) => [
-      markup`<strong>${group.name}</strong><br><span class="muted">${group.fingerprint}</span>`,
-      `${group.runs.length} of ${allRuns}`,
-      marks(group.runs),
-      group.message,
-    ]);
-  return section(`Violations of ${plural(sorted.length, "kind")}`, [
-    table(["kind", "runs", "where", "first of them"], rows),
-    sorted.length > maxListed && markup`<p class="muted">and ${sorted.length - maxListed} more</p>`,
-  ]);
-}
 
 /** A canary's outcome is drawn with the sign and colour of a run's state. A missed canary is as bad as a violation. */
 const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {

@@ -9,9 +9,10 @@ import { ByteWriter } from "./encoding/bytes.js";
 import { pairEvents, type OperationEvents } from "./encoding/columns.js";
 import { gatherFaults, gatherGroups, gatherMarks, gatherPhases } from "./gather.js";
 import { writeLinearization, type KeyPositions } from "./encoding/linearizations.js";
+import type { NodeLog } from "./logs/table.js";
 import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
 import { EventPacker, PackedHistory, type PackedEvents } from "./encoding/pack-events.js";
-import { payloadVersion, type ExactTimes, type LogExcerpt, type ReportSubject } from "./payload.js";
+import { payloadVersion, type ExactTimes, type ReportSubject } from "./payload.js";
 import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
 import { buildDiagram } from "./trace/diagram.js";
 
@@ -26,7 +27,7 @@ export interface ReportInput<Events = Sequence<HistoryEvent>> {
   readonly verdict: Verdict;
   /** The statuses that Minos polled from the nodes. They tell who led which replica group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
-  readonly logs?: readonly LogExcerpt[];
+  readonly logs?: readonly NodeLog[];
   /**
    * The messages and state changes of the nodes. A run has a trace only if Minos itself carries the nodes' messages,
    * which it does in a simulation, and for programs that speak the protocol of Jepsen's Maelstrom.
@@ -140,7 +141,6 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     nodes: gatherNodes(samples),
     marks: gatherMarks(otherEvents),
     exact,
-    logs: input.logs ?? [],
     diagram:
       trace === undefined ? null : buildDiagram({ trace, violations: verdict.violations, operations, faults, groups }),
     operations: dictionaries,

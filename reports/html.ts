@@ -82,7 +82,7 @@ export interface HtmlPage {
   readonly main: Content;
   /** The links of a navigation bar above the header. Without links, the page has no such bar. */
   readonly links?: readonly (readonly [path: string, title: string])[];
-  /** Whether the page reloads itself every ten seconds. */
+  /** Whether the page reloads itself every five seconds. */
   readonly live?: boolean;
 }
 
@@ -97,7 +97,7 @@ export function htmlPage({ title, kind, heading, headline, main, links = [], liv
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-${live && markup`<meta http-equiv="refresh" content="10">`}<title>${title} · Minos</title>
+${live && markup`<meta http-equiv="refresh" content="5">`}<title>${title} · Minos</title>
 <style>${new Html(links.length === 0 ? style : style + navigationStyle)}</style>
 </head>
 <body>
@@ -124,9 +124,20 @@ header.good{background:var(--good-soft)}header.bad{background:var(--bad-soft)}he
 a.mark:hover,a.mark:focus-visible{outline:2px solid currentColor;outline-offset:1px}
 .mark.good{background:var(--good-soft)}.mark.bad{background:var(--bad-soft)}.mark.unsure{background:var(--unsure-soft)}
 .mark small{margin-left:.15em;font-size:.85em}.cell{border-left:4px solid currentColor}.cell.good{background:var(--good-soft)}.cell.bad{background:var(--bad-soft)}.cell.unsure{background:var(--unsure-soft)}.cell .mark{background:var(--panel);font-size:.8rem}.cell strong{display:block;font-size:.85rem;white-space:nowrap}.matrix{border-collapse:separate;border-spacing:3px}
-h3{font-size:.95rem;margin:.8rem 0 .3rem}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(24rem,100%),1fr));gap:1rem}.columns>div{min-width:0}.lines li{white-space:pre-wrap}section a:not(.mark){color:inherit}
+h3{font-size:.95rem;margin:.8rem 0 .3rem}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(24rem,100%),1fr));gap:1rem}.columns>div{min-width:0}section a:not(.mark){color:inherit}
 .marks{display:flex;flex-wrap:wrap;gap:3px}.wide{overflow-x:auto}table{border-collapse:collapse}th,td{padding:.35rem .7rem;border-bottom:1px solid var(--line);text-align:left;font-weight:400;vertical-align:top}
 thead th{color:var(--muted);font-size:.85rem}tbody th{font-weight:600;white-space:nowrap}
+pre{margin:0;white-space:pre-wrap;overflow-wrap:anywhere;font-size:.85rem}code{font-size:.9em;overflow-wrap:anywhere;user-select:all}
+.card{margin:0 0 .8rem;padding:.8rem 1.1rem;border-left:7px solid var(--bad);border-radius:8px;background:var(--bad-soft);overflow-wrap:anywhere}
+.card h3{margin:0;font-size:1.25rem;color:var(--bad)}.card p{margin:.35rem 0;max-width:110ch}
+.actions{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center}
+.open{padding:.2rem .7rem;border:1px solid var(--line);border-radius:5px;background:var(--panel);font-weight:600;text-decoration:none}
+.charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(13rem,1fr));gap:1rem 1.6rem}
+figure{margin:0}figcaption{font-weight:600}figure svg{display:block;width:100%;height:70px;margin-top:.3rem;border-bottom:1px solid var(--line);overflow:visible}
+.area{fill:var(--good-soft)}.line{fill:none;stroke:var(--good);stroke-width:2;vector-effect:non-scaling-stroke}
+.axis{display:flex;justify-content:space-between;font-size:.8rem}
+.pairs th,.pairs td{padding:.05rem .7rem;font-size:.85rem}.pairs td{text-align:center;border:1px solid var(--panel)}
+.pairs td.good{background:var(--good-soft)}.pairs td.bad{background:var(--bad-soft);font-weight:700}
 ul{margin:0;padding-left:1.2rem}ul.runs{list-style:none;padding:0}ul.runs li{display:flex;gap:.7rem;margin:.35rem 0;align-items:baseline}`;
 
 /** Extra styles for the pages of `minos serve`. */
@@ -138,5 +149,4 @@ button,.button{cursor:pointer;text-decoration:none;display:inline-block}button:h
 .links{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center;margin:0 0 .5rem}
 td{white-space:nowrap}.summary,ul li{white-space:normal;overflow-wrap:anywhere}ul li{max-width:80ch}.summary{min-width:24rem}
 .summary[title]{display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:2;overflow:hidden}
-code{font-size:.9em;overflow-wrap:anywhere}
 `;

@@ -3,6 +3,8 @@
 export { reportPage, writeReport, type ReportInput, type StreamedReport } from "./build.js";
 export * from "./results-pages.js";
 export { campaignPage, type CampaignPageRun, type MachineLoad } from "./campaign-page.js";
+export type { FindCard } from "./campaign-finds.js";
+export type { Growth, PairCell } from "./campaign-reach.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";
 export type { CanaryRow } from "./campaign-sections.js";
 export { issueParagraphs, markdownList } from "./issue.js";
@@ -13,14 +15,21 @@ export { buildDiagram } from "./trace/diagram.js";
 export { filterTrace, type TraceFilter } from "./trace/filter.js";
 export { traceText } from "./trace/text.js";
 export {
+  describeFurtherViolations,
   figuresOf,
   isolationOf,
   meaningOf,
+  nameOf,
   ownerSentences,
   stillHolding,
   verdictNames,
   systemOfPlan,
 } from "./verdict-labels.js";
 export { reportOfHistory } from "./recorded-history.js";
-export type { LogExcerpt, ReportPlan, ReportSubject } from "./payload.js";
+export type { ReportPlan, ReportSubject } from "./payload.js";
+export { decodeReport } from "./decode-report.js";
+export { foldedLogOf, repeatsText } from "./logs/excerpt.js";
+export { parseLine } from "./logs/line.js";
+export type { NodeLog } from "./logs/table.js";
+export { sentencesOf } from "./story/story.js";
 export { PackedHistory } from "./encoding/pack-events.js";

@@ -48,9 +48,9 @@ test("it names the promise, the last fault, the images, and the unacknowledged w
   const text = textOf(operations, [...kill(0, 6, 7.88), ...kill(1, 20, 21)], undefined, { environment });
   for (const line of [
     "The promise that was tested: linearizable. Each operation appears to take effect at one moment",
-    "Last fault before it: kill (n1), which had ended 120 ms earlier.",
+    "At 6.000 s, Minos took n1 down with SIGKILL for 1.88 s.",
     "- images: garage:2.2.0\n",
-    "1. At 6.000 s: kill n1. By 7.880 s: Started again: n1.\n- kill: Kills the target with SIGKILL.\n",
+    "1. At 6.000 s: kill n1. At 7.880 s: Started again: n1.\n- kill: Kills the target with SIGKILL.\n",
     '| 2 | 2.0000 s | 3.0000 s | process 1 on n1 | "k" | put 2 | indeterminate |',
     '| 4 | 8.0000 s | 9.0000 s | process 3 on n1 | "k" | get | 1 (wrong) |',
   ])
@@ -71,35 +71,47 @@ test("for an unavailable system it says for how long nothing succeeded, and show
 test("of many faults it lists those closest to a crash, and a log cannot become markup or show a password", () => {
   const faults = Array.from({ length: 30 }, (_, at) => kill(at, at, at + 0.5)).flat();
   const crash = systemViolation("crash", "crash", "exited", 25.7 * second, "It says <b>@all</b> | `no`.");
-  const logs = [{ node: "n1", title: "n1's log", lines: ["```", "dial db://app:spruce20@db"], timesNs: [0, second] }];
+  const logs = [{ node: "n1", lines: ["```", "dial db://app:spruce20@db"], timesNs: [25.1 * second, 25.2 * second] }];
   const text = textOf([put("k", 1, 0)], faults, crash, { logs });
   expect(text).toContain("no node ends or panics by itself");
   expect(text).toContain("It says \\<b>\\@all\\</b> \\| \\`no\\`.");
   expect(text).toContain("Faults until the violation: 26. These came closest to it.");
   expect(text.match(/(?<=^\d+\. At )\d+/gm)?.join()).toBe("14,15,16,17,18,19,20,21,22,23,24,25");
-  expect(text).toContain("\n    0.000 s ```\n    1.000 s dial db://app:***@db\n");
+  expect(text).toContain("\n    25.100 s n1 ```\n    25.200 s n1 dial db://app:***@db\n");
   expect(text).not.toContain("## Operations");
 });
 
-test("the log of a busy node is also shown around the earlier operations, without its secrets", () => {
-  const logAt = (node: string, atNs: number) => ({
-    node,
-    title: "",
-    lines: [`db://app:spruce20@db, line of ${atNs / second}`],
-    timesNs: [atNs],
-  });
-  const events = smallRun([put("k", 1, 0), put("k", 2, 2), get("k", 1, 8)], [], second);
-  const input = {
-    plan,
-    environment: null,
-    events,
-    verdict: judged(events),
-    rerun: "",
-    logs: [logAt("n1", 8 * second)],
-  };
-  const text = issueParagraphs(input, kinds, logAt).join();
-  expect(text.match(/(?<=line of )\d/g)).toEqual(["1", "3", "8"]);
+test("the log begins before the first operation, and has no secret", () => {
+  const times = [0, 3, 8, 20];
+  const lines = times.map((time) => `db://app:spruce20@db, line ${"abcd"[times.indexOf(time)]}`);
+  const logs = [{ node: "n1", lines, timesNs: times.map((time) => time * second) }];
+
+  const text = textOf([put("k", 1, 0), put("k", 2, 2), get("k", 1, 8)], [], undefined, { logs });
+
+  expect(text.slice(text.indexOf("## Logs")).match(/(?<=, line )\w/g)).toEqual(["a", "b", "c"]);
   expect(text).not.toContain("spruce20");
+});
+
+test("a log that is too long loses its common lines, and keeps a rare one", () => {
+  const wordOf = (number: number): string =>
+    number.toString(26).replaceAll(/\d/g, (digit) => "qrstuvwxyz"[Number(digit)] ?? "");
+  const common = Array.from({ length: 2_000 }, (_, index) => `INFO ${wordOf(index % 500)} ${"is busy ".repeat(20)}`);
+  const lines = ["INFO digest mismatch", ...common];
+  const logs = [{ node: "n1", lines, timesNs: lines.map(() => 7 * second) }];
+
+  const text = textOf([put("k", 1, 0), put("k", 2, 2), get("k", 1, 8)], [], undefined, { logs });
+
+  expect(text).toMatch(/It leaves out \d+ lines of the most common kinds[^]*n1 INFO digest mismatch/);
+  expect(text.length).toBeLessThan(40_000);
+});
+
+test("writes that their clients have abandoned are told and listed, although the proof does not need them", () => {
+  const abandoned = [2, 3, 4].map((value) => put("k", value, value, { outcome: "info" }));
+
+  const text = textOf([put("k", 1, 0), ...abandoned, get("k", null, 8)], []);
+
+  expect(text).toContain("3 requests on k (put) got no definite answer meanwhile");
+  expect(text.match(/\| put \d \| indeterminate \|/g)).toHaveLength(3);
 });
 
 test("transactions come with the reason for each edge of their cycle", () => {
@@ -116,13 +128,13 @@ test("a withheld value leaves the logs and errors of the Markdown and the page, 
     second,
   );
   const withError = events.map((event) => (event.type === "fail" ? { ...event, error: "code 73519824" } : event));
-  const logs = [{ node: "n1", title: "", lines: ["unlocked with 73519824"], timesNs: [0] }];
+  const logs = [{ node: "n1", lines: ["unlocked with 73519824"], timesNs: [0] }];
   const input = { plan, environment: null, events: withError, verdict: judged(events), rerun: "", logs };
 
   const text = issueParagraphs(input, kinds).join("\n");
-  const { payload } = payloadOf(fillViewer("<title></title></body>", input));
+  const { payload, logs: table } = payloadOf(fillViewer("<title></title></body>", input));
 
   expect(text).toMatch(/\| put 73519824 \|[^]*unlocked with \*\*\*/);
-  expect(payload.logs[0]?.lines).toEqual(["unlocked with ***"]);
+  expect(table.texts).toEqual(["unlocked with ***"]);
   expect(payload.operations.errorTemplates).toEqual(['"code ***"']);
 });

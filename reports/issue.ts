@@ -1,22 +1,24 @@
 // Writes a violation as Markdown for the issue tracker of the system under test (`minos report --issue`). The reader
-// knows that system but has never seen Minos, so the text explains each fault and each term that it uses. The facts
-// come from the same functions as those on the report's first screen.
+// knows that system but has never seen Minos, so the text explains each fault and each term that it uses. It begins
+// with the same story as the report's first screen.
 import type { Violation } from "../checker/index.js";
 import { masked, redacted } from "../history/index.js";
+import { decodeReport, type DecodedReport } from "./decode-report.js";
 import type { ReportInput } from "./encode-payload.js";
-import { isRecorded, type LogExcerpt } from "./payload.js";
-import { runOfReport } from "./picture/core.js";
+import type { FoldedEntry } from "./logs/entries.js";
+import { foldedLogOf, repeatsText } from "./logs/excerpt.js";
+import { withoutTimestamp } from "./logs/line.js";
+import { isRecorded } from "./payload.js";
+import { sentencesOf, type Story } from "./story/story.js";
 import { kindsOf, nameOf } from "./verdict-labels.js";
-import { faultsAround, outageOf, planPhrases, promiseOf, spanOf, versionsOf } from "./viewer/src/facts.js";
+import { outageOf, planPhrases, promiseOf, versionsOf } from "./viewer/src/facts.js";
 import { faultsDuring, targetText, type Span } from "./viewer/src/faults.js";
-import { letter, seconds } from "./viewer/src/format.js";
+import { letter, plural, seconds } from "./viewer/src/format.js";
 import { describeOperation } from "./viewer/src/describe-operation.js";
 import { badgeOf, coreOf, operationOf, describeClient, type Run } from "./viewer/src/run.js";
 
 /** The description of each kind of fault, by its name. */
 type FaultKinds = ReadonlyMap<string, { readonly description: string }>;
-/** Reads the part of a node's log around a moment. */
-type LogReader = (node: string, atNs: number) => LogExcerpt | null;
 
 /** The issue lists at most this many operations, faults and dependencies. */
 const maxListed = 12;
@@ -24,8 +26,8 @@ const maxListed = 12;
 const maxLogCharacters = 30_000;
 
 const maxLogLineCharacters = 400;
-/** A log excerpt continues for this many lines after the moment that it is about, such as that of the violation. */
-const logLinesAfter = 10;
+/** The log begins this long before the first thing that the text tells, and ends this long after the violation. */
+const logMarginNs = 5e8;
 
 /** The parts of a fault's description that only users of Minos need. */
 const minosOnlyText = new RegExp(
@@ -56,53 +58,51 @@ const section = (title: string, parts: readonly string[]) => (parts.some(Boolean
 export const markdownList = (items: readonly string[], isNumbered = false): string =>
   items.map((item, index) => `${isNumbered ? `${index + 1}.` : "-"} ${escapeMarkdown(item)}`).join("\n");
 
-/**
- * The paragraphs about the run's first violation, or none if it has no violation.
- * `kinds` describes each kind of fault, and `logAt` reads parts of a node's log that the report does not hold.
- */
-export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: LogReader): readonly string[] {
-  const run = runOfReport(input);
-  const { verdict, logs } = run.payload;
+/** The paragraphs about the run's first violation, or none if it has no violation. `kinds` describes each kind of fault. */
+export function issueParagraphs(input: ReportInput, kinds: FaultKinds): readonly string[] {
+  const report = decodeReport(input);
+  const { run, story } = report;
+  const { verdict } = run.payload;
   const [violation] = verdict.violations;
-  if (violation === undefined) return [];
+  if (violation === undefined || story === null) return [];
 
   const { documented, known } = violation;
   const outage = outageOf(run, violation);
   // `rows` holds the indices of the operations to list. Usually those are the violation's "core", the operations that
   // contradict each other. If the violation is an outage, they are the first few operations that got no answer.
   const rows = outage === null ? coreOf(violation).slice(-maxListed) : violation.operations.slice(0, 5);
-  const operations = rows.map((row) => operationOf(run, row));
-  const callsNs = operations.map(({ callNs }) => callNs);
-  // `toNs` is when the violation became certain.
-  const { toNs } = spanOf(run, violation);
+  const indeterminateRows = story.indeterminateWrites.filter((row) => !rows.includes(row)).slice(-maxListed);
+  const callsNs = rows.map((row) => operationOf(run, row).callNs);
 
-  // The report's excerpt of a busy node's log may begin only after a listed operation was called on that node. In that
-  // case, the part of the log around the operation is read too.
-  const earlierLogs = operations.flatMap(({ node, callNs, endNs }) => {
-    const lateExcerpt = logs.find((log) => log.node === node && (log.timesNs?.[0] ?? 0) > callNs);
-    const log = lateExcerpt && logAt?.(lateExcerpt.node, endNs ?? callNs);
-    return log ? formatLog(log, endNs ?? callNs, maxLogCharacters / 3 / rows.length) : [];
-  });
-  const finalLogs = logs.map((log) => formatLog(log, toNs, maxLogCharacters / logs.length));
-
-  const nearbyFaults = faultsAround(run, violation);
-  const faultKinds = [...new Set(nearbyFaults.map(({ fault }) => fault.record.kind))].join(" and ");
+  const toldFaults = run.payload.faults.filter(({ fault }) => story.faults.includes(fault));
+  const faultKinds = [...new Set(toldFaults.map(({ kind }) => kind))].join(", ");
   const titleSuffix = faultKinds === "" ? "" : ` (faults: ${escapeMarkdown(faultKinds)})`;
-  const context = [outage, ...nearbyFaults].flatMap((fact) => fact?.message ?? []).join(" ");
+  const told = sentencesOf(story).join(" ");
   const findings = kindsOf(verdict).join(", ");
 
   return [
     `# Violation: ${escapeMarkdown(nameOf(violation))}${titleSuffix}`,
+    escapeMarkdown(told),
     escapeMarkdown(`Minos, a fault-injection tester, found: ${findings}. ${promiseOf(run, violation)}`),
-    escapeMarkdown(violation.message),
-    escapeMarkdown(context),
     escapeMarkdown(documented && `The system documents this: ${documented.message} ${documented.source}`),
     escapeMarkdown(known && `Known bug: ${known.title} ${known.link}`),
+    ...section("Leads", describeLeads(story)),
+    ...section("Operations", [
+      told.includes(violation.message) ? "" : escapeMarkdown(violation.message),
+      ...(rows.length === 0 ? [] : describeOperations(run, violation, rows, indeterminateRows)),
+    ]),
+    ...section("Faults", describeFaults(run, [story.toNs, outage?.fromNs ?? [], callsNs].flat(), kinds)),
     ...section("Set-up", [markdownList([...planPhrases(run.payload), ...versionsOf(run)])]),
-    ...section("Faults", describeFaults(run, [toNs, outage?.fromNs ?? [], callsNs].flat(), kinds)),
-    ...section("Operations", rows.length === 0 ? [] : describeOperations(run, violation, rows)),
-    ...section("Logs", [...earlierLogs, ...finalLogs]),
+    ...section("Logs", describeLogs(report, story, Math.min(story.fromNs, ...callsNs))),
   ].filter(Boolean);
+}
+
+function describeLeads({ leads }: Story): readonly string[] {
+  if (leads.length === 0) return [];
+  return [
+    "These lines and events came at the time of the violation, and seldom or never earlier in the run. They need not be its cause.",
+    markdownList(leads.map(({ text, evidence }) => `"${text}" ${evidence}`)),
+  ];
 }
 
 /**
@@ -119,7 +119,7 @@ function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKind
   const closest = earlierFaults.toSorted((a, b) => distance(a) - distance(b)).slice(0, maxListed);
   const shown = earlierFaults.filter((fault) => closest.includes(fault));
   const steps = shown.map(({ fromNs, toNs, record: { title, begins, ends, state, targets } }) => {
-    const end = state === "confirmed" ? `By ${seconds(toNs)}: ${ends}.` : `It was ${state}.`;
+    const end = state === "confirmed" ? `At ${seconds(toNs)}: ${ends}.` : `It was ${state}.`;
     const action = begins === title ? `${title} (${targetText(targets)})` : begins;
     const titleNote = action.includes(title) ? "" : ` [${title}]`;
     return `At ${seconds(fromNs)}: ${action}${titleNote}. ${end}`;
@@ -132,9 +132,17 @@ function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKind
   return [`${lead} Times count from the start of the load.`, markdownList(steps, true), markdownList(meanings)];
 }
 
-/** A table of the operations with the indices in `rows`, how to read it, and the dependencies between transactions. */
-function describeOperations(run: Run, violation: Violation, rows: readonly number[]): readonly string[] {
-  const lines = rows.map((row, index) => {
+/**
+ * A table of the operations with the indices in `rows`, how to read it, and the dependencies between transactions. The
+ * operations in `furtherRows` are no part of the proof, and follow without a number.
+ */
+function describeOperations(
+  run: Run,
+  violation: Violation,
+  rows: readonly number[],
+  furtherRows: readonly number[],
+): readonly string[] {
+  const lines = [...rows, ...furtherRows].map((row, index) => {
     const operation = operationOf(run, row);
     const { asked, answered } = describeOperation(run, row);
     const error = run.operations.error(row);
@@ -142,7 +150,8 @@ function describeOperations(run: Run, violation: Violation, rows: readonly numbe
     const errorNote = error === null ? "" : `: ${redacted(error)}`;
     const culpritNote = row === violation.culprit ? " (wrong)" : "";
     const answer = `${answered}${errorNote}${culpritNote}`;
-    const cells = [badgeOf(run, index + 1), ...times, describeClient(operation), operation.key, asked, answer];
+    const badge = index < rows.length ? badgeOf(run, index + 1) : "";
+    const cells = [badge, ...times, describeClient(operation), operation.key, asked, answer];
     // A value of the history may equal a withheld one by chance, and the reader needs it to see the violation.
     const shortened = cells.map((cell) => escapeMarkup(masked(cell).replace(middleOfLongText, "…")));
     return `| ${shortened.join(" | ")} |`;
@@ -157,15 +166,42 @@ function describeOperations(run: Run, violation: Violation, rows: readonly numbe
   ];
 }
 
-/** A collapsed block with the last lines that fit into `maxCharacters`. It ends a few lines after `atNs`. */
-function formatLog({ node, lines, timesNs = [] }: LogExcerpt, atNs: number, maxCharacters: number): string {
-  const times = timesNs.map((ns) => seconds(ns));
-  const timedLines = lines.map(
-    (line, index) => `\n    ${times[index] ?? ""} ${oneLine(redacted(line)).slice(0, maxLogLineCharacters)}`,
-  );
-  // A line is kept if the line that stands `logLinesAfter` lines above it was written by `atNs`, so the excerpt goes on
-  // for that many lines after `atNs`. Then whole lines are cut off its start until it fits.
-  const shown = timedLines.filter((_, index) => (timesNs[index - logLinesAfter] ?? -Infinity) <= atNs).join("");
-  const text = shown.slice(shown.indexOf("\n", shown.length - maxCharacters));
-  return `<details><summary>The log of ${escapeMarkdown(node)} until about ${seconds(atNs)}</summary>\n${text}\n\n</details>`;
+/**
+ * The folded log from `fromNs` to just after the violation. If that is too long, it keeps the events, and then the lines
+ * that are severe, that lie within the story, or whose kind is rare.
+ */
+function describeLogs(report: DecodedReport, story: Story, fromNs: number): readonly string[] {
+  const { logs } = report;
+  if (logs.texts.length === 0) return [];
+
+  const countByKind = new Map<FoldedEntry["kind"], number>();
+  for (const kind of logs.kind) countByKind.set(kind, (countByKind.get(kind) ?? 0) + 1);
+  const rankOf = ({ type, level, timeNs, kind }: FoldedEntry): number => {
+    const frequency = type === "line" ? (countByKind.get(kind) ?? 1) : 0;
+    const isSevere = level === "warning" || level === "error";
+    return (frequency + 1) * (isSevere ? 1 : 10) * (timeNs >= story.fromNs ? 1 : 1_000);
+  };
+
+  const entries = foldedLogOf(report, { fromNs: fromNs - logMarginNs, toNs: story.toNs + logMarginNs });
+  const kept = new Set<FoldedEntry>();
+  let room = maxLogCharacters;
+  for (const entry of entries.toSorted((first, second) => rankOf(first) - rankOf(second))) {
+    room -= logLineOf(entry).length;
+    if (room >= 0) kept.add(entry);
+  }
+
+  const lines = entries.filter((entry) => kept.has(entry)).map(logLineOf);
+  const omittedCount = entries.length - kept.size;
+  const omitted = omittedCount === 0 ? "" : ` It leaves out ${plural(omittedCount, "line")} of the most common kinds.`;
+  return [
+    `This is the log of all nodes around the violation, with what Minos did and saw. Repeated lines are folded.${omitted}`,
+    `<details><summary>The log</summary>\n${lines.join("")}\n\n</details>`,
+  ];
+}
+
+/** One line of an indented block of code, with the line break before it. */
+function logLineOf(entry: FoldedEntry): string {
+  const source = entry.type === "line" ? entry.node : "**";
+  const text = oneLine(withoutTimestamp(entry.text)).slice(0, maxLogLineCharacters);
+  return `\n    ${seconds(entry.timeNs)} ${oneLine(source ?? "")} ${masked(text)}${repeatsText(entry)}`;
 }

@@ -22,7 +22,7 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
             : event,
       ),
       verdict: { ...sample.verdict, violations: [{ ...violation, message: hostile }] },
-      logs: [{ node: hostile, title: hostile, lines: [hostile] }],
+      logs: [{ node: hostile, lines: [hostile] }],
     });
     expect(await page.locator(".sentence").innerText()).toBe(hostile);
     expect(await page.locator(".rerun code").innerText()).toBe(hostile);

@@ -1,30 +1,23 @@
-// Tests the section about nodes in a browser: choosing a moment, and hostile log lines.
+// Tests the section about nodes in a browser: choosing a moment, and scrolling its tables.
 import { expect, test } from "vitest";
 import { describeInBrowser } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
 
 describeInBrowser("the nodes in a browser", ({ open }) => {
-  test("the table opens at the violation and follows the slider, a click and the logs", async () => {
+  test("the table opens at the violation and follows the slider and a click", async () => {
     const run = sampleRun({ outcome: "stale read" });
     const atNs = run.verdict.violations[0]?.timeNs ?? 0;
-    const hostile = '</script><img src=x onerror="alert(1)">';
-    const logs = [{ node: "n2", title: "around the cause", lines: ["calm", hostile], timesNs: [1e9, atNs] }];
-    const page = await open({ ...run, logs });
+    const page = await open(run);
     const moment = page.locator("#nodes .node-moment label");
     expect(await moment.innerText()).toContain(`${(atNs / 1e9).toFixed(3)} s`);
     expect(await page.locator("#nodes tbody tr").count()).toBe(6);
     await page.locator("#nodes input[type=range]").focus();
     await page.keyboard.press("Home");
     expect(await moment.innerText()).toContain("0.000 s");
-    await page.locator("#nodes .log-lines button").first().click();
-    expect(await moment.innerText()).toContain("1.000 s");
-    expect(await page.locator("#nodes .log-lines").innerText()).toContain(hostile);
-    expect(await page.locator("#nodes img").count()).toBe(0);
-    expect(await page.locator("#nodes .log-lines .ours").count()).toBeGreaterThan(3);
     const strips = page.locator("#nodes canvas");
     await strips.scrollIntoViewIfNeeded();
     await strips.click({ position: { x: 600, y: 60 } });
-    expect(await moment.innerText()).not.toContain("1.000 s");
+    expect(await moment.innerText()).not.toContain(" 0.000 s");
     await page.getByRole("button", { name: "decided entries" }).click();
     expect(await page.getByRole("button", { name: "decided entries" }).getAttribute("aria-pressed")).toBe("true");
   });
@@ -34,7 +27,7 @@ describeInBrowser("the nodes in a browser", ({ open }) => {
     const page = await open({ ...run, logs: [] });
     const said = await page.locator("#nodes").innerText();
     expect(said).toContain("no status samples in this run");
-    expect(said).toContain("No logs of this run's nodes.");
+    await expect.poll(() => page.locator("#logs").innerText()).toContain("have left no logs");
   });
 
   test("exactly the elements that scroll sideways on a narrow screen are focusable", async () => {

@@ -8,9 +8,12 @@ import type { Dictionaries } from "./encoding/columns.js";
 import type { NodeSeries } from "./nodes.js";
 import type { Diagram } from "./trace/diagram.js";
 
-export const payloadVersion = 5;
-/** Id of the script element that carries the payload. */
-export const payloadElement = "minos-data";
+export const payloadVersion = 6;
+/**
+ * The ids of the script elements that carry the payload, the story of its violation, and the logs of its nodes. The logs
+ * may be larger than all the rest, so the page unpacks them only after it has appeared.
+ */
+export const dataElements = { payload: "minos-data", story: "minos-story", logs: "minos-logs" } as const;
 
 /** The part of a plan that the report needs. */
 export type ReportPlan = Omit<Plan, "version" | "requirements" | "checker">;
@@ -141,15 +144,6 @@ export interface ExactTimes {
   readonly endNs: TimeNs | null;
 }
 
-export interface LogExcerpt {
-  readonly node: string;
-  /** Says which part of the node's log the excerpt is. */
-  readonly title: string;
-  readonly lines: readonly string[];
-  /** When each line was written, on the run's clock; absent if unknown. */
-  readonly timesNs?: readonly TimeNs[];
-}
-
 /**
  * A measure of test strength (a number that says how much the run has tested) with its description.
  * `enough` says whether the measure meets its requirement.
@@ -193,7 +187,6 @@ export interface Payload {
   readonly marks: readonly MarkRecord[];
   /** The exact times of the operations that a violation names. */
   readonly exact: readonly ExactTimes[];
-  readonly logs: readonly LogExcerpt[];
   /** The data for the diagram of messages, or null if the run has no trace. */
   readonly diagram: Diagram | null;
   /** The strings and sizes that are needed to decode the columns of the operations. */

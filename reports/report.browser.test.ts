@@ -11,12 +11,13 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     const [violation] = run.verdict.violations;
     expect(await page.title()).toBe("violation: stale read · register-default · Minos");
     expect(await page.locator("h1").innerText()).toBe("Violation: stale read");
-    expect(await page.locator(".sentence").innerText()).toBe(violation?.message);
+    expect(await page.locator(".circumstances").innerText()).toMatch(/At [\d.]+ s, Minos /);
+    expect(await page.locator(".sentence").innerText()).toContain(violation?.message);
     const shown = await page.locator("body").innerText();
     expect(shown).toContain(run.rerun);
     expect(shown).toContain("6 nodes in 2 groups of 3");
     expect(shown).toContain("A missing fsync: kill -9 leaves the kernel's page cache alive.");
-    expect(await page.locator(".core-picture rect.interval").count()).toBe(3);
+    expect(await page.locator("#why .core-picture rect.interval").count()).toBe(3);
     expect(await page.locator(".edges").innerText()).toContain("so it comes first");
   });
 

@@ -43,6 +43,24 @@ export function isolationOf({
 export const nameOf = (violation: Violation): string =>
   violation.counterexample?.name ?? violation.name ?? violation.class;
 
+/**
+ * Sentences about the violations after the first one. A known bug that explains only some of those is named together
+ * with them, so that nobody takes it for the explanation of the first.
+ */
+export function describeFurtherViolations({ violations }: Pick<Verdict, "violations">): readonly string[] {
+  const [first, ...further] = violations;
+  if (first === undefined || further.length === 0) return [];
+
+  const amount = further.length === 1 ? "one more violation" : `${further.length} more violations`;
+  const summary = `The run has ${amount}: ${[...new Set(further.map(nameOf))].join(", ")}.`;
+  const ofOtherBugs = further.filter(({ known }) => known !== undefined && known.title !== first.known?.title);
+  const notes = ofOtherBugs.map(
+    (violation) =>
+      `A known bug explains a further ${nameOf(violation)}, but not this ${nameOf(first)}: ${violation.known?.title}.`,
+  );
+  return [summary, ...new Set(notes)];
+}
+
 /** The headline of a verdict without a violation. */
 export function meaningOf(verdict: Verdict): string {
   const { valid, unknown, summary } = verdict;
@@ -99,12 +117,20 @@ function countPhrase(preposition: string, count: number, noun: string): string {
 /**
  * A sentence that names the weaker consistency models, such as sequential consistency, that a history with a violation
  * still satisfies. The list is empty if no checker has tried them.
+ *
+ * It is also empty after a lost write. Those models allow a write to vanish as long as its own client does not look
+ * again, so the sentence would play down a loss.
  */
-export const stillHolding = ({ checkers }: Pick<Verdict, "checkers">): readonly string[] =>
-  checkers.flatMap(({ stillHolds: models, workload }) => {
+export function stillHolding({ checkers, violations }: Pick<Verdict, "checkers" | "violations">): readonly string[] {
+  if (violations.some(isLoss)) return [];
+
+  return checkers.flatMap(({ stillHolds: models, workload }) => {
     const scope = workload === undefined ? "" : ` for the workload ${workload}`;
     return models === undefined ? [] : `Weaker models that are shown to hold${scope}: ${models.join(", ") || "none"}.`;
   });
+}
+
+export const isLoss = (violation: Violation): boolean => nameOf(violation) === "lost write";
 
 /** The numbers that checkers want shown beside the verdict, such as messages per operation. */
 export const figuresOf = ({ checkers }: Verdict) => checkers.flatMap(({ figures = [] }) => figures);

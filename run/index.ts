@@ -62,7 +62,7 @@ export { afterFirstWrite } from "./prepare/prepare.js";
 export { verdictOf } from "./judge/verdict.js";
 export { watchPrefix } from "./execute/watch-prefix.js";
 export { failure, failureOf, type Failure } from "./failure.js";
-export { logExcerpt, maskLogs } from "./stored-runs/log-excerpts.js";
+export { maskLogs } from "./stored-runs/mask-logs.js";
 export { storeWithheldPlaces, withholdStoredPlaces } from "./stored-runs/withheld-places.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";

@@ -26,13 +26,15 @@ import { noProgress, silentObserver } from "./progress.js";
 import { RunFolder } from "./run-folder.js";
 import type { RunInput, RunOptions } from "./run-options.js";
 import { describeSpeed, storeSimulatedFiles } from "./simulated/node-files.js";
-import { maskLogs } from "./stored-runs/log-excerpts.js";
+import { maskLogs } from "./stored-runs/mask-logs.js";
 import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 
 /** What `run` resolves to. */
 export interface Run {
   /** `verdict.valid` is true, false or "unknown". `summary` and `violations` say why (docs/verdict.md). */
   readonly verdict: Verdict;
+  /** A few plain sentences that tell how the first violation came about, as the report does. Empty if there is none. */
+  readonly story: readonly string[];
   /** The path of the HTML report. */
   readonly report: string;
   /** The run's folder is `directory.path`. The other fields are the paths of its files. */
@@ -135,7 +137,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   }
 
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, folder.environment.clock_zero_unix_ms ?? null);
-  const { verdict, coverage } = await aroundJudging(() => judgeRun({ ...input, bugs }, folder, record));
+  const { verdict, coverage, story } = await aroundJudging(() => judgeRun({ ...input, bugs }, folder, record));
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -151,6 +153,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const { bootMs, teardownMs, leftBehind, frozen } = record;
   return {
     verdict,
+    story,
     report: directory.reportFile,
     directory,
     plan,

@@ -1,4 +1,4 @@
-// Shows that the inputs in test/report-cases/ have the stored format of this version, so that Minos can read them.
+// What Minos says about the inputs in test/report-cases/, each of which once got a false or misleading report.
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -10,19 +10,47 @@ function copyOfCases() {
   return folder;
 }
 
-test.each(["short-step.jsonl", "loss-called-stale.jsonl", "half-transaction.edn", "burst/history.jsonl"])(
-  "minos check finds the violation in %s",
-  async (file) => {
-    const { code, err } = await copyOfCases().minos("check", file);
+/** The Markdown that `minos report --issue` writes for an input. */
+async function markdownOf(input: string): Promise<string> {
+  const { minos } = copyOfCases();
+  const { out } = await minos("report", "--issue", input, "--json");
+  const { issue } = JSON.parse(out) as { issue: { markdown: string } };
+  return readFileSync(issue.markdown, "utf8");
+}
 
-    expect(code, err).toBe(1);
-  },
-);
+test("a step of a sequence has its real length, and an earlier fault is not blamed", async () => {
+  const [, story] = (await markdownOf("short-step.jsonl")).split("\n\n");
 
-test("the report of later-crash shows its stored verdict, which has a crash that its history lacks", async () => {
-  const { cwd, minos } = copyOfCases();
+  expect(story).toBe(
+    "At 5.000 s, Minos paused n1 for 500 ms and delayed the messages of n1, n2, and n3 by 900 ms for 4.80 s. n1 returned an old value of k at 9.020 s. A write through n2 had replaced that value 1.99 s before the read began.",
+  );
+});
 
-  const { err } = await minos("report", "--issue", "later-crash");
+test("a known bug that explains only a later crash does not label the stale read before it", async () => {
+  const markdown = await markdownOf("later-crash");
 
-  expect(readFileSync(join(cwd, "later-crash", "report.md"), "utf8"), err).toContain("crash");
+  expect(markdown).toContain("found: stale read, crash.");
+  expect(markdown).not.toContain("Known bug");
+});
+
+test("a burst of lines is folded, and the only warning before it is the first lead", async () => {
+  const { out } = await copyOfCases().minos("logs", "burst", "--around", "violation");
+
+  expect(out).toMatch(/n1 .*INFO request 0 took 3500 ms \[× \d\d, until/);
+  expect(out).toMatch(/need not be the cause:\n {2}WARN lease is older than its term/);
+  expect(out.split("\n").length).toBeLessThan(30);
+});
+
+test("a value that all nodes showed and then lacked is a lost write, and no weaker model excuses it", async () => {
+  const { out } = await copyOfCases().minos("check", "loss-called-stale.jsonl");
+
+  expect(out).toMatch(/lost write \(key "k"\).*had been read, and was then missing on all 3 nodes/);
+  expect(out).not.toContain("read-your-writes");
+});
+
+test("an append of an indeterminate transaction that no read shows is not told as a fact", async () => {
+  const { out } = await copyOfCases().minos("check", "half-transaction.edn");
+
+  expect(out).toContain("torn transaction (G0): Only a part of an indeterminate transaction is visible");
+  expect(out).not.toMatch(/before client 0 \(line 2\) appended 1/);
 });

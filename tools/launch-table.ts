@@ -33,6 +33,7 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
     proxy: { file: "bench/proxy.ts", description: "the built-in proxy, beside Toxiproxy" },
     registers: { file: "bench/registers.ts", description: "the search for an order of register transactions" },
     report: { file: "bench/report.ts", description: "the size and speed of the report" },
+    "report-logs": { file: "bench/report-logs.ts", description: "what 200,000 log lines cost a report" },
     simulation: {
       file: "bench/simulation.ts",
       description: "the speed of the simulation",

@@ -67,7 +67,7 @@ async function huntedBug(name: string): Promise<Buffer> {
   await performHunt(row, folder, new AbortController().signal);
   const printed = textOf("hunt.log");
   // The summary describes only the first run of each find.
-  for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n.*\n) +report (.*)$/gm)) {
+  for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n.*\n(?: +in .*\n)?) +report (.*)$/gm)) {
     const directory = runDirectoryAt(dirname(report));
     const verdict = readStoredVerdict(directory);
     if (row.bug?.symptom.isReproduced(evidenceOf(directory, verdict)) !== true) continue;

@@ -26,6 +26,8 @@ export interface RunSummary {
   readonly duration_ms: number;
   /** The sentence of the verdict, or why there is none. */
   readonly summary: string;
+  /** The sentences that tell how the first violation came about. Only a run in a process has them. */
+  readonly story?: readonly string[];
   /** Absent if the run came to no verdict. */
   readonly valid?: Validity;
   /** The error that kept the run from a verdict. The code `hung` means that the run did not end. */
@@ -48,6 +50,8 @@ export interface RunSummary {
   readonly not_tested?: readonly Untested[];
   /** The path of the report. Only a run in a process has `report`, `coverage` and `machine`. */
   readonly report?: string;
+  /** The command that shrinks the run, if it has a violation on real nodes. */
+  readonly shrink?: string;
   /** Which kinds of faults were in force while which kinds of operations were in flight. */
   readonly coverage?: Coverage;
   /** How busy the machine was. */
@@ -82,7 +86,7 @@ export type SeenViolation = Pick<
   Violation,
   "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine"
 > &
-  Partial<Pick<Violation, "timeNs" | "workload">>;
+  Partial<Pick<Violation, "timeNs" | "workload" | "name">>;
 
 /** Copies the fields of a violation that a summary keeps. */
 export function withoutProof({ class: name, checker, fingerprint, message, documented, known }: SeenViolation) {

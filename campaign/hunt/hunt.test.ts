@@ -44,17 +44,17 @@ test.each(["night", null])("shards add up to one hunt, with the job %s", (id) =>
 });
 
 test.each([
-  [30, "▃▅██████████████████████  0 came in the last third: more time would add few"],
-  [240, "▁▁▁▂▂▂▃▃▃▃▄▄▄▅▅▅▅▆▆▆▇▇▇█  80 came in the last third: more time would reach more"],
-])("the summary plots a hunt whose first %i of 240 runs reach a new state", (growing, text) => {
+  [30, "▃▅██████████████████████", "has added 0 states, so more time would add few."],
+  [240, "▁▁▁▂▂▂▃▃▃▃▄▄▄▅▅▅▅▆▆▆▇▇▇█", "has added 80 states, so more time would reach more."],
+])("the summary plots a hunt whose first %i of 240 runs reach a new state", (growing, plot, advice) => {
   const tally = new Tally(newRecord(newResultsFolder(), huntWork(null)).header, null);
   for (let run = 0; run < 240; run += 1) {
     tally.ended(run, { ...ran(run)[1], states: [`${run % growing}`] }, true);
     tally.spend(1_000, 0);
   }
   const summary = summarise(tally, null);
-  expect(confidenceLines(summary)).toContain(`  states over time ${text}`);
-  expect(summaryPage(summary, ".")).toContain(text);
+  expect(confidenceLines(summary).join("\n")).toContain(`${plot}\n  The last third of the time ${advice}`);
+  expect(summaryPage(summary, ".")).toMatch(new RegExp(`${growing} states</figcaption><svg.*${advice}`));
 });
 
 test("a hunt whose few runs mostly reached new states is not told that more time would add few", () => {
@@ -63,7 +63,9 @@ test("a hunt whose few runs mostly reached new states is not told that more time
     tally.ended(run, { ...ran(run)[1], states }, true);
     tally.spend(run === 2 ? 9_000 : 1_000, 0);
   }
-  expect(confidenceLines(summarise(tally, null)).join()).toContain("0 came in the last third: more time would reach");
+  expect(confidenceLines(summarise(tally, null)).join()).toContain(
+    "Most runs still reach a new state, so more time would reach",
+  );
 });
 
 test("a missing seed is a gap, which neither a repeated nor a foreign seed closes", () => {

@@ -10,7 +10,7 @@ test("a campaign counts each pair once and names those never seen", () => {
   ]);
   expect(sum).toEqual({ seen: 1, possible: 3, never_seen: ["b", "c"] });
   expect(coverageLines(sum, 59, 0)).toEqual([
-    "pairs    1 of 3 of fault kind, target role and operation in flight; never: b; c",
+    "tried    1 of 3 combinations of a fault, the role of its target and an open operation; never: b; c",
     "bound    59 valid runs and no violation: at 95 % confidence, fewer than 4.95 % of such runs show one",
   ]);
   expect(coverageLines(sum, 58, 1)).toHaveLength(1);

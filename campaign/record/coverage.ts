@@ -62,7 +62,9 @@ export function coverageLines(coverage: CampaignCoverage, valid: number, violati
     const shown = neverSeen.slice(0, maxPairsShown).join("; ");
     const more = neverSeen.length > maxPairsShown ? `; and ${neverSeen.length - maxPairsShown} more` : "";
     const missing = neverSeen.length === 0 ? "" : `; never: ${shown}${more}`;
-    lines.push(`pairs    ${seen} of ${possible} of fault kind, target role and operation in flight${missing}`);
+    lines.push(
+      `tried    ${seen} of ${possible} combinations of a fault, the role of its target and an open operation${missing}`,
+    );
   }
 
   const bound = violations > 0 ? null : violationBound(valid);

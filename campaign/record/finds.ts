@@ -17,6 +17,7 @@ export interface Find {
   readonly classes: readonly string[];
   /** The numbers of the runs that ended in it, counted from 1. */
   readonly runs: readonly number[];
+  /** The story of the violation, as its report tells it. */
   readonly summary: string;
   /** The trial, the family of faults and the workload in which it showed. Null if the run has not said. */
   readonly origin: Origin | null;
@@ -37,7 +38,8 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
   for (const sameRuns of groupBy(violated, (row) => row.find ?? classesOf(row).join()).values()) {
     const [first] = sameRuns;
     if (first === undefined) continue;
-    const { summary = "", report, again, find, violations = [] } = first;
+    const { report, again, find, violations = [], story = [] } = first;
+    const summary = story.length > 0 ? story.join(" ") : (first.summary ?? "");
     const directory = directoryOf(first);
 
     const isShrinkable = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");

@@ -35,6 +35,10 @@ export interface HuntReach {
   readonly possible_pairs: number;
   /** The pairs that no run has tried. `attempts` counts the runs in which the pair's trial began, without success. */
   readonly untried_pairs: readonly (Pair & { readonly attempts: number })[];
+  /** The pairs that were tried, each with the number of its trials. */
+  readonly tried_pairs: readonly (Pair & { readonly trials: number })[];
+  /** The totals after each run, with the working time at its end. */
+  readonly over_time: readonly Totals[];
   /** The working time after which every pair had been tried, or null if that has not happened. */
   readonly all_pairs_after_ms: number | null;
   /** The runs whose cluster did not start, by the number of its nodes. `summary` is that of the first. */
@@ -43,6 +47,12 @@ export interface HuntReach {
     readonly runs: readonly number[];
     readonly summary: string;
   }[];
+}
+
+interface Totals extends Readonly<Record<TransitionKind, number>> {
+  readonly ms: number;
+  readonly trials: number;
+  readonly pairs: number;
 }
 
 /** The pairs that a run has tried: each workload that was judged, with each family that had a confirmed trial. */
@@ -65,11 +75,13 @@ export function reachOf(tally: Tally): HuntReach {
   const trialsByFamily = groupBy(confirmedTrials, ({ family }) => family);
 
   const untried = new Map(possiblePairs);
-  let allPairsAfterMs: number | null = null;
+  const overTime: Totals[] = [];
   for (const { result, endedMs } of endedRuns) {
     for (const pair of triedPairsOf(result.reached)) untried.delete(keyOfPair(pair));
-    if (possiblePairs.size > 0 && untried.size === 0) allPairsAfterMs ??= endedMs ?? tally.spent.elapsedMs;
+    const soFar = { ms: Math.round(endedMs ?? tally.spent.elapsedMs), pairs: possiblePairs.size - untried.size };
+    overTime.push({ ...countsAfter(result.reached, overTime.at(-1)), ...soFar });
   }
+  const withAllPairs = overTime.find(({ pairs }) => pairs > 0 && pairs === possiblePairs.size);
 
   // A run on an overloaded machine does not show that its pairs cannot work.
   const fairRuns = endedRuns.filter(({ result }) => !isStarved(result));
@@ -88,9 +100,29 @@ export function reachOf(tally: Tally): HuntReach {
       ...pair,
       attempts: fairRuns.filter((run) => hasBegun(pair, run)).length,
     })),
-    all_pairs_after_ms: allPairsAfterMs,
+    tried_pairs: trialsByPair(reached),
+    over_time: overTime,
+    all_pairs_after_ms: withAllPairs?.ms ?? null,
     failed_boots: failedBootsOf(endedRuns),
   };
+}
+
+/** Adds the trials and the transitions of a run to the totals before it. */
+function countsAfter(run: Reached | undefined, before: Totals | undefined): Omit<Totals, "ms" | "pairs"> {
+  const trials = (before?.trials ?? 0) + (run?.trials.filter(({ confirmed }) => confirmed).length ?? 0);
+  const transitions = transitionKinds.map((kind) => [kind, (before?.[kind] ?? 0) + (run?.transitions[kind].seen ?? 0)]);
+  return { trials, ...(Object.fromEntries(transitions) as Record<TransitionKind, number>) };
+}
+
+function trialsByPair(runs: readonly Reached[]): HuntReach["tried_pairs"] {
+  const counts = new Map<string, Pair & { readonly trials: number }>();
+  for (const run of runs) {
+    for (const pair of triedPairsOf(run)) {
+      const trials = run.trials.filter(({ confirmed, family }) => confirmed && family === pair.family).length;
+      counts.set(keyOfPair(pair), { ...pair, trials: trials + (counts.get(keyOfPair(pair))?.trials ?? 0) });
+    }
+  }
+  return [...counts.values()];
 }
 
 function sumTransitions(runs: readonly Reached[]): TransitionCounts {
@@ -131,7 +163,7 @@ export function reachSoFar(reach: HuntReach): string {
   ].join(", ");
 }
 
-const transitionTitles: Readonly<Record<TransitionKind, string>> = {
+export const transitionTitles: Readonly<Record<TransitionKind, string>> = {
   election: "elections",
   "catch-up": "catch-ups",
   "snapshot-transfer": "catch-ups by snapshot",
@@ -147,7 +179,8 @@ export function reachLines(reach: HuntReach): readonly string[] {
     const counts = seen === 0 ? "none seen" : `${seen}, and a fault interrupted ${interrupted}`;
     return `  ${transitionTitles[kind].padEnd(22)} ${counts}`;
   });
-  return [`reached  ${totals.join(", ")}`, ...transitions, ...pairLines(reach), ...moreTimeLines(reach)];
+  const moreTime = adviceOnTime(reach).map((advice) => `time     ${advice}`);
+  return [`reached  ${totals.join(", ")}`, ...transitions, ...pairLines(reach), ...moreTime];
 }
 
 /** After this many attempts, a pair is not expected to work in a later run either. */
@@ -179,15 +212,17 @@ function describePairs(pairs: readonly Pair[]): readonly string[] {
   );
 }
 
-function moreTimeLines({ untried_pairs: untried, late_crash_points: latePoints, possible_pairs: possible }: HuntReach) {
+/** A clause that says whether more time would help. The list is empty if the faults are no trials. */
+export function adviceOnTime(reach: HuntReach): readonly string[] {
+  const { untried_pairs: untried, late_crash_points: latePoints, possible_pairs: possible } = reach;
   const waitingCount = untried.filter(({ attempts }) => attempts < maxAttempts).length;
   const reasons = [
     ...(waitingCount > 0 ? [`it has ${plural(waitingCount, "pair")} left to try`] : []),
     ...(latePoints > 0 ? [`the last third of its time still reached ${plural(latePoints, "new crash point")}`] : []),
   ];
 
-  if (reasons.length > 0) return [`time     more time would help this hunt: ${reasons.join(", and ")}`];
-  return possible === 0 ? [] : ["time     more time would only repeat these pairs, with other timings"];
+  if (reasons.length > 0) return [`more time would help this hunt: ${reasons.join(", and ")}`];
+  return possible === 0 ? [] : ["more time would only repeat these pairs, with other timings"];
 }
 
 /** The lines about the runs whose cluster did not start. Such a run tests nothing, and does not fail a hunt by itself. */

@@ -1,14 +1,18 @@
 // Turns the summary of a campaign or a hunt into its HTML page. `reports/` draws the page; this file prepares its data.
 import { relative, resolve } from "node:path";
-import { strengthOf } from "../../checker/index.js";
-import { campaignPage, type CampaignPageRun } from "../../reports/index.js";
+import { adviceOf, ownerOf, strengthOf } from "../../checker/index.js";
+import { transitionKinds } from "../../history/index.js";
+import { campaignPage, type CampaignPageRun, type Growth, type PairCell } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
 import { canaryRows } from "./canary-summary.js";
+import { findCardsOf } from "./find-cards.js";
 import { originOf } from "./origin.js";
+import { adviceOnTime, transitionTitles, type HuntReach } from "./reach.js";
 import { describeMissingShards } from "./shards.js";
-import { confidenceLines, describeSummary, headingOf } from "./summary-text.js";
+import { confidenceLines, describeGrowth, describeSummary, headingOf } from "./summary-text.js";
 import type { Summary, SummaryRow } from "./summary.js";
+import type { HuntFigures } from "./tally.js";
 
 /** The page, with links that lead from `directory` to the reports. A `live` page reloads itself. */
 export function summaryPage(summary: Summary, directory: string, live = false): string {
@@ -27,16 +31,15 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
     valid: summary.valid,
     heading: headingOf(summary),
     headline: sentences.filter(Boolean).join(" "),
-    runs: summary.results.map((row) => ({
-      ...pageRun(row, directory),
-      ...(summary.reached === null ? {} : gridPositionOfOrigin(row)),
-    })),
+    finds: findCardsOf(summary),
+    ...(hunt !== null && { reach: reachOfPage(summary, hunt, directory) }),
+    runs: summary.results.map((row) => pageRun(row, directory)),
     ...(listsAll ? {} : { allRuns: summary.runs }),
     combinations: (combinations ?? []).map((combination) => ({
       ...gridPositionOf(combination),
       counts: combination.counts,
     })),
-    lines: confidenceLines(summary),
+    lines: confidenceLines(summary, "page"),
     canary: canary === null ? null : canaryRows(canary),
     live,
   });
@@ -61,10 +64,50 @@ function gridPositionOf({
   return { row: rowParts.join(" "), column: nemesis ?? "default" };
 }
 
-/** A run of a hunt on real nodes has many workloads and families. It stands under those in which it has failed. */
-function gridPositionOfOrigin(row: SummaryRow) {
-  const origin = originOf(row);
-  return { row: origin?.workload ?? "any", column: origin?.family ?? "any" };
+/** What a hunt has reached: the states of a simulated one, or the trials, transitions and pairs of one on real nodes. */
+function reachOfPage(summary: Summary, hunt: HuntFigures, directory: string) {
+  const { reached } = summary;
+  if (reached === null) {
+    const { states_over_time: counts, elapsed_ms: elapsedMs } = hunt;
+    const points = counts.map((count, index) => ({ ms: (elapsedMs * (index + 1)) / counts.length, count }));
+    return { growths: [{ name: "states", points }], notes: [describeGrowth(hunt, summary.runs)], pairs: [] };
+  }
+
+  const pointsOf = (field: keyof HuntReach["over_time"][number]) =>
+    reached.over_time.map((totals) => ({ ms: totals.ms, count: totals[field] }));
+  const growths: readonly Growth[] = [
+    { name: "pairs of workload and faults", points: pointsOf("pairs"), possible: reached.possible_pairs },
+    { name: "trials", points: pointsOf("trials") },
+    ...transitionKinds.map((kind) => {
+      const { interrupted } = reached.transitions[kind];
+      return { name: `${transitionTitles[kind]}, ${interrupted} hit by a fault`, points: pointsOf(kind) };
+    }),
+  ];
+  const notes = adviceOnTime(reached).map((clause) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`);
+  return { growths, notes, pairs: pairCellsOf(reached, summary.results, directory) };
+}
+
+function pairCellsOf(reached: HuntReach, rows: readonly SummaryRow[], directory: string): readonly PairCell[] {
+  const violated = rows.filter(({ valid }) => valid === false).map((row) => ({ row, origin: originOf(row) }));
+  const untried = reached.untried_pairs.map((pair) => ({ ...pair, trials: 0 }));
+
+  return [...reached.tried_pairs, ...untried].map(({ workload, family, trials }) => {
+    // A failure without a workload, such as a crash, belongs to all workloads of its family.
+    const found = violated.find(
+      ({ origin }) => origin?.family === family && (origin.workload ?? workload) === workload,
+    );
+    const violationLink = found === undefined || trials === 0 ? null : (linkTo(found.row.report, directory) ?? "");
+    return { workload, family, trials, violationLink };
+  });
+}
+
+/** Who must act on a run that has ended without a verdict, and what they can do. */
+function ownerAndAdviceOf({ valid, exit_code: code, unknown: [reason] = [], error }: SummaryRow) {
+  if (code === null || typeof valid === "boolean") return {};
+  if (reason !== undefined) return { owner: ownerOf(reason), advice: adviceOf(reason) };
+
+  const isOfSetup = ["usage", "module", "system"].includes(error?.code ?? "");
+  return { owner: isOfSetup ? "setup" : "machine", ...(error?.hint != null && { advice: error.hint }) } as const;
 }
 
 function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
@@ -89,7 +132,7 @@ function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
     state,
     seed,
     settings,
-    violations: row.violations ?? [],
+    ...ownerAndAdviceOf(row),
     // The share of the operations that did not succeed: those that failed, and those that are indeterminate.
     unknownShare: ok + fail + info === 0 ? null : (fail + info) / (ok + fail + info),
     attempts,

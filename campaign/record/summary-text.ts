@@ -80,21 +80,35 @@ export function figuresLine(figures: HuntFigures): string {
 
 const barCharacters = "▁▂▃▄▅▆▇█";
 
+/** With fewer runs, the times at which the states came say nothing. */
+const minRunsForGrowth = 3;
+
 /**
- * Plots how the number of distinct states has grown, and says whether more time would help. It would if the last third
- * of the time has added over 2 % of the states, or if the next run is more likely than not to reach a new one.
+ * Says whether more time would help a simulated hunt. It would if the last third of the time has added over 2 % of the
+ * states, or if the next run is more likely than not to reach a new one.
  */
-function growthLines(statesOverTime: readonly number[], chanceOfNewState: number): readonly string[] {
-  const total = statesOverTime.at(-1) ?? 0;
+export function describeGrowth(
+  { states_over_time: overTime, chance_of_news: chance }: HuntFigures,
+  runs: number,
+): string {
+  if (runs < minRunsForGrowth) return "There are too few runs to judge the coverage.";
+
+  const total = overTime.at(-1) ?? 0;
+  const inLastThird = total - (overTime.at(-1 - overTime.length / 3) ?? 0);
+  if (inLastThird > total / 50)
+    return `The last third of the time has added ${formatCount(inLastThird)} states, so more time would reach more.`;
+  return chance > 0.5
+    ? "Most runs still reach a new state, so more time would reach more."
+    : `The last third of the time has added ${formatCount(inLastThird)} states, so more time would add few.`;
+}
+
+/** Plots how the number of distinct states has grown. */
+function growthLines(figures: HuntFigures, runs: number): readonly string[] {
+  const total = figures.states_over_time.at(-1) ?? 0;
   if (total === 0) return [];
-  const afterTwoThirds = statesOverTime.at(-1 - statesOverTime.length / 3) ?? 0;
-  const inLastThird = total - afterTwoThirds;
 
   const barOf = (count: number) => barCharacters.charAt(Math.floor((count / total) * (barCharacters.length - 1)));
-  const plot = statesOverTime.map(barOf).join("");
-  const isGrowing = inLastThird > total / 50 || chanceOfNewState > 0.5;
-  const advice = isGrowing ? "more time would reach more" : "more time would add few";
-  return [`  states over time ${plot}  ${formatCount(inLastThird)} came in the last third: ${advice}`];
+  return [`  states over time ${figures.states_over_time.map(barOf).join("")}`, `  ${describeGrowth(figures, runs)}`];
 }
 
 /** The sizes of a run that a simulated hunt shows: the field, its title, and the number by which its value is divided. */
@@ -106,10 +120,14 @@ const sizeRows = [
   ["simulated_ms", "simulated seconds", 1000],
 ] as const;
 
-/** The lines that say what the runs have covered, and so how much it means if they found no violation. */
-export function confidenceLines(summary: Summary): readonly string[] {
+/**
+ * The lines that say what the runs have found and covered, and so how much it means if they found no violation. The page
+ * shows the finds and the growth in its own way, and gets the lines without those.
+ */
+export function confidenceLines(summary: Summary, medium: "terminal" | "page" = "terminal"): readonly string[] {
   const { hunt, reached } = summary;
-  const covered = findingLines(summary);
+  const isForPage = medium === "page";
+  const covered = findingLines(summary, isForPage ? [] : groupLines(summary));
   if (hunt === null) return covered;
 
   const warnings = hunt.warnings.map((warning) => `warning  ${warning}`);
@@ -119,7 +137,8 @@ export function confidenceLines(summary: Summary): readonly string[] {
       `${formatCount(hunt.operations)} operations`,
       `${formatCount(hunt.faults)} faults`,
     ];
-    return [`from seed ${hunt.first_seed}: ${totals.join(", ")}`, ...reachLines(reached), ...covered, ...warnings];
+    const reach = isForPage ? [] : reachLines(reached);
+    return [`from seed ${hunt.first_seed}: ${totals.join(", ")}`, ...reach, ...covered, ...warnings];
   }
 
   const { per_run: perRun } = hunt;
@@ -132,7 +151,7 @@ export function confidenceLines(summary: Summary): readonly string[] {
 
   return [
     `from seed ${hunt.first_seed}: ${figuresLine(hunt)}`,
-    ...growthLines(hunt.states_over_time, hunt.chance_of_news),
+    ...(isForPage ? [] : growthLines(hunt, summary.runs)),
     // The sizes of the runs say how much a clean result is worth. Beside a violation, they would only distract.
     ...(hasViolation ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
     ...covered,
@@ -148,15 +167,21 @@ function untestedLines({ not_tested: entries }: Summary): readonly string[] {
   return [...advice, pointer].map((text, index) => `${index === 0 ? "untested" : "        "} ${text}`);
 }
 
-/** The lines that campaigns and hunts share: known bugs, finds, suspects, what is untested, coverage, and damage. */
-function findingLines(summary: Summary): readonly string[] {
+/** The finds, and the suspects by their cause. */
+const groupLines = ({ finds, suspects }: Summary): readonly string[] => [
+  ...(finds ?? []).flatMap(findLines),
+  ...suspects.groups.flatMap(suspectLines),
+];
+
+/** The lines that campaigns and hunts share: known bugs, `groups`, what is untested, coverage, and damage. */
+function findingLines(summary: Summary, groups: readonly string[]): readonly string[] {
   const { hunt, reached, pairs, runs, damaged, accepted, suspects } = summary;
   const { valid = 0, violation = 0 } = summary.counts;
   // The valid runs that were large enough to have shown a bug.
   const clean = valid - (hunt?.void ?? 0);
 
   const lines = summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`);
-  lines.push(...(summary.finds ?? []).flatMap(findLines), ...suspects.groups.flatMap(suspectLines));
+  lines.push(...groups);
   if (suspects.runs > 0) {
     lines.push(
       `unknown  the system may have a bug in ${plural(suspects.runs, "run")}, so this ${summary.kind} does not pass`,

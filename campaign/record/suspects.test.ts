@@ -88,7 +88,7 @@ test("the page, JUnit and the job summary of a hunt show its suspects, and not i
   ]);
   expect(junitOf("hunt", ofHunt)).toContain('<error type="not-settled"');
   expect(jobSummaryOf("hunt", ofHunt)).toMatch(/suspect {2}not-settled in 1 run.*the system may have a bug, although/s);
-  expect(summaryPage(summary, ".")).toContain("not-settled in 1 run, first in run 2");
+  expect(summaryPage(summary, ".")).toMatch(/Look at the system.*Run 2.*calmer machine.*Run 3/);
 });
 
 test("a hunt that passes with accepted suspects is not headed as valid", () => {

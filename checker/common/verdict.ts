@@ -99,7 +99,11 @@ export interface Violation {
   readonly message: string;
   /** The facts that the message states, as data. A message about operations is built from these and nothing else. */
   readonly claims?: readonly Claim[];
+  /** The sentences at the end of the message that are guesses at a cause, or advice. */
+  readonly hints?: readonly string[];
   readonly key: JsonValue;
+  /** The group of replicas that holds the key. Only in a run with several groups. */
+  readonly group?: number;
   /** The core: a small set of operations that contradict each other. Empty if the violation is not about operations. */
   readonly operations: readonly number[];
   /** Operations that the message names but that are outside the core. */

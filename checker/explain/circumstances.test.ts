@@ -1,4 +1,4 @@
-// A stale read is called a lost write only if a crash has taken the write, and it keeps its class and its fingerprint.
+// A stale read is called a lost write only if a crash has taken the write or all nodes lack it, and it keeps its class and its fingerprint.
 import { expect, test } from "vitest";
 import type { NodeEvent } from "../../history/index.js";
 import { judged, second } from "../testing/judged.js";
@@ -55,4 +55,21 @@ test("the unacknowledged write whose value was read is named, although the core 
   const [violation] = verdictOf([...operations, get("k", 2, 8, { node: "n2" })]).violations;
   expect(violation?.operations).not.toContain(1);
   expect(violation?.writes).toContain(1);
+});
+
+const atN2 = { node: "n2" };
+
+test.each([
+  ["lost write", "both nodes lack it", [get("k", 1, 10), get("k", 1, 12, atN2)]],
+  [undefined, "only one node lacks it", [get("k", 1, 10), get("k", 1, 12)]],
+  [
+    undefined,
+    "a later write explains the other node's answer",
+    [get("k", 1, 10), put("k", 1, 12), get("k", 1, 14, atN2)],
+  ],
+  [undefined, "it is seen again", [get("k", 1, 10), get("k", 1, 12, atN2), get("k", 2, 14)]],
+])("a write that was read gets the name %s if %s", (name, _, later) => {
+  const { violations } = verdictOf([put("k", 1, 0), put("k", 2, 2), get("k", 2, 4, atN2), ...later]);
+
+  expect(violations[0]?.name).toBe(name);
 });

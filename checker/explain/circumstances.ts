@@ -1,6 +1,7 @@
 // Adds context to a violation on a register. The proof of a violation has as few operations as possible, so it may lack
-// the writes whose values were read. This file adds them. It also recognises a stale read that follows a crash, after
-// which the last write was never seen again, and shows that violation under the name "lost write".
+// the writes whose values were read. This file adds them. It also recognises two cases in which a stale read is the
+// sign of a loss, and shows them under the name "lost write": the last write was never seen again after a crash, or it
+// had been read, and then every node lacked it.
 //
 // The class and the fingerprint (the text that is equal for repeats of one bug) stay as they are, because regressions
 // and known bugs are matched by them.
@@ -67,13 +68,49 @@ export function withCircumstances(violation: Violation, history: History): Viola
   const source = sourceOf(read);
   if (!isStale || lastWrite === undefined || (source && !precedes(source, lastWrite))) return explained;
 
-  const crash = crashBetween(lastWrite, read, history);
-  if (crash === null || isSeenAfter(crash.timeNs, lastWrite, onKey)) return explained;
+  const loss = lossInCrash(lastWrite, read, onKey, history) ?? lossOnAllNodes(lastWrite, read, onKey);
+  if (loss === null) return explained;
 
   const value = show(fieldOf(lastWrite.input, "new") ?? lastWrite.input);
-  const nodes = crash.nodes.join(", ");
-  const message = `${violation.message} The last acknowledged write, of ${value}, was never seen again after ${nodes} went down at ${seconds(crash.timeNs)}.`;
+  const message = `${violation.message} The last acknowledged write, of ${value}, ${loss}.`;
   return { ...violation, name: "lost write", message, writes: [...writes, lastWrite.index] };
+}
+
+/** Says in which crash a write was lost, or returns null if none fits. */
+function lossInCrash(write: Operation, read: Operation, onKey: readonly Operation[], history: History): string | null {
+  const crash = crashBetween(write, read, history);
+  if (crash === null || isSeenAfter(crash.timeNs, write, onKey)) return null;
+  return `was never seen again after ${crash.nodes.join(", ")} went down at ${seconds(crash.timeNs)}`;
+}
+
+/**
+ * Says that a write was read, and then missing on every node that serves its key. Returns null otherwise. A replica that
+ * only lags would not have all the others lag with it. A single node shows too little, because it may be a proxy.
+ */
+function lossOnAllNodes(write: Operation, read: Operation, onKey: readonly Operation[]): string | null {
+  const nodesOf = (operations: readonly Operation[]) => new Set(operations.map(({ node }) => node));
+  const seeing = (value: string | null | undefined) => onKey.filter((operation) => valueSeenBy(operation) === value);
+  // An answer counts only if no other write of its value can explain it.
+  const mayComeFromOther = (reader: Operation): boolean =>
+    onKey.some(
+      (other) =>
+        other !== write &&
+        valueWritten(other) === valueSeenBy(reader) &&
+        other.callNs <= (reader.returnNs ?? 0) &&
+        !precedes(other, write),
+    );
+
+  const showing = seeing(valueWritten(write)).filter((operation) => (operation.returnNs ?? 0) >= write.callNs);
+  const wasRead = showing.some((operation) => operation.callNs >= write.callNs && !mayComeFromOther(operation));
+  const isSeenAgain = showing.some((operation) => !precedes(operation, read));
+
+  const lacking = seeing(valueSeenBy(read)).filter(
+    (reader) => reader.callNs >= read.callNs && !mayComeFromOther(reader),
+  );
+  const nodeCount = nodesOf(onKey.filter(({ outcome }) => outcome === "ok")).size;
+  const isMissingEverywhere = nodeCount > 1 && nodesOf(lacking).size === nodeCount;
+  if (!wasRead || isSeenAgain || !isMissingEverywhere) return null;
+  return `had been read, and was then missing on all ${nodeCount} nodes that served the key`;
 }
 
 /** The last crash between a write and a read that can explain the loss of the write, with the nodes that went down. */

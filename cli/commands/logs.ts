@@ -3,6 +3,8 @@
 // may have been wrong.
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
+import { readReport } from "../../campaign/index.js";
+import type { Verdict } from "../../checker/index.js";
 import { UsageError, orUsageError, parseDuration } from "../../common/index.js";
 import {
   mergedLogs,
@@ -16,6 +18,7 @@ import {
   type RunDirectory,
 } from "../../run/index.js";
 import { sourceOf } from "../../plan/index.js";
+import { decodeReport, foldedLogOf, repeatsText, type ReportInput } from "../../reports/index.js";
 import type { Session } from "../cli.js";
 import { durationOption } from "../options.js";
 import type { CommandTerminal, Terminal } from "../terminal.js";
@@ -32,7 +35,10 @@ interface LogOptions {
 
 const footer = `
 Times are seconds since the load began, and negative before it. A line shows its own timestamp, if that is plausible.
-Otherwise it shows when Minos saw it, marked "~": up to 100 ms late on local nodes, and a few ms in containers.`;
+Otherwise it shows when Minos saw it, marked "~": up to 100 ms late on local nodes, and a few ms in containers.
+
+With --around violation, repeated lines are folded as in the report, and the most unusual ones follow as leads. To see
+each line, add --grep, --errors or --json, or give the time in seconds.`;
 
 export function registerLogs(command: Command, session: Session): void {
   command
@@ -53,12 +59,25 @@ export function registerLogs(command: Command, session: Session): void {
     .action(async (path: string, options: LogOptions) => {
       const { terminal } = session;
       const directory = runWithHistoryAt(path);
-      await printLogs(directory, await queryOf(directory, path, options), terminal);
+      const wantsEachLine = options.grep !== undefined || options.errors === true || terminal.json;
+      const report = options.around === "violation" && !wantsEachLine ? readReport(directory) : null;
+
+      const query = await queryOf(directory, path, options, report?.verdict);
+      if (report === null) await printLogs(directory, query, terminal);
+      else printFolded(report, query, terminal);
     });
 }
 
-/** Turns the options into a selection of lines. Throws UsageError, also for a run that has no logs. */
-async function queryOf(directory: RunDirectory, path: string, options: LogOptions): Promise<LogQuery> {
+/**
+ * Turns the options into a selection of lines. `verdict` replaces the stored one. Throws UsageError, also for a run that
+ * has no logs.
+ */
+async function queryOf(
+  directory: RunDirectory,
+  path: string,
+  options: LogOptions,
+  verdict?: Verdict,
+): Promise<LogQuery> {
   const plan = readStoredPlan(directory);
   if (plan.on === "simulation")
     throw new UsageError(
@@ -76,16 +95,22 @@ async function queryOf(directory: RunDirectory, path: string, options: LogOption
 
   const windowNs = options.window * 1e6;
   const { fromNs, toNs } =
-    options.around === undefined ? { fromNs: -Infinity, toNs: Infinity } : await momentOf(directory, options.around);
+    options.around === undefined
+      ? { fromNs: -Infinity, toNs: Infinity }
+      : await momentOf(directory, options.around, verdict);
   const { errors = false, grep: pattern } = options;
   const grep = pattern === undefined ? null : orUsageError("--grep", () => new RegExp(pattern));
   return { nodes, fromNs: fromNs - windowNs, toNs: toNs + windowNs, grep, errors };
 }
 
 /** Parses --around into a span of time: from call to return for an operation, and otherwise a single instant. */
-async function momentOf(directory: RunDirectory, text: string): Promise<Pick<LogQuery, "fromNs" | "toNs">> {
+async function momentOf(
+  directory: RunDirectory,
+  text: string,
+  verdict?: Verdict,
+): Promise<Pick<LogQuery, "fromNs" | "toNs">> {
   if (text === "violation") {
-    const atNs = violationTime(directory);
+    const atNs = violationTime(verdict ?? storedVerdictOf(directory));
     return { fromNs: atNs, toNs: atNs };
   }
 
@@ -107,14 +132,36 @@ async function momentOf(directory: RunDirectory, text: string): Promise<Pick<Log
   return { fromNs: atNs, toNs: atNs };
 }
 
-/** The time of the earliest violation that has one. */
-function violationTime(directory: RunDirectory): number {
+function storedVerdictOf(directory: RunDirectory): Verdict {
   if (!existsSync(directory.verdictFile)) throw new UsageError(`${directory.path} has not been judged`);
-  const { violations } = readStoredVerdict(directory);
+  return readStoredVerdict(directory);
+}
+
+/** The time of the earliest violation that has one. */
+function violationTime({ violations }: Verdict): number {
   const times = violations.map(({ timeNs }) => timeNs).filter((timeNs) => timeNs !== null);
   if (times.length === 0)
     throw new UsageError("--around violation: the run's verdict has no violation with a time", "give seconds instead");
   return Math.min(...times);
+}
+
+/** Prints the log as the report shows it, and then the leads of the violation's story. */
+function printFolded(input: ReportInput, query: LogQuery, { out, colors }: Terminal): void {
+  const report = decodeReport(input);
+  const nodeColumns = Math.max(4, ...query.nodes.map((node) => node.length));
+
+  for (const entry of foldedLogOf(report, query, query.nodes)) {
+    const seconds = (entry.timeNs / 1e9).toFixed(3).padStart(9);
+    const text = `${visible(entry.text)}${colors.dim(repeatsText(entry))}`;
+    if (entry.type === "line") out(`${seconds}  ${colors.cyan((entry.node ?? "").padEnd(nodeColumns))} ${text}`);
+    else out(colors.yellow(`${seconds}  ${"**".padEnd(nodeColumns)} ${text}`));
+  }
+  for (const note of report.logs.notes) out(note);
+
+  const leads = report.story?.leads ?? [];
+  if (leads.length > 0)
+    out("\nThese lines and events are unusual in this run. They are leads, and need not be the cause:");
+  for (const { text, evidence } of leads) out(`  ${visible(text)}\n    ${colors.dim(evidence)}`);
 }
 
 async function printLogs(directory: RunDirectory, query: LogQuery, terminal: CommandTerminal): Promise<void> {

@@ -4,15 +4,14 @@
 // of lines are reported: those that match one of the system's `crashPatterns`, and the panics of common runtimes, which
 // panic-reader.ts sorts into crashes and caught ones. One file holds all lives of a node; a life lasts from one start to
 // the next exit.
-import { appendFileSync, closeSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
-import { dirname, join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import { kindOfCrash } from "../../common/index.js";
 import type { ClusterEvent } from "../cluster.js";
-import { logRestartsFile, steadyUnixMs, type LogTimes } from "./log-times.js";
+import { steadyUnixMs, type LogTimes } from "./log-times.js";
 import {
   PanicReader,
   unwatchedProcesses,
@@ -172,13 +171,6 @@ export class LogFollower {
     this.#requestedEnd = null;
     this.#stopStatus = undefined;
     this.#recent = [];
-
-    try {
-      if (this.#offset > 0)
-        appendFileSync(join(dirname(this.path), logRestartsFile), `[${this.#offset},${steadyUnixMs()}]\n`);
-    } catch {
-      // Only the report reads this file. Without the entry, it cannot tell this life's lines from earlier ones.
-    }
   }
 
   /**

@@ -7,8 +7,6 @@ import { LimitedFile } from "./limited-file.js";
 
 export const logFile = "log.txt";
 export const logTimesFile = "log-times.jsonl";
-/** This file has a line `[byte, unixMs]` for each restart of the node: the size of the log then, and the time. */
-export const logRestartsFile = "log-restarts.jsonl";
 
 /** One line of log-times.jsonl, called a mark. The times are those of `steadyUnixMs`. */
 export type LogMark = readonly [endByte: number, sinceMs: number, seenMs: number];

@@ -43,6 +43,12 @@ describe("shapes", () => {
     expect(names("isolate-leader", nodes.slice(0, 3), 1)).toEqual(["n1>n2", "n2>n1", "n2>n3", "n3>n2"]);
   });
 
+  test("a partition is skipped if a change of members has left its group only one", () => {
+    const fault: Fault = { kind: "partition", shape: "quorum-loss", mode: "drop", group: 0, scope: "group", ...timed };
+
+    expect(plan(fault, 1, { groups: [{ group: 0, members: [node(2)] }] })).toMatchObject({ type: "void" });
+  });
+
   test("isolate-one cuts all links of one node, and can pick any node", () => {
     const isolated = new Set(seeds.map((seed) => names("isolate-one", nodes.slice(0, 3), seed).join(" ")));
     expect([...isolated].sort()).toEqual([

@@ -78,6 +78,9 @@ function planShaped(fault: ShapedPartition, view: ClusterView, random: Random): 
   if (needsLeader(fault.shape) && leader.type === "void") return leader;
 
   const members = fault.scope === "all" ? view.nodes : group.value.members;
+  // A lasting change of members may have left the group smaller than it was when the fault was drawn.
+  if (members.length < 2) return { type: "void", reason: "the group has only one member", transient: false };
+
   const links = shapeLinks(fault.shape, members, leader.type === "found" ? leader.value : null, random);
   return planCut(links, fault.mode, view);
 }

@@ -1,20 +1,14 @@
 // The part of an exported picture that shows the core of a violation: the few operations that contradict each other.
 // The drawing is that of the section "Why" of the report, below a heading that explains the arrows.
 import { asWritten } from "../../history/index.js";
-import type { ReportInput } from "../build.js";
-import { encodePayload } from "../encode-payload.js";
-import { unpackSections } from "../encoding/pack-sections.js";
 import { coreOperations } from "../viewer/src/core.js";
 import { coreHeight, coreShapes } from "../viewer/src/core-drawing.js";
-import { decodeRun, type Run } from "../viewer/src/run.js";
+import type { Run } from "../viewer/src/run.js";
 import { colours, fitted, svgOf, text } from "./shapes.js";
 
 /** At most this many operations are drawn, because more would make the picture unreadable. The report shows all. */
 const operationsShown = 9;
 const headingHeight = 20;
-
-/** Encodes a report's input and decodes it again, so that Node.js can call the viewer's functions on it. */
-export const runOfReport = (input: ReportInput): Run => decodeRun(unpackSections(encodePayload(input)));
 
 /** One horizontal part of a picture: its SVG elements, and the height that they take. */
 export interface Drawn {
@@ -26,11 +20,10 @@ export interface Drawn {
  * Draws the core of the first violation, beginning at the y `top`. Returns null if there is no violation, or if it
  * names no operations, as after a node's crash.
  */
-export function drawCore(input: ReportInput, top: number, width: number): Drawn | null {
-  const [violation] = input.verdict.violations;
+export function drawCore(run: Run, top: number, width: number): Drawn | null {
+  const [violation] = run.payload.verdict.violations;
   if (violation === undefined || violation.operations.length === 0) return null;
 
-  const run = runOfReport(input);
   const wholeCore = coreOperations(run, violation);
   // The core is in order of call, and the impossible answer is usually among the last.
   const core = wholeCore.slice(-operationsShown);

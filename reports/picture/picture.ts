@@ -2,9 +2,11 @@
 // verdict, the counterexample, the whole run with its faults, and the command that repeats it.
 import { redactedValue } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
+import { decodeReport } from "../decode-report.js";
 import { pairEvents, type OperationEvents } from "../encoding/columns.js";
 import { endOf, gatherFaults } from "../gather.js";
 import { isRecorded, pageClock } from "../payload.js";
+import { sentencesOf, type Story } from "../story/story.js";
 import { planPhrases } from "../viewer/src/facts.js";
 import { isConfirmed } from "../viewer/src/faults.js";
 import { count, duration, plural, setPageClock } from "../viewer/src/format.js";
@@ -27,6 +29,7 @@ export interface Picture {
 const width = 1200;
 /** The picture lists at most this many reasons for an unknown verdict. */
 const maxReasons = 3;
+const maxStoryLines = 10;
 
 /** The name of each verdict's colour in `colours`. */
 const verdictInks = { true: "good", false: "bad", unknown: "unsure" } as const;
@@ -46,11 +49,11 @@ function factsOf(input: ReportInput): string {
 }
 
 /** The sentences under the verdict: what happened, or why the verdict is unknown. */
-function messagesOf({ verdict }: ReportInput): readonly string[] {
-  const [first] = verdict.violations;
-  if (first !== undefined) {
+function messagesOf({ verdict }: ReportInput, story: Story | null): readonly string[] {
+  if (story !== null) {
     const total = verdict.violations.length;
-    return total > 1 ? [first.message, `This is the first of ${plural(total, "violation")}.`] : [first.message];
+    const told = sentencesOf(story).join(" ");
+    return total > 1 ? [told, `This is the first of ${plural(total, "violation")}.`] : [told];
   }
 
   const reasons = verdict.unknown.map(({ code, message }) => `${code}: ${message}`);
@@ -63,7 +66,7 @@ function messagesOf({ verdict }: ReportInput): readonly string[] {
 export function drawPicture(input: ReportInput): Picture {
   setPageClock(pageClock(input.plan));
   try {
-    return draw(redactedValue(input, ["events", "status", "trace"]));
+    return draw(redactedValue(input, ["events", "status", "trace", "logs"]));
   } finally {
     setPageClock();
   }
@@ -74,7 +77,8 @@ function draw(input: ReportInput): Picture {
   const verdictTitle = verdictTitles[`${verdict.valid}`];
   const kinds = kindsOf(verdict);
   const title = kinds.length === 0 ? verdictTitle : `${verdictTitle}: ${kinds.slice(0, 3).join(", ")}`;
-  const header = drawHeader(input, title);
+  const decoded = verdict.violations.length > 0 ? decodeReport(input) : null;
+  const header = drawHeader(input, title, decoded?.story ?? null);
   const operations = pairEvents(input.events);
   const endNs = endOf(input.events);
   const [violation] = verdict.violations;
@@ -94,7 +98,8 @@ function draw(input: ReportInput): Picture {
   if (sequences !== undefined)
     append({ svg: svgOf(sideBySideShapes(sequences, width - 80), y), height: sideBySideHeight(sequences) });
   const example = violation?.counterexample;
-  append(example === undefined ? drawCore(input, y, width) : drawAnomaly(example, operations, y, width));
+  if (example !== undefined) append(drawAnomaly(example, operations, y, width));
+  else if (decoded !== null) append(drawCore(decoded.run, y, width));
   append(drawLevels(verdict, y, width));
 
   if (operations.length === 0)
@@ -124,12 +129,12 @@ function draw(input: ReportInput): Picture {
 
 const legend = "answered (blue), fail or info (brown), by node and time; faults above";
 
-function drawHeader(input: ReportInput, title: string): Drawn {
+function drawHeader(input: ReportInput, title: string, story: Story | null): Drawn {
   const ink = verdictInks[`${input.verdict.valid}`];
   const sign = signPaths[`${input.verdict.valid}`];
   const size = 18;
-  const lines = messagesOf(input).flatMap((message, index) =>
-    wrapped(message, width - 160, { size }, index === 0 ? 4 : 2),
+  const lines = messagesOf(input, story).flatMap((message, index) =>
+    wrapped(message, width - 160, { size }, index === 0 ? maxStoryLines : 2),
   );
 
   const height = 92 + lines.length * 25 + 40;

@@ -3,7 +3,7 @@
 // MINOS_REQUIRE_DOCKER=1.
 import { readFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { fillViewer, type ReportInput } from "../build.js";
 import { findChromium, launchChromium, openReport, type OpenedPage, type OpenOptions } from "./browser.js";
 import { sampleRun, type SampleOptions } from "./sample-run.js";
@@ -22,6 +22,8 @@ export interface BrowserSuite {
   open(input: ReportInput | SampleOptions, options?: OpenOptions): Promise<Page>;
   /** Opens any text as a page. */
   openText(html: string): Promise<Page>;
+  /** Opens a file that may still change. The page is closed when the test ends. */
+  openAddress(url: string): Promise<Page>;
   /** The report of a run as text. */
   text(input: ReportInput): string;
   /** The viewer without a run. */
@@ -81,6 +83,12 @@ export function describeInBrowser(name: string, tests: (suite: BrowserSuite) => 
     tests({
       open: async (input, options) => await openText("plan" in input ? text(input) : sampleText(input), options),
       openText,
+      async openAddress(url) {
+        const page = await browser.newPage();
+        onTestFinished(() => page.close());
+        await page.goto(url);
+        return page;
+      },
       text,
       viewer: () => viewer,
       close,

@@ -1,9 +1,18 @@
 // Reads the data back out of a report.
+import { inflateRawSync } from "node:zlib";
 import { unpackSections } from "../encoding/pack-sections.js";
-import type { Payload } from "../payload.js";
+import type { LogTable } from "../logs/entries.js";
+import { dataElements, type Payload } from "../payload.js";
 
-export function payloadOf(html: string): { readonly payload: Payload; readonly sections: readonly Uint8Array[] } {
-  const [, data = ""] = /<script type="application\/octet-stream" id="minos-data">([^<]*)<\/script>/.exec(html) ?? [];
-  const [json = new Uint8Array(), , ...sections] = unpackSections(Buffer.from(data, "base64"));
-  return { payload: JSON.parse(new TextDecoder().decode(json)) as Payload, sections };
+function bytesOf(html: string, id: string): Buffer {
+  const [, data = ""] =
+    new RegExp(`<script type="application/octet-stream" id="${id}">([^<]*)</script>`).exec(html) ?? [];
+  return Buffer.from(data, "base64");
+}
+
+export function payloadOf(html: string) {
+  const [json = new Uint8Array(), , ...sections] = unpackSections(bytesOf(html, dataElements.payload));
+  const payload = JSON.parse(new TextDecoder().decode(json)) as Payload;
+  const logs = JSON.parse(String(inflateRawSync(bytesOf(html, dataElements.logs)))) as LogTable;
+  return { payload, sections, logs };
 }

@@ -151,7 +151,6 @@ export function sampleRun(options: SampleOptions): ReportInput<readonly HistoryE
         ? [
             {
               node: "n2",
-              title: "around the violation",
               lines: ["10.41 link n1 lost", "10.42 link n3 lost", "10.77 still leader at ballot 2.0.n2"],
             },
           ]

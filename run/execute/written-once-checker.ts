@@ -104,9 +104,11 @@ export class WrittenOnceChecker {
   }
 }
 
+const notInHistory = "Minos writes such keys beside the workload, so the history does not have their operations.";
+
 function describeMiss({ reader, written, output, callNs, lastNs }: Miss, furtherKeys: number): string {
   const { key, value, acknowledgedNs } = written;
   const end = lastNs === null ? "A later get returned it" : `Its last get, at ${seconds(lastNs)}, lacked it`;
   const further = furtherKeys === 0 ? "" : ` The same holds for ${plural(furtherKeys, "more key")}.`;
-  return `${reader} lacks ${key}, which was written once and acknowledged at ${seconds(acknowledgedNs)}: a get at ${seconds(callNs)} returned ${show(output)} instead of ${show(value)}. ${end}.${further}`;
+  return `${reader} lacks ${key}, which was written once and acknowledged at ${seconds(acknowledgedNs)}: a get at ${seconds(callNs)} returned ${show(output)} instead of ${show(value)}. ${end}.${further} ${notInHistory}`;
 }

@@ -1,6 +1,7 @@
 // Adds to a verdict what helps a person to understand its violations: possible causes, advice, and whether a violation
 // is documented or known. An annotation never changes whether a run is valid, and never removes a violation.
 import { hasSessions, withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
+import type { GroupLayout } from "../../cluster/index.js";
 import { trialAt, trialsOf, type History } from "../../history/index.js";
 import { canaryOf } from "../canary/index.js";
 import type { PreparedTest } from "../prepare/test.js";
@@ -17,6 +18,7 @@ export interface AnnotatedRun {
   readonly history: History;
   /** The faults that took effect (see `effectiveFaults`). */
   readonly faults: readonly FaultSpan[];
+  readonly groups: readonly GroupLayout[];
 }
 
 interface Annotation {
@@ -67,6 +69,8 @@ const annotations: readonly Annotation[] = [
   },
   // The trial in which the violation showed.
   { apply: (verdict, { history }) => withTrials(verdict, history) },
+  // The group that holds the key, so that the report tells of the right leader.
+  { apply: withGroups },
   // An entry in a list of known bugs.
   { apply: (verdict, { test, history }) => withKnownBugs(verdict, test.bugs ?? [], history) },
 ];
@@ -90,6 +94,15 @@ function withTrials(verdict: Verdict, history: History): Verdict {
     const found = violation.timeNs === null ? null : trialAt(trials, violation.timeNs);
     return found === null ? violation : { ...violation, trial: { trial: found.trial, family: found.family } };
   });
+  return { ...verdict, violations };
+}
+
+function withGroups(verdict: Verdict, { test, groups }: AnnotatedRun): Verdict {
+  if (groups.length < 2) return verdict;
+
+  const violations = verdict.violations.map((violation) =>
+    violation.key === null ? violation : { ...violation, group: test.system.groupOfKey(violation.key, groups) },
+  );
   return { ...verdict, violations };
 }
 

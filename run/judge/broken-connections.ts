@@ -7,12 +7,13 @@
 import {
   canonical,
   runnerEvents,
+  transactionFunction,
   type BrokenConnection,
   type History,
   type HistoryEvent,
   type Operation,
 } from "../../history/index.js";
-import { faultSpans, type NotTested, type Violation } from "../../checker/index.js";
+import { faultSpans, stepsIn, type NotTested, type Violation } from "../../checker/index.js";
 import { isConnectionFault } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
 
@@ -101,6 +102,12 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
       ({ requested, confirmedOff }) => (requested ?? Infinity) < lastNs && (confirmedOff ?? Infinity) > callNs,
     );
 
+  /** Whether a write that is no part of the violation may have changed what its operations saw. */
+  const mayBearOn = (write: Operation): boolean => {
+    if (write.function === transactionFunction) return isReadBy(write, involved, history);
+    return write.key === null || key === null || canonical(write.key) === canonical(key);
+  };
+
   /** A higher score is a better fit, and 0 is none. */
   const scoreOf = (suspect: Suspect): number => {
     const { hit } = suspect;
@@ -120,8 +127,7 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
 
     // A hidden break fits best if it hit an operation of the violation, and less if it hit a nearby write of its key.
     if (isInvolved) return 4 + harmOf(suspect);
-    const mayShareKey = hit.key === null || key === null || canonical(hit.key) === canonical(key);
-    return !onlyReads(hit) && mayShareKey && isNear ? 2 + harmOf(suspect) : 0;
+    return !onlyReads(hit) && isNear && mayBearOn(hit) ? 2 + harmOf(suspect) : 0;
   };
 
   const scored = suspects.map((suspect) => ({ suspect, score: scoreOf(suspect) })).filter(({ score }) => score > 0);
@@ -132,6 +138,18 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
 function harmOf(suspect: Suspect): number {
   if (onlyReads(suspect.hit) || suspect.how === "closed-while-idle") return -1;
   return isRepeated(suspect) ? 3 : 2;
+}
+
+/** Whether one of the transactions with these indexes has read a value that `writer` wrote. */
+function isReadBy(writer: Operation, indexes: ReadonlySet<number>, history: History): boolean {
+  const writes = stepsIn(writer.input).filter(({ isWrite }) => isWrite);
+  const written = new Set(writes.map(({ key, value }) => canonical([key, value])));
+
+  const reads = [...indexes]
+    .flatMap((index) => stepsIn(history.at(index)?.output ?? null))
+    .filter(({ isWrite }) => !isWrite);
+  // A read returns one value of a register, or all elements of a list.
+  return reads.some(({ key, value }) => [value].flat().some((seen) => written.has(canonical([key, seen]))));
 }
 
 /** Whether one of the operations with these indexes went to the same node soon after `hit` had ended. */

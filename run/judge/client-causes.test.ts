@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { judge, linearizable } from "../../checker/index.js";
+import { isolation, judge, linearizable } from "../../checker/index.js";
 import { History, type HistoryEvent, type JsonValue, type BrokenConnection } from "../../history/index.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 
@@ -133,4 +133,38 @@ test("a flaw of a library is named only if the violation shows one of its functi
     );
   expect(withFlawIn("get")).toMatch(/\. Possible cause: the client's library\. Toy 1\.0 guesses\.$/);
   expect(withFlawIn("cas")).not.toContain("Possible cause");
+});
+
+/** The first message about list-append transactions, of which the one with the index `hit` has lost its answer. */
+function messageOfTransactions(hit: number, transactions: readonly (readonly ["ok" | "fail", JsonValue[][]])[]) {
+  const events = transactions.flatMap(([type, steps], process): readonly HistoryEvent[] => {
+    const common = { process, function: "transaction", key: null };
+    const input = steps.map(([action = null, key = null, value = null]) => [
+      action,
+      key,
+      action === "r" ? null : value,
+    ]);
+    return [
+      { ...common, type: "invoke", time: process * 2e8, thread: process, node: "n1", input },
+      { ...common, type, time: process * 2e8 + 1e8, output: type === "ok" ? steps : null },
+    ];
+  });
+  const reaction = { new_connections: 0, later_requests: 0, sent_again: false, started_again: false };
+  const detail = { operation: hit, how: "answer-lost", request: 1, ...reaction } as const;
+
+  const history = History.of([...events, { type: "runner", time: 9e9, what: "broken-connection", detail }]);
+  const checker = isolation("serializable", "list-append");
+  const verdict = judge({ mode: "history", events: history, checker, initial: null });
+  return withClientCauses(verdict, history, false).violations[0]?.message;
+}
+
+test("a broken connection is a possible cause only if the violation has its transaction, or has read its write", () => {
+  const transactions = [
+    ["fail", [["append", "k8", 24]]],
+    ["fail", [["append", "k8", 29]]],
+    ["ok", [["r", "k8", [24]]]],
+  ] satisfies Parameters<typeof messageOfTransactions>[1];
+
+  expect(messageOfTransactions(0, transactions)).toContain("Possible cause: a broken connection");
+  expect(messageOfTransactions(1, transactions)).not.toContain("Possible cause");
 });

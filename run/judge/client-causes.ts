@@ -49,6 +49,7 @@ function sawNoValue(history: History): boolean {
 export const withHint = (violation: Violation, hint: string): Violation => ({
   ...violation,
   message: `${violation.message} ${hint}`,
+  hints: [...(violation.hints ?? []), hint],
 });
 
 /**

@@ -4,6 +4,7 @@
 import { seconds, type Checker, type Verdict, type Violation } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import type { FaultEvent, FileChange, History, HistoryEvent } from "../../history/index.js";
+import { withHint } from "./client-causes.js";
 
 /** For each kind of change, the words that follow the node's name. `place` names the bytes and their file. */
 const descriptions: Readonly<Record<FileChange["what"], (place: string) => string>> = {
@@ -96,7 +97,7 @@ export function withFileCauses(verdict: Verdict, history: History): Verdict {
     if (suspect === undefined) return violation;
 
     const withFullStop = violation.message.endsWith(".") ? violation.message : `${violation.message}.`;
-    return { ...violation, message: [withFullStop, ...describeCause(suspect, history)].join(" ") };
+    return withHint({ ...violation, message: withFullStop }, describeCause(suspect, history).join(" "));
   });
   return { ...verdict, violations };
 }

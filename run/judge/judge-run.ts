@@ -6,9 +6,9 @@ import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/ind
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import { formatEdn } from "../../history/index.js";
-import { systemOfPlan, writeReport } from "../../reports/index.js";
+import { sentencesOf, systemOfPlan, writeReport } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
-import { maskLogs } from "../stored-runs/log-excerpts.js";
+import { maskLogs } from "../stored-runs/mask-logs.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 import { coverageOf, type Coverage } from "./coverage.js";
 import { noProgress } from "../progress.js";
@@ -26,6 +26,8 @@ export interface JudgedRun {
   readonly verdict: Verdict;
   /** Which faults hit which operations. */
   readonly coverage: Coverage;
+  /** The sentences that tell how the first violation came about. Empty if there is none. */
+  readonly story: readonly string[];
 }
 
 /**
@@ -92,8 +94,8 @@ function judgeAndStore(input: RunInput, folder: RunFolder, record: RunRecord): J
   const coverage = coverageOf(history, input.workload.functions);
 
   observer.progress(noProgress(plan, "report"));
-  writeReportOfRun(input, folder, record, verdict);
-  return { verdict, coverage };
+  const story = writeReportOfRun(input, folder, record, verdict);
+  return { verdict, coverage, story: story === null ? [] : sentencesOf(story) };
 }
 
 /** A longer history is not written as EDN, because that would take more time than all other work after the run. */
@@ -108,7 +110,8 @@ function writeEdn({ observer }: RunInput, directory: RunDirectory, { history }: 
   observer.note(`a run this long gets no history.edn; to write it: minos report ${quoted(directory.path)} --edn FILE`);
 }
 
-function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples }: RunRecord, verdict: Verdict): void {
+/** Returns the story of the violation, or null if there is none. */
+function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples }: RunRecord, verdict: Verdict) {
   const { plan, system } = input;
   const { directory, environment } = folder;
   const rerun = input.rerun(directory.planFile);
@@ -118,6 +121,7 @@ function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples
   // A report with a trace of messages draws a diagram, which needs the events as objects. Any other report can use the
   // compact form that was prepared during the load (see `RunFolder.packWhileRecording`).
   const packed = report.trace === undefined ? folder.packed : null;
-  writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
+  const story = writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
   storeWithheldPlaces(directory);
+  return story;
 }

@@ -10,7 +10,7 @@ import type { ReportInput } from "../../reports/index.js";
 import { asTyped } from "../command-line.js";
 import type { Environment } from "../environment.js";
 import { DamagedFile, orDamage, withStoredFile } from "../stored-runs/damage.js";
-import { logExcerpt } from "../stored-runs/log-excerpts.js";
+import { limitsOfLog, logSizeIn, readNodeLog } from "../stored-runs/report-logs.js";
 import { readJsonLines, storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
 
 /** Reads the history file of a run. Throws DamagedFile. */
@@ -40,7 +40,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
   const { directory, plan, verdict, samples, rerun } = run;
   const environment = run.environment instanceof DamagedFile ? null : run.environment;
   // Minos itself writes the logs of simulated nodes, so they would add nothing to the report.
-  const logs = environment?.virtual_time === true ? [] : logExcerptsOf(run, environment?.clock_zero_unix_ms ?? null);
+  const logs = environment?.virtual_time === true ? [] : logsOf(run, environment?.clock_zero_unix_ms ?? null);
   const trace = orDamage(() => readTrace(directory));
 
   const damagedFiles = [run.environment, trace].filter((part) => part instanceof DamagedFile);
@@ -56,16 +56,15 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
   };
 }
 
-/** The part of each node's log around the first violation that has a time. */
-function logExcerptsOf({ directory, verdict }: ReportOfRun, zeroMs: number | null) {
-  const violation = verdict.violations.find(({ timeNs }) => timeNs !== null);
-  const causeNs = violation?.timeNs ?? null;
-  // For a crash, only the lines of the process that crashed are shown, and not those after its restart.
-  const isOneLife = violation?.class === "crash";
+/** The log of each node. If one is too large, the first violation that has a time decides which lines matter most. */
+function logsOf({ directory, verdict }: ReportOfRun, zeroMs: number | null) {
+  const violationNs = verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? null;
+  const nodes = storedNodes(directory).map((node) => ({ node, folder: join(directory.path, "nodes", node) }));
+  const sizes = nodes.map(({ folder }) => logSizeIn(folder));
 
-  return storedNodes(directory).flatMap((node) => {
-    const folder = join(directory.path, "nodes", node);
-    return logExcerpt({ folder, node, zeroMs, causeNs, isOneLife }) ?? [];
+  return nodes.flatMap(({ node, folder }) => {
+    const limits = limitsOfLog(logSizeIn(folder), sizes);
+    return readNodeLog({ folder, node, zeroMs, violationNs, limits }) ?? [];
   });
 }
 

@@ -88,7 +88,12 @@ export function verdictOf(
     ...ofWorkload,
     notTested: lists.notTestedByWorkload?.get(ofWorkload.name) ?? [],
   }));
-  return annotate(workloads === undefined ? verdict : { ...verdict, workloads }, { test, history, faults });
+  return annotate(workloads === undefined ? verdict : { ...verdict, workloads }, {
+    test,
+    history,
+    faults,
+    groups: record.groups,
+  });
 }
 
 /** What holds for each of several workloads in place of what holds for the whole run. */

@@ -230,7 +230,6 @@ const sawEachOther: Pattern = (describer, first, second) => {
 
 /** A write took effect before one that had been acknowledged earlier. */
 const writesReversed: Pattern = (describer, { fromStep: laterWrite, toStep: earlierWrite }, order) => {
-  const { history, firstReadOf } = describer.facts;
   const key = describer.key(laterWrite);
   const later = describer.value(laterWrite);
   const earlier = describer.value(earlierWrite);
@@ -238,11 +237,27 @@ const writesReversed: Pattern = (describer, { fromStep: laterWrite, toStep: earl
   const began = `${describer.clientWithLocation(order.to)} began to ${describer.writeNoun} ${later}`;
   const cause = `${acknowledged} ${describer.timeGap(order, "before")} ${began}`;
 
-  const isNeverRead = firstReadOf[lastValueOf(history, earlierWrite)] === -1;
-  if (describer.isList && isNeverRead)
+  if (describer.isUnseenAppend(earlierWrite))
     return ["lost append", `a read of ${key} shows ${later} but not ${earlier}, although ${cause}`];
   return ["reordered writes", `the value ${later} reached ${key} before ${earlier}, although ${cause}`];
 };
+
+/**
+ * One append of a transaction is visible, and another is missing from a list that has a later append. Null if reads show
+ * both, because then the cycle is one of writes that have all happened.
+ */
+function tornTransaction(describer: Describer, seen: Edge, missing: Edge): ReturnType<Pattern> | null {
+  if (describer.isUnseenAppend(seen.fromStep) || !describer.isUnseenAppend(missing.toStep)) return null;
+
+  const isCertain = describer.facts.history.outcome[seen.from] === outcomeCodes.ok;
+  const subject = `only a part of ${isCertain ? "a committed" : "an indeterminate"} transaction is visible`;
+  const shown = `a read shows ${describer.writeWithClient(seen.fromStep)}`;
+  const lacking = `no read shows its ${describer.writePhrase(missing.toStep)}`;
+  // The other transaction is known to have come later only if a read shows its append behind the visible one.
+  const order = describer.isUnseenAppend(seen.toStep) ? "" : ", whose transaction came later";
+  const later = `a read shows ${describer.writeWithClient(missing.fromStep)}${order}`;
+  return ["torn transaction", `${subject}: ${shown}, but ${lacking}, although ${later}`];
+}
 
 /** A read shows a write whose transaction began only later. */
 const seenTooEarly: Pattern = (describer, seen, order) => {
@@ -252,7 +267,7 @@ const seenTooEarly: Pattern = (describer, seen, order) => {
 };
 
 /** The cycles that have a sentence of their own, by the kinds of their edges. */
-const patterns: Readonly<Record<string, Pattern>> = {
+const patterns: Readonly<Record<string, (...parts: Parameters<Pattern>) => ReturnType<Pattern> | null>> = {
   "rw wr": partlySeen,
   "rw ww": missedButOverwritten,
   "rw rw": missedEachOther,
@@ -263,6 +278,7 @@ const patterns: Readonly<Record<string, Pattern>> = {
   "rw process wr": missedEarlierOfClient,
   "rw wr rw wr": longFork,
   "wr wr": sawEachOther,
+  "ww ww": tornTransaction,
   "ww process": writesReversed,
   "ww realtime": writesReversed,
   "wr process": seenTooEarly,
@@ -282,7 +298,7 @@ export function describeCycle(
   for (let first = 0; first < rotations; first++) {
     const edges = rotated(cycle, first);
     const described = patterns[edges.map(({ kind }) => kind).join(" ")]?.(describer, ...edges);
-    if (described !== undefined) return { name: described[0], message: asMessage(described[1]), edges };
+    if (described != null) return { name: described[0], message: asMessage(described[1]), edges };
   }
 
   if (assumesOrder) {

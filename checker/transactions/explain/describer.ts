@@ -129,11 +129,23 @@ export class Describer {
     return `${Number(amount.toPrecision(3))} ${unit} ${preposition}`;
   }
 
+  /** Whether a step is an append that no read shows. */
+  isUnseenAppend(write: number): boolean {
+    const { history, firstReadOf } = this.facts;
+    return this.isList && firstReadOf[lastValueOf(history, write)] === -1;
+  }
+
   /** What the edge's first transaction did that puts it before the second: `read x before client 3 appended 7`. */
   reason(edge: Edge): string {
     const { to, kind, fromStep, toStep } = edge;
     if (kind === "process") return `ended before the same client began transaction ${to}${this.location(to)}`;
     if (kind === "realtime") return `ended ${this.timeGap(edge, "before")} ${this.transaction(to)} began`;
+
+    // No read shows when an unseen append came, or that an indeterminate one came at all.
+    if (kind === "ww" && this.isUnseenAppend(toStep)) {
+      const ownAppend = `appended ${this.value(fromStep)} to ${this.key(fromStep)}`;
+      return `${ownAppend}, and no read shows the ${this.value(toStep)} of ${this.transaction(to)} before that`;
+    }
 
     const earlierAction =
       kind === "rw"

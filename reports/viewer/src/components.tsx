@@ -79,3 +79,24 @@ export function useWidth(): readonly [{ readonly current: HTMLDivElement | null 
   }, []);
   return [holder, width];
 }
+
+/** A drawing as wide as its parent. */
+export function Drawing({
+  height,
+  label,
+  shapes,
+}: {
+  height: number;
+  label: string;
+  shapes: (width: number) => Shape[];
+}) {
+  const [holder, width] = useWidth();
+  // The height is final from the start, so that link targets further down do not move.
+  return (
+    <div ref={holder} class="core-picture">
+      <svg width={width} height={height} role="img" aria-label={label}>
+        {width > 0 && shapes(width).map(elementOf)}
+      </svg>
+    </div>
+  );
+}

@@ -16,7 +16,8 @@ import { shortAxis, type ShortAxis } from "./short-axis.js";
 
 /** Each fault that acted during the operations gets a band of this height above them, with its name. */
 const bandHeight = 17;
-const maxBands = 4;
+/** Of more faults than this, the last ones are drawn, because they are closest to the wrong answer. */
+const maxBands = 3;
 const rowHeight = 50;
 const barHeight = 16;
 /** The room below the axis, for times and for the lengths of shortened gaps. */
@@ -42,7 +43,7 @@ interface Frame {
 
 function shownFaultsOf(run: Run, core: readonly CoreOperation[]): readonly FaultSpan[] {
   const { fromNs, toNs } = coreSpan(core);
-  return faultsDuring(run.faults, fromNs, toNs).slice(0, maxBands);
+  return faultsDuring(run.faults, fromNs, toNs).slice(-maxBands);
 }
 
 export const coreHeight = (run: Run, core: readonly CoreOperation[]): number =>
@@ -91,7 +92,7 @@ function drawFaults({ run, core, axis, left, right, bottom }: Frame): Shape[] {
   const bandShapes = bands.flatMap((band, index) => {
     const x = Math.min(fromX(band), right - 190) + 6;
     const y = index * bandHeight;
-    const name = `${band.record.title} · ${targetText(band.record.targets)}`;
+    const name = [band.record.title, targetText(band.record.targets)].filter(Boolean).join(" · ");
     return [spanRect(band, y, bandHeight - 3, "fault"), textShape(x, y + 11, name, "fault-text", small)];
   });
   return [...mergedSpans(bands).map((span) => spanRect(span, 0, bottom, "fault-tint-strong")), ...bandShapes];

@@ -54,7 +54,7 @@ export function intervalOf(run: Run, operation: number): { readonly callNs: numb
 
 const functionOf = ({ functions, function: indices }: Run["operations"], row: number): string =>
   functions[indices[row] ?? 0] ?? "";
-const isRead = (name: string): boolean => name === "get" || name === "read";
+export const isRead = (name: string): boolean => name === "get" || name === "read";
 
 /** The JSON of the value that an operation may have written, or null if it wrote nothing. */
 export function written({ operations }: Run, operation: number): string | null {

@@ -1,12 +1,11 @@
 // The sentences that answer a maintainer's first questions about a violation: what was tested, on which versions,
-// which promise (guarantee) was broken, and which faults were active. The report's first screen and an issue's Markdown
-// (`reports/issue.ts`) both show them.
+// and which promise (guarantee) was broken. The report and an issue's Markdown (`reports/issue.ts`) both show them.
 import type { Violation } from "../../../checker/index.js";
 import { fieldOf } from "../../../history/field-of.js";
 import { keysOf, outcomeOk } from "../../encoding/columns.js";
 import { isRecorded, type Payload } from "../../payload.js";
 import { isolationOf, stillHolding, systemOfPlan } from "../../verdict-labels.js";
-import { faultsDuring, targetText, type FaultSpan, type Span } from "./faults.js";
+import type { Span } from "./faults.js";
 import { count, duration, plural, seconds } from "./format.js";
 import { operationOf, type Run } from "./run.js";
 import { levelMeanings } from "./transactions/levels.js";
@@ -108,22 +107,6 @@ export function spanOf(run: Run, violation: Violation): Span {
 
   const toNs = timeNs ?? culpritOperation?.endNs ?? run.endNs;
   return { fromNs: Math.min(culpritOperation?.callNs ?? toNs, toNs), toNs };
-}
-
-/** The last fault that had ended before a violation, and the last three that acted during it, each with a sentence. */
-export function faultsAround(run: Run, violation: Violation): readonly { fault: FaultSpan; message: string }[] {
-  const { fromNs, toNs } = spanOf(run, violation);
-  const ended = faultsDuring(run.faults, -Infinity, fromNs).filter((fault) => fault.toNs < fromNs);
-  const lastEnded = ended.toSorted((a, b) => a.toNs - b.toNs).slice(-1);
-
-  return [...lastEnded, ...faultsDuring(run.faults, fromNs, toNs).slice(-3)].map((fault) => {
-    const name = `${fault.record.title} (${targetText(fault.record.targets)})`;
-    const endedMessage = `Last fault before it: ${name}, which had ended ${duration(fromNs - fault.toNs)} earlier.`;
-    return {
-      fault,
-      message: lastEnded.includes(fault) ? endedMessage : `Meanwhile: ${name}, since ${seconds(fault.fromNs)}.`,
-    };
-  });
 }
 
 /** A shorter time without success is not worth calling an outage. */

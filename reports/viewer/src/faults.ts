@@ -55,11 +55,14 @@ export function targetText(targets: readonly string[]): string {
   return targets.length > 4 ? `${targets.slice(0, 4).join(", ")} and ${targets.length - 4} more` : targets.join(", ");
 }
 
-/** A fault lasts from its request until its end. One that never ended lasts until `endNs`, unless it was skipped. */
+/**
+ * A fault lasts from its request until Minos ends it. The confirmation of that end may come seconds later, because the
+ * steps of a sequence are confirmed together. A fault that never ended lasts until `endNs`, unless it was skipped.
+ */
 export function faultSpans(faults: readonly FaultRecord[], endNs: number): readonly FaultSpan[] {
   return faults.map((record) => {
     const fromNs = record.requestedNs;
-    const last = record.confirmedOffNs ?? record.healRequestedNs;
+    const last = record.healRequestedNs ?? record.confirmedOffNs;
     const toNs = last ?? (record.state === "skipped" ? fromNs : endNs);
     return { record, fromNs, toNs, nodes: singledOut(record.targets) };
   });

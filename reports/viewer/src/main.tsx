@@ -10,15 +10,18 @@ import "./style/tables.css";
 import "./style/top.css";
 import "./style/why.css";
 import "./style/timeline.css";
+import "./style/logs.css";
 import "./style/messages.css";
 import "./style/media.css";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
-import { isRecorded, pageClock, payloadElement } from "../../payload.js";
+import { dataElements, isRecorded, pageClock } from "../../payload.js";
+import type { Story } from "../../story/story.js";
 import { isolationOf, verdictNames, verdictTitles } from "../../verdict-labels.js";
-import { hasStatus, decodeRun, type Run } from "./run.js";
+import { hasStatus, decodeRun, isVirtual, type Run } from "./run.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
+import { Logs } from "./logs/logs.js";
 import { Messages } from "./messages/messages.js";
 import { Nodes } from "./nodes/nodes.js";
 import { Performance } from "./performance/performance.js";
@@ -28,11 +31,12 @@ import { Leaders } from "./sections/leaders.js";
 import { Environment } from "./sections/environment.js";
 import { Strength } from "./sections/strength.js";
 import { FirstScreen, VerdictSign } from "./sections/first-screen.js";
+import { Summary } from "./sections/summary.js";
 import { Why } from "./sections/why.js";
 import { timeline } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
-import { fromBase64, inflated, showUnreadable } from "./unpack.js";
-import { ViewModel, type RunViewProperties } from "./view.js";
+import { inflated, showUnreadable, takeData } from "./unpack.js";
+import { ViewModel, type SectionProperties } from "./view.js";
 import { Isolation } from "./transactions/isolation.js";
 
 /** What the page offers as `window.minos`, for the benchmark and the browser tests. */
@@ -57,7 +61,7 @@ interface PageSection {
   /** The id of the section's element, to which the navigation links. */
   readonly id: string;
   readonly title: string;
-  readonly Component: FunctionComponent<RunViewProperties>;
+  readonly Component: FunctionComponent<SectionProperties>;
 }
 
 /** The sections that have something to show for this run, in their order on the page. */
@@ -83,14 +87,17 @@ function sectionsOf(run: Run): readonly PageSection[] {
   if (hasViolation && diagram !== null) add("messages", "Messages", Messages);
   if (!hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
   add("timeline", "Timeline", Timeline);
+  if (wasRunByMinos && !isVirtual(run)) add("logs", "Logs", Logs);
+  if (wasRunByMinos) add("nodes", "Nodes", Nodes);
 
+  // Without a violation, the first screen has the summary.
+  if (hasViolation) add("summary", "Summary", Summary);
   if (hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
   if (hasRealTimes) add("performance", "Latency", Performance);
   if (!hasViolation && diagram !== null) add("messages", "Messages", Messages);
   if (wasRunByMinos) add("faults", "Faults", Faults);
   if (hasKeys) add("keys", "Keys", Keys);
   if (!hasIsolation || verdict.strength.length > 0) add("strength", "Test strength", Strength);
-  if (wasRunByMinos) add("nodes", "Nodes", Nodes);
   if (wasRunByMinos && hasStatus(run)) add("leaders", "Leaders", Leaders);
   if (wasRunByMinos) add("environment", "Run", Environment);
   return sections;
@@ -106,7 +113,7 @@ function focusSearch(event: KeyboardEvent): void {
 }
 
 /** The page and its sections are mounted once and never removed, so their effects need not remove their listeners. */
-function Page({ run, viewModel }: RunViewProperties) {
+function Page({ run, story, viewModel }: SectionProperties) {
   const { valid } = run.payload.verdict;
   const sections = sectionsOf(run);
 
@@ -133,7 +140,7 @@ function Page({ run, viewModel }: RunViewProperties) {
       <a class="skip" href="#timeline-lanes">
         Skip to the timeline
       </a>
-      <FirstScreen run={run} viewModel={viewModel} />
+      <FirstScreen run={run} story={story} viewModel={viewModel} />
       <nav class="sections" aria-label="Sections">
         <a href="#top" class={`nav-verdict verdict-${verdictNames[`${valid}`]}`}>
           <VerdictSign valid={valid} size={18} /> {verdictTitles[`${valid}`]}
@@ -146,7 +153,7 @@ function Page({ run, viewModel }: RunViewProperties) {
       </nav>
       <main>
         {sections.map(({ id, Component }) => (
-          <Component key={id} run={run} viewModel={viewModel} />
+          <Component key={id} run={run} story={story} viewModel={viewModel} />
         ))}
       </main>
     </div>
@@ -154,25 +161,21 @@ function Page({ run, viewModel }: RunViewProperties) {
 }
 
 /** Reads the run's data from the page. */
-async function loadRun(): Promise<Run> {
-  const element = document.querySelector(`#${payloadElement}`);
-  if (element === null) throw new Error("this page carries no run: it is the empty viewer");
-  const data = fromBase64(element.textContent ?? "");
-  // The element holds the largest string of the page. Removing it lets the browser free that memory.
-  element.remove();
-  const sections = readSections(data).map(async ({ length, bytes }) =>
+async function loadRun(): Promise<{ readonly run: Run; readonly story: Story | null }> {
+  const sections = readSections(takeData(dataElements.payload)).map(async ({ length, bytes }) =>
     checkLength(length, new Uint8Array(await inflated(bytes).arrayBuffer())),
   );
-  return decodeRun(await Promise.all(sections));
+  const run = decodeRun(await Promise.all(sections));
+  return { run, story: (await inflated(takeData(dataElements.story)).json()) as Story | null };
 }
 
 const app = document.querySelector<HTMLElement>("#app");
 if (app !== null) {
-  loadRun().then((run) => {
+  loadRun().then(({ run, story }) => {
     app.replaceChildren();
     watchPalette();
     watchPageScroll();
     watchScrollers(app);
-    render(<Page run={run} viewModel={new ViewModel(run.endNs)} />, app);
+    render(<Page run={run} story={story} viewModel={new ViewModel(run.endNs)} />, app);
   }, showUnreadable);
 }

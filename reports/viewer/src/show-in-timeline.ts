@@ -39,9 +39,14 @@ export function showViolation(run: Run, viewModel: ViewModel, index = 0): void {
   if (last !== undefined) viewModel.set({ pinned: last });
 }
 
+/** Scrolls the page to the element that a selector names. */
+export function jumpTo(selector: string): void {
+  const reducesMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
+  document.querySelector(selector)?.scrollIntoView({ behavior: reducesMotion ? "auto" : "smooth", block: "start" });
+}
+
 /** Scrolls the page to the timeline, and gives it the keyboard's focus. */
 export function jumpToTimeline(): void {
-  const reducesMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
-  document.querySelector("#timeline")?.scrollIntoView({ behavior: reducesMotion ? "auto" : "smooth", block: "start" });
+  jumpTo("#timeline");
   document.querySelector<HTMLElement>("#timeline-lanes")?.focus({ preventScroll: true });
 }

@@ -17,6 +17,17 @@ export function inflated(bytes: Uint8Array): Response {
   return new Response(blob.stream().pipeThrough(new DecompressionStream("deflate-raw")));
 }
 
+/** Takes the bytes out of the script element with this id. Throws if the page has no such element. */
+export function takeData(id: string): Uint8Array {
+  const element = document.querySelector(`#${id}`);
+  if (element === null) throw new Error("this page carries no run: it is the empty viewer");
+
+  const data = fromBase64(element.textContent ?? "");
+  // These elements hold the largest strings of the page. Removing one lets the browser free that memory.
+  element.remove();
+  return data;
+}
+
 /** Replaces the page with the reason why it cannot be shown. */
 export function showUnreadable(error: unknown): void {
   const line = document.createElement("p");

@@ -2,6 +2,7 @@
 // charts share one view, so that zooming one zooms all. The view lives in a `ViewModel` outside of Preact, because
 // panning changes it sixty times a second. Canvases listen to it directly, and components subscribe with `useView`.
 import { useEffect, useState } from "preact/hooks";
+import type { Story } from "../../story/story.js";
 import type { Span } from "./faults.js";
 import type { Run } from "./run.js";
 import { areTransactions } from "../../encoding/columns.js";
@@ -34,6 +35,12 @@ export interface View extends Span {
 export interface RunViewProperties {
   readonly run: Run;
   readonly viewModel: ViewModel;
+}
+
+/** The properties of the page's sections. */
+export interface SectionProperties extends RunViewProperties {
+  /** The story of the first violation, or null if the run has none. */
+  readonly story: Story | null;
 }
 
 /** The shortest span to which the reader can zoom. A shorter one would be useless, as times are whole microseconds. */

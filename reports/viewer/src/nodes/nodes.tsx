@@ -1,6 +1,7 @@
 // The section "Nodes". A chart has a horizontal strip for each node, which shows one metric over time, such as its CPU
-// use. A table shows what each node had reported at a moment that the reader chooses. The nodes' logs follow.
-import { useMemo, useState } from "preact/hooks";
+// use. A table shows what each node had reported at a moment that the reader chooses.
+// That moment stays within the range of time that the whole page has selected.
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { LeaderRecord } from "../../../payload.js";
 import { jumpToTimeline } from "../show-in-timeline.js";
 import { seconds } from "../format.js";
@@ -11,7 +12,6 @@ import { Button, Section } from "../components.js";
 import { TimeChart } from "../time-chart.js";
 import { timeScale, type RunViewProperties } from "../view.js";
 import { drawNodes, rowHeight } from "./draw-nodes.js";
-import { Logs } from "./logs.js";
 import {
   metricNames,
   metrics,
@@ -44,10 +44,16 @@ export function Nodes({ run, viewModel }: RunViewProperties) {
       ? "no status samples in this run"
       : "as each node reported; hatched: no answer; dark bar: leader";
 
-  const show = (ns: number): void => {
-    setMoment(ns);
-    viewModel.show(ns - marginNs, ns + marginNs);
-  };
+  useEffect(
+    () =>
+      viewModel.listenToSpan(() => {
+        const { fromNs, toNs } = viewModel.view;
+        const middleNs = Math.min(run.endNs, Math.max(0, (fromNs + toNs) / 2));
+        setMoment((ns) => (ns >= fromNs && ns <= toNs ? ns : middleNs));
+      }),
+    [viewModel],
+  );
+
   const chooseMomentOnClick = (holder: HTMLElement): void =>
     listen(holder, {
       click({ offsetX }) {
@@ -87,7 +93,6 @@ export function Nodes({ run, viewModel }: RunViewProperties) {
           />
         </>
       )}
-      <Logs run={run} onMoment={show} />
     </Section>
   );
 }

@@ -1,21 +1,20 @@
-// The top of the report, which a reader sees without scrolling: the verdict and its reason, a row of tiles with
-// numbers, the plan of the run, and the command that repeats it.
+// The top of the report, which a reader sees without scrolling. For a violation, it tells the story beside one picture,
+// and the proof follows right below. For any other verdict, it gives the reason and the summary of the run.
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
-import { figuresOf, isolationOf, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
+import type { Story } from "../../../story/story.js";
+import { describeFurtherViolations, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
-import { faultsAround, outageOf, planPhrases, promiseOf, versionsOf } from "../facts.js";
-import { isConfirmed, type Span } from "../faults.js";
-import { count, duration, plural } from "../format.js";
-import { isVirtual, type Run } from "../run.js";
+import { Button, Drawing, PlainButton } from "../components.js";
+import { plural } from "../format.js";
 import { setTheme, type Theme } from "../palette.js";
-import { jumpToTimeline, showViolation } from "../show-in-timeline.js";
-import { Button, PlainButton } from "../components.js";
-import type { RunViewProperties } from "../view.js";
-import { areTransactions } from "../../../encoding/columns.js";
-import { levelName } from "../transactions/levels.js";
-import { notTestedSentences } from "./not-tested.js";
+import { isVirtual, type Run } from "../run.js";
+import { jumpTo, jumpToTimeline, showViolation } from "../show-in-timeline.js";
+import { storyDrawingOf } from "../story-drawing.js";
+import type { RunViewProperties, SectionProperties } from "../view.js";
+import { SourcedStatement } from "./sourced.js";
+import { SummaryOfRun } from "./summary.js";
 
 export function VerdictSign({ valid, size }: { readonly valid: Validity; readonly size: number }) {
   const { shape, mark } = signPaths[`${valid}`];
@@ -24,143 +23,6 @@ export function VerdictSign({ valid, size }: { readonly valid: Validity; readonl
       <path d={shape} class="shape" />
       <path d={mark} class="mark" />
     </svg>
-  );
-}
-
-interface SourcedProperties {
-  /** The bold words that begin the paragraph. */
-  readonly lead: string;
-  readonly message: string;
-  /** Where the statement comes from. Only an `https://` address becomes a link. */
-  readonly source: string;
-}
-
-/** A statement about a violation, such as that it is a known bug, with its source. */
-function SourcedStatement({ lead, message, source }: SourcedProperties) {
-  const link = (
-    <a href={source} rel="noreferrer">
-      Source
-    </a>
-  );
-  return (
-    <p class="meanwhile value-text">
-      <strong>{lead}</strong> {message} {source.startsWith("https://") ? link : source}
-    </p>
-  );
-}
-
-function CopyButton({ text }: { readonly text: string }) {
-  const [copied, setCopied] = useState(false);
-  const copy = async (): Promise<void> => {
-    await navigator.clipboard.writeText(text);
-    setCopied(true);
-    setTimeout(() => setCopied(false), 1500);
-  };
-  return (
-    <Button class="copy" onClick={() => void copy().catch(() => undefined)}>
-      {copied ? "copied" : "copy"}
-    </Button>
-  );
-}
-
-/** The small text in the tile "length": when the run began, or else what kind of clock measured its length. */
-function describeStart(run: Run): string {
-  const { plan } = run.payload;
-  if (isRecorded(plan)) return plan.clock.unit === "times" ? "by the file's clock" : "the file has no times";
-  if (isVirtual(run)) return "of virtual time";
-  return run.payload.run.startedAt.replace("T", " ").replace(/\.\d+Z$/, " UTC");
-}
-
-/** One tile in the row of numbers below the verdict. */
-interface Fact {
-  readonly name: string;
-  readonly value: string;
-  /** The small text below the value. */
-  readonly detail: string;
-  /** Whether the tile is highlighted as a problem. */
-  readonly isAlarming?: boolean;
-}
-
-function operationsFact(run: Run): Fact {
-  const { operations, ok, fail, info } = run.payload.verdict.counts;
-  return {
-    name: areTransactions(run.operations) ? "transactions" : "operations",
-    value: count(operations),
-    detail: `${count(ok)} ok · ${count(fail)} fail · ${count(info)} info`,
-  };
-}
-
-function faultsFact({ payload: { plan, faults } }: Run): Fact | null {
-  if (isRecorded(plan)) return null;
-  const confirmed = faults.filter(isConfirmed).length;
-  const value = `${confirmed} of ${faults.length}`;
-  return { name: "faults confirmed", value, detail: "seen at their targets", isAlarming: confirmed < faults.length };
-}
-
-/** What was judged: several workloads, an isolation level, or a number of keys. */
-function judgedFact(run: Run): Fact | null {
-  const { workloads } = run.payload.verdict;
-  if (workloads !== undefined) {
-    const violated = workloads.filter(({ valid }) => valid === false).length;
-    const unknown = workloads.filter(({ valid }) => valid === "unknown").length;
-    const detail = `${violated} in violation · ${unknown} unknown`;
-    return { name: "workloads judged", value: count(workloads.length), detail, isAlarming: violated + unknown > 0 };
-  }
-
-  const { level, valid } = isolationOf(run.payload.verdict) ?? {};
-  if (level !== undefined) {
-    const detail = `across ${plural(run.operations.keys.length, "key")}`;
-    return { name: "checked for", value: levelName(level), detail, isAlarming: valid !== true };
-  }
-  if (run.keyRows.length === 0) return null;
-
-  const invalidKeys = run.keyRows.filter((key) => key.valid === false).length;
-  const unknownKeys = run.keyRows.filter((key) => key.valid === "unknown").length;
-  const detail = `${count(invalidKeys)} in violation · ${count(unknownKeys)} unknown`;
-  return { name: "keys judged", value: count(run.keyRows.length), detail, isAlarming: invalidKeys + unknownKeys > 0 };
-}
-
-/** The tile "test strength": whether the run met its requirements, such as a minimum number of operations. */
-function strengthFact({ payload: { plan, verdict } }: Run): Fact {
-  const name = "test strength";
-  const missed = verdict.strength.filter(({ enough }) => !enough).length;
-  const isAlarming = missed > 0;
-  if (isRecorded(plan))
-    return { name, value: "not judged", detail: plural(verdict.strength.length, "measure"), isAlarming };
-
-  // `not-asked` marks a requirement that does not apply to this run.
-  const required = verdict.strength.filter(({ bound }) => bound !== null && bound.kind !== "not-asked").length;
-  const detail = `${required - missed} of ${plural(required, "requirement")} met`;
-  return { name, value: isAlarming ? "too weak" : "sufficient", detail, isAlarming };
-}
-
-function Facts({ run }: { readonly run: Run }) {
-  const figures = figuresOf(run.payload.verdict).map(({ name, value, unit = "", detail = "" }): Fact => ({
-    name,
-    value: `${value} ${unit}`,
-    detail,
-  }));
-  const length: Fact = {
-    name: "length",
-    value: run.payload.endNs > 0 ? duration(run.endNs) : "none",
-    detail: describeStart(run),
-  };
-  const facts = [operationsFact(run), faultsFact(run), judgedFact(run), ...figures, strengthFact(run), length];
-
-  return (
-    <dl class="facts">
-      {facts
-        .filter((fact) => fact !== null)
-        .map(({ name, value, detail, isAlarming }) => (
-          <div key={name} class={isAlarming ? "alarming" : ""}>
-            <dt>{name}</dt>
-            <dd>
-              <strong>{value}</strong>
-              <span>{detail}</span>
-            </dd>
-          </div>
-        ))}
-    </dl>
   );
 }
 
@@ -207,31 +69,62 @@ function UnknownReasons({ run }: { readonly run: Run }) {
   );
 }
 
-/**
- * The context of a violation: the guarantee that it breaks, the last faults, and the number of violations. Warnings,
- * and the reasons why other parts of the run could not be judged, follow as "caveats".
- */
-function ViolationContext({ run, viewModel, violation }: RunViewProperties & { readonly violation: Violation }) {
-  const { verdict } = run.payload;
-  const show = ({ fromNs, toNs }: Span): void => {
-    viewModel.showAround(fromNs, toNs);
+interface StoryProperties extends RunViewProperties {
+  readonly story: Story;
+}
+
+/** A click on a lead shows the logs from this long before it until this long after it. */
+const leadMarginNs = 1e8;
+
+function Leads({ story, viewModel }: Omit<StoryProperties, "run">) {
+  if (story.leads.length === 0) return null;
+  const showInLogs = (timeNs: number): void => {
+    viewModel.show(timeNs - leadMarginNs, timeNs + leadMarginNs);
+    jumpTo("#logs");
+  };
+
+  return (
+    <div class="leads">
+      <h2>
+        Leads <span class="muted">Unusual in this run, but not necessarily the cause</span>
+      </h2>
+      <ul>
+        {story.leads.map(({ text, timeNs, evidence }) => (
+          <li key={text}>
+            <PlainButton title={text} onClick={() => showInLogs(timeNs)}>
+              <span class="value">{text}</span>
+            </PlainButton>
+            <span class="muted">{evidence}</span>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+/** The sentences of the story, and what is known about its violation from elsewhere. */
+function StoryText({ run, story, viewModel, violation }: StoryProperties & { readonly violation: Violation }) {
+  const { verdict, plan } = run.payload;
+  const { documented, known } = violation;
+  const remarks = [...story.remarks, ...describeFurtherViolations(verdict)];
+  const reasonCount = verdict.unknown.length + verdict.warnings.length;
+
+  const showTimeline = (): void => {
+    showViolation(run, viewModel);
     jumpToTimeline();
   };
-  const reasonCount = verdict.unknown.length + verdict.warnings.length;
+  const showLogs = (): void => {
+    viewModel.showAround(story.fromNs, story.toNs);
+    jumpTo("#logs");
+  };
+
   return (
     <>
-      <p class="meanwhile">
-        {promiseOf(run, violation)}{" "}
-        {verdict.violations.length > 1 && (
-          <span>{plural(verdict.violations.length, "violation")} in all; this is the first. </span>
-        )}
-        {outageOf(run, violation)?.message}{" "}
-        {faultsAround(run, violation).map(({ fault, message }) => (
-          <PlainButton key={fault.record.fault} onClick={() => show(fault)}>
-            {message}
-          </PlainButton>
-        ))}
-      </p>
+      {story.circumstances.length > 0 && <p class="circumstances value-text">{story.circumstances.join(" ")}</p>}
+      <p class="sentence value-text">{story.outcome.join(" ")}</p>
+      {remarks.length > 0 && <p class="meanwhile value-text">{remarks.join(" ")}</p>}
+      {documented && <SourcedStatement lead="The system documents this." {...documented} />}
+      {known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
       {reasonCount > 0 && (
         <details class="caveats">
           <summary>{plural(reasonCount, "caveat")} about the rest of the run; the violation stands</summary>
@@ -239,29 +132,48 @@ function ViolationContext({ run, viewModel, violation }: RunViewProperties & { r
         </details>
       )}
       <p class="actions">
-        <a class="button" href="#why">
-          See why
-        </a>
-        <Button
-          onClick={() => {
-            showViolation(run, viewModel);
-            jumpToTimeline();
-          }}
-        >
-          Show it in the timeline
-        </Button>
+        <Button onClick={showTimeline}>Show it in the timeline</Button>
+        {!isRecorded(plan) && !isVirtual(run) && <Button onClick={showLogs}>Show the logs of that time</Button>}
       </p>
     </>
   );
 }
 
-export function FirstScreen({ run, viewModel }: RunViewProperties) {
-  const { verdict, plan, rerun } = run.payload;
-  const [firstViolation] = verdict.violations;
+/** The picture of the story, and its leads. */
+function StoryEvidence({ run, story, viewModel }: StoryProperties) {
+  const drawing = storyDrawingOf(run, story);
+  if (drawing === null && story.leads.length === 0) return null;
+
+  return (
+    <div class="story-evidence">
+      {drawing !== null && <Drawing {...drawing} />}
+      <Leads story={story} viewModel={viewModel} />
+    </div>
+  );
+}
+
+/** The reason for a verdict without a violation, and the known bugs that explain why it is unknown. */
+function Meaning({ run }: { readonly run: Run }) {
+  const { verdict } = run.payload;
+  // The map keeps one entry for each title, so that a known bug is named once however many reasons match it.
+  const knownBugs = new Map(verdict.unknown.map(({ known }) => [known?.title, known]));
+
+  return (
+    <>
+      <p class="sentence value-text">{meaningOf(verdict)}</p>
+      {[...knownBugs.values()].map(
+        (known) => known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />,
+      )}
+      <UnknownReasons run={run} />
+    </>
+  );
+}
+
+export function FirstScreen({ run, story, viewModel }: SectionProperties) {
+  const { verdict, plan } = run.payload;
+  const [violation] = verdict.violations;
   const [firstKind, ...otherKinds] = kindsOf(verdict);
-  // The map keeps one entry for each title, so that a known bug is named once however many violations match it.
-  const knownBugs = new Map([...verdict.violations, ...verdict.unknown].map(({ known }) => [known?.title, known]));
-  const notTested = notTestedSentences(verdict);
+  const hasStory = story !== null && violation !== undefined;
 
   return (
     <header class="top">
@@ -272,49 +184,27 @@ export function FirstScreen({ run, viewModel }: RunViewProperties) {
         <ThemeButton />
       </div>
       <div class={`verdict verdict-${verdictNames[`${verdict.valid}`]}`}>
-        <VerdictSign valid={verdict.valid} size={64} />
+        <VerdictSign valid={verdict.valid} size={hasStory ? 40 : 64} />
         <div>
           <h1>
             {verdictTitles[`${verdict.valid}`]}
             {firstKind !== undefined && <span class="class">: {firstKind}</span>}
             {otherKinds.length > 0 && (
               <span class="more-classes">
-                {firstViolation === undefined ? ", " : ", then "}
+                {hasStory ? ", then " : ", "}
                 {otherKinds.join(", ")}
               </span>
             )}
           </h1>
-          <p class="sentence value-text">
-            {firstViolation === undefined ? meaningOf(verdict) : firstViolation.message}
-          </p>
-          {firstViolation?.documented !== undefined && (
-            <SourcedStatement lead="The system documents this." {...firstViolation.documented} />
-          )}
-          {[...knownBugs.values()].map(
-            (known) => known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />,
-          )}
-          {firstViolation ? (
-            <ViolationContext run={run} viewModel={viewModel} violation={firstViolation} />
+          {hasStory ? (
+            <StoryText run={run} story={story} viewModel={viewModel} violation={violation} />
           ) : (
-            <UnknownReasons run={run} />
+            <Meaning run={run} />
           )}
         </div>
+        {hasStory && <StoryEvidence run={run} story={story} viewModel={viewModel} />}
       </div>
-      <Facts run={run} />
-      {notTested.length > 0 && (
-        <details class="unseen">
-          <summary>What this run did not test ({notTested.length})</summary>
-          <ul>
-            {notTested.map((text) => (
-              <li key={text}>{text}</li>
-            ))}
-          </ul>
-        </details>
-      )}
-      <p class="plan">{[...planPhrases(run.payload), ...versionsOf(run)].join(" · ")}</p>
-      <p class="rerun">
-        <span class="muted">rerun:</span> <code>{rerun}</code> <CopyButton text={rerun} />
-      </p>
+      {!hasStory && <SummaryOfRun run={run} />}
     </header>
   );
 }

@@ -3,36 +3,24 @@
 import { asWritten } from "../../../../history/canonical.js";
 import { useMemo, useState } from "preact/hooks";
 import type { Violation } from "../../../../checker/index.js";
-import type { Shape } from "../../../picture/shapes.js";
 import { OperationsTable, withNeighbours } from "../operations-table.js";
 import { jumpToTimeline, showViolation } from "../show-in-timeline.js";
 import { plural, seconds } from "../format.js";
-import { Button, elementOf, Section, useWidth } from "../components.js";
+import { Button, Drawing, Section } from "../components.js";
 import { sideBySideHeight, sideBySideShapes } from "../side-by-side.js";
-import type { View, RunViewProperties } from "../view.js";
+import type { View, RunViewProperties, SectionProperties } from "../view.js";
 import { coreOperations, describeEdge, edgesOf, type CoreOperation } from "../core.js";
 import { coreHeight, coreShapes } from "../core-drawing.js";
 import { Orders, Guarantees } from "./partial-orders.js";
 import { keysOf } from "../../../encoding/columns.js";
-import { nameOf } from "../../../verdict-labels.js";
+import { isLoss, nameOf } from "../../../verdict-labels.js";
 import { Anomaly, LevelSets } from "../transactions/isolation.js";
 import { badgeOf, coreOf } from "../run.js";
+import { promiseOf } from "../facts.js";
+import { SourcedStatement } from "./sourced.js";
 
 /** The section shows this many violations until the reader asks for all. */
 const initiallyShown = 20;
-
-/** A drawing as wide as its parent. */
-function Drawing({ height, label, shapes }: { height: number; label: string; shapes: (width: number) => Shape[] }) {
-  const [holder, width] = useWidth();
-  // The height is final from the start, so that link targets further down do not move.
-  return (
-    <div ref={holder} class="core-picture">
-      <svg width={width} height={height} role="img" aria-label={label}>
-        {width > 0 && shapes(width).map(elementOf)}
-      </svg>
-    </div>
-  );
-}
 
 interface ViolationProperties extends RunViewProperties {
   readonly violation: Violation;
@@ -85,7 +73,7 @@ function CoreExplanation({
       {explanation !== undefined && (
         <>
           <Orders run={run} viewModel={viewModel} explanation={explanation} numbers={numbers} />
-          <Guarantees run={run} explanation={explanation} />
+          {!isLoss(violation) && <Guarantees run={run} explanation={explanation} />}
         </>
       )}
       <details class="alternative" open={explanation === undefined}>
@@ -104,12 +92,15 @@ function CoreExplanation({
   );
 }
 
-/**
- * One violation. Only the first is expanded at the start. The message of the first violation is left out, because the
- * top of the page already shows it.
- */
-function ViolationDetails({ run, viewModel, violation, index }: ViolationProperties & { readonly index: number }) {
-  const { counterexample, sideBySide } = violation;
+interface DetailsProperties extends ViolationProperties {
+  readonly index: number;
+  /** Whether the story at the top of the page has quoted the violation's message already. */
+  readonly isQuoted: boolean;
+}
+
+/** One violation. Only the first is expanded at the start. */
+function ViolationDetails({ run, viewModel, violation, index, isQuoted }: DetailsProperties) {
+  const { counterexample, sideBySide, known } = violation;
   // A counterexample is a cycle of transactions, which has its own picture.
   const core = useMemo(() => (counterexample === undefined ? coreOperations(run, violation) : []), [run, violation]);
 
@@ -141,7 +132,8 @@ function ViolationDetails({ run, viewModel, violation, index }: ViolationPropert
             · {counterexample === undefined ? `found by ${violation.checker}` : `class ${violation.class}`}
           </span>
         </h3>
-        {index > 0 && <p class="value-text">{violation.message}</p>}
+        {!isQuoted && <p class="value-text">{violation.message}</p>}
+        {index > 0 && known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
       </summary>
       {counterexample !== undefined && (
         <div class="beside-levels">
@@ -157,6 +149,7 @@ function ViolationDetails({ run, viewModel, violation, index }: ViolationPropert
         />
       )}
       {core.length > 0 && <CoreExplanation run={run} viewModel={viewModel} violation={violation} core={core} />}
+      <p class="meanwhile">{promiseOf(run, violation)}</p>
       <p class="actions">
         {(violation.operations.length > 0 || violation.timeNs !== null) && (
           <Button onClick={() => showInTimeline()}>Show it in the timeline</Button>
@@ -170,14 +163,22 @@ function ViolationDetails({ run, viewModel, violation, index }: ViolationPropert
   );
 }
 
-export function Why({ run, viewModel }: RunViewProperties) {
+export function Why({ run, story, viewModel }: SectionProperties) {
   const { violations } = run.payload.verdict;
   const [showsAll, setShowsAll] = useState(false);
+  const outcome = story?.outcome.join(" ") ?? "";
   const shown = showsAll ? violations : violations.slice(0, initiallyShown);
   return (
     <Section id="why" title="Why" about={plural(violations.length, "violation")}>
       {shown.map((violation, index) => (
-        <ViolationDetails key={index} run={run} viewModel={viewModel} violation={violation} index={index} />
+        <ViolationDetails
+          key={index}
+          run={run}
+          viewModel={viewModel}
+          violation={violation}
+          index={index}
+          isQuoted={index === 0 && outcome.includes(violation.message)}
+        />
       ))}
       {shown.length < violations.length && (
         <Button onClick={() => setShowsAll(true)}>

@@ -1,0 +1,61 @@
+// Prepares the cards with which the page of a campaign or a hunt begins: one for each distinct failure.
+import { groupBy } from "../../checker/index.js";
+import type { FindCard } from "../../reports/index.js";
+import { asTyped, exitCodes } from "../../run/index.js";
+import type { SeenViolation } from "../batch/run-summary.js";
+import type { Find } from "./finds.js";
+import { describeOrigin } from "./origin.js";
+import type { Summary, SummaryRow } from "./summary.js";
+
+export function findCardsOf({ finds, results }: Summary): readonly FindCard[] {
+  return finds === null ? cardsByFingerprint(results) : finds.map((find) => cardOfFind(find, results));
+}
+
+/** A hunt on real nodes has grouped its failures already. */
+function cardOfFind({ classes, runs, summary, origin, shrink }: Find, rows: readonly SummaryRow[]): FindCard {
+  const [violation] = rows.find(({ run }) => run === runs[0])?.violations ?? [];
+  return {
+    // The report may have a more exact name for the first violation than its class, such as "lost write".
+    title: [...new Set([violation?.name ?? [], classes].flat())].join(", "),
+    story: summary,
+    explanation: violation?.known === undefined ? null : explanationOf(violation),
+    origin: describeOrigin(origin),
+    runs,
+    next: shrink === undefined ? null : asTyped(shrink),
+  };
+}
+
+/** One card for each known bug, and one for each fingerprint of the other violations. The most frequent comes first. */
+function cardsByFingerprint(rows: readonly SummaryRow[]): readonly FindCard[] {
+  const violated = rows.filter(({ exit_code: code }) => code === exitCodes.violation);
+  const seen = violated.flatMap((row) => violationsOf(row).map((violation) => ({ row, violation })));
+  const groups = groupBy(seen, ({ violation }) => violation.known?.title ?? violation.fingerprint);
+
+  const cards = [...groups.values()].flatMap((alike): FindCard | [] => {
+    const [first] = alike;
+    if (first === undefined) return [];
+    const { row, violation } = first;
+
+    // A story is about the first violation of its run.
+    const story = row.violations?.[0] === violation ? (row.story ?? []) : [];
+    const next = row.shrink ?? row.again;
+    return {
+      title: violation.name ?? violation.class,
+      story: story.length > 0 ? story.join(" ") : violation.message,
+      explanation: explanationOf(violation),
+      origin: row.title,
+      runs: [...new Set(alike.map(({ row: { run } }) => run))],
+      next: next === undefined ? null : asTyped(next),
+    };
+  });
+  return cards.toSorted((first, second) => second.runs.length - first.runs.length);
+}
+
+/** A hunt with very many violations keeps only the exit code of the later runs. They still need a card. */
+const violationsOf = ({ violations = [], summary = "" }: SummaryRow): readonly SeenViolation[] =>
+  violations.length > 0 ? violations : [{ class: "violation", checker: "", fingerprint: "", message: summary }];
+
+function explanationOf({ known, documented }: SeenViolation): string | null {
+  if (known !== undefined) return `Known bug: ${known.title} (${known.link})`;
+  return documented === undefined ? null : `The system documents this: ${documented.message} (${documented.source})`;
+}

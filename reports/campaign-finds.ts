@@ -1,0 +1,81 @@
+// The top of the page of a campaign or a hunt (`campaign-page.ts`): a card for each find, and the runs without a verdict.
+import { groupBy, type Owner } from "../checker/index.js";
+import { plural } from "../common/index.js";
+import type { CampaignPageRun } from "./campaign-page.js";
+import { mark, marks } from "./campaign-sections.js";
+import { markup, section, type Content, type Html } from "./html.js";
+
+/** One distinct failure, which several runs may have shown. */
+export interface FindCard {
+  /** The name of the violation, such as "stale read". */
+  readonly title: string;
+  /** How it came about in the first of its runs, as that run's report tells it. */
+  readonly story: string;
+  /** A sentence on a known bug or a documented weakness that explains it, or null. */
+  readonly explanation: string | null;
+  /** Where it showed first, such as "trial 5, family absence, workload set", or "". */
+  readonly origin: string;
+  /** The numbers of its runs. */
+  readonly runs: readonly number[];
+  /** The command that takes it further, or null if there is none. */
+  readonly next: string | null;
+}
+
+const maxCards = 30;
+
+/** `runCount` is the number of all runs, of which `runs` may hold only some. */
+export function findsSection(finds: readonly FindCard[], runs: readonly CampaignPageRun[], runCount: number): Content {
+  if (finds.length === 0) return null;
+
+  const runByNumber = new Map(runs.map((run) => [run.run, run]));
+  const cards = finds.slice(0, maxCards).map((find) => {
+    const ofFind = find.runs.flatMap((number) => runByNumber.get(number) ?? []);
+    return card(find, ofFind, runCount);
+  });
+  const more = finds.length > maxCards && markup`<p class="muted">summary.json has the other finds.</p>`;
+  return section(plural(finds.length, "find"), [cards, more]);
+}
+
+function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number): Html {
+  const { title, story, explanation, origin, next } = find;
+  const link = runs.find((run) => run.link !== null)?.link ?? null;
+  const first = `first in run ${find.runs[0]}${origin === "" ? "" : ` (${origin})`}`;
+
+  return markup`<article class="card"><h3>${title}</h3><p>${story}</p>${[
+    explanation !== null && markup`<p><strong>${explanation}</strong></p>`,
+    markup`<p class="muted">It showed in ${find.runs.length} of ${plural(runCount, "run")}, ${first}.</p>`,
+    markup`<div class="actions">${link !== null && markup`<a class="open" href="${link}">Open the report</a>`}${marks(runs)}</div>`,
+    next !== null && markup`<p>Next, run <code>${next}</code></p>`,
+  ]}</article>`;
+}
+
+/** The headings of the runs without a verdict, the most urgent first. `none` stands for a run that was not made. */
+const ownerHeadings: Readonly<Record<Owner | "none", string>> = {
+  system: "Look at the system: it may have a bug",
+  setup: "Change the set-up: the client, the load, the faults or the options",
+  machine: "Use a calmer machine: this one was too busy, or something disturbed the run",
+  none: "Not made",
+};
+
+/** Lists the runs that are neither valid nor have a violation, by who must act. */
+export function undecidedSection(runs: readonly CampaignPageRun[], runCount: number): Content {
+  const undecided = runs.filter(({ state }) => state !== "valid" && state !== "violation");
+  if (undecided.length === 0) return null;
+
+  const byOwner = groupBy(undecided, ({ owner }): string => owner ?? "none");
+  const lists = Object.entries(ownerHeadings).map(([owner, heading]) => {
+    const items = byOwner.get(owner)?.map(undecidedItem) ?? [];
+    return items.length > 0 && markup`<h3>${heading}</h3><ul class="runs">${items}</ul>`;
+  });
+  return section(`Without a verdict: ${undecided.length} of ${plural(runCount, "run")}`, lists);
+}
+
+function undecidedItem(run: CampaignPageRun): Html {
+  const { title, detail, advice, again } = run;
+  const parts = [
+    markup`<strong>Run ${run.run}</strong> <span class="muted">${title}</span><br>${detail}`,
+    advice !== undefined && markup`<br>Advice: ${advice}`,
+    again !== undefined && markup`<br><code>${again}</code>`,
+  ];
+  return markup`<li>${mark(run)} <span>${parts}</span></li>`;
+}

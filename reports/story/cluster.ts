@@ -1,0 +1,105 @@
+// Says which role each node had, what the cluster did after the faults, and whether the machine kept up. All of it
+// comes from the statuses that Minos has polled, so a time may be late by the fraction of a second between two polls.
+import type { GroupRecord, LeaderRecord, MarkRecord, NodeLane } from "../payload.js";
+import { duration, seconds } from "../viewer/src/format.js";
+import { listed } from "./phrases.js";
+import type { Scene } from "./scene.js";
+
+type Mark<What> = Extract<MarkRecord, { readonly what: What }>;
+
+/** The marks of one kind within the scene. */
+const marksIn = <What extends MarkRecord["what"]>({ run, fromNs, toNs }: Scene, what: What): readonly Mark<What>[] =>
+  run.payload.marks.filter(
+    (mark): mark is Mark<What> => mark.what === what && mark.timeNs >= fromNs && mark.timeNs <= toNs,
+  );
+
+/** The group that holds the violation's key, or else the only one. Null if several may be meant. */
+export function groupOf({ run, violation }: Scene): GroupRecord | null {
+  const { groups } = run.payload;
+  if (violation.group !== undefined) return groups.find(({ group }) => group === violation.group) ?? null;
+  return groups.length === 1 ? (groups[0] ?? null) : null;
+}
+
+/** What a node had last said about its role by this time. */
+const lastAnswerOf = ({ records }: NodeLane, timeNs: number): LeaderRecord | undefined =>
+  records.findLast((record) => record.timeNs <= timeNs && record.role !== "silent");
+
+const roleAt = ({ records }: NodeLane, timeNs: number): LeaderRecord | undefined =>
+  records.findLast((record) => record.timeNs <= timeNs);
+
+/** The roles at the start of the scene. A single node has none that would be worth a sentence. */
+export function describeRoles({ run, fromNs }: Scene, group: GroupRecord | null): readonly string[] {
+  if (group === null || group.nodes.length < 2) return [];
+
+  const leaders = group.nodes.filter((lane) => roleAt(lane, fromNs)?.role === "leader").map(({ node }) => node);
+  const ofGroup = run.payload.groups.length > 1 ? ` of group ${group.group}` : "";
+  const [leader, ...rivals] = leaders;
+  if (leader === undefined) return [];
+  if (rivals.length > 0) return [`${listed(leaders)} each claimed to be the leader${ofGroup}.`];
+
+  const followers = group.nodes.filter((lane) => lane.node !== leader && roleAt(lane, fromNs)?.leader === leader);
+  const following = followers.length === 0 ? "" : `, and ${listed(followers.map(({ node }) => node))} followed it`;
+  return [`${leader} was the leader${ofGroup}${following}.`];
+}
+
+/** The changes of the leader. One that is elected again has replaced nobody, and does not count. */
+const electionsIn = (scene: Scene, group: GroupRecord | null): readonly Mark<"leader-change">[] =>
+  marksIn(scene, "leader-change").filter(({ detail }) => detail.group === group?.group && detail.from !== detail.to);
+
+/** The elections, the snapshots and the crashes of the scene. */
+export function describeReaction(scene: Scene, group: GroupRecord | null): readonly string[] {
+  const sentences: string[] = [];
+
+  const elections = electionsIn(scene, group);
+  const last = elections.at(-1);
+  if (last !== undefined) {
+    const elected = `${last.detail.to} was elected at ${seconds(last.timeNs)}`;
+    sentences.push(
+      elections.length === 1 ? `${elected}.` : `The leader changed ${elections.length} times; ${elected}.`,
+    );
+  }
+
+  const receivers = scene.run.payload.marks.flatMap(({ what, detail }) => {
+    if (what !== "transition" || detail.kind !== "snapshot-transfer") return [];
+    return detail.began_ns >= scene.fromNs && detail.began_ns <= scene.toNs ? detail.node : [];
+  });
+  if (receivers.length > 0) sentences.push(`A snapshot was sent to ${listed(receivers)}.`);
+
+  // The message of a crash names its node already.
+  const crashed = marksIn(scene, "exited").flatMap(({ node, expected }) => (expected ? [] : (node ?? [])));
+  if (crashed.length > 0 && scene.violation.class !== "crash")
+    sentences.push(`${listed(crashed)} exited without being asked to.`);
+  return sentences;
+}
+
+/** Whether the node that gave the wrong answer had been replaced as the leader, and whether it had noticed that. */
+export function replacementOf(scene: Scene, group: GroupRecord | null): { readonly hadNoticed: boolean } | null {
+  const lane = group?.nodes.find(({ node }) => node === scene.culprit?.node);
+  const lastChange = electionsIn(scene, group).findLast(({ detail }) =>
+    [detail.from, detail.to].includes(lane?.node ?? ""),
+  );
+  if (lane === undefined || lastChange?.detail.from !== lane.node) return null;
+
+  return { hadNoticed: lastAnswerOf(lane, scene.toNs)?.role !== "leader" };
+}
+
+/** A shorter standstill of Minos itself is usual on any machine. */
+const minLagMs = 200;
+
+/** Says if time ran faster than usual, and if the machine was overloaded. */
+export function describeMachine(scene: Scene): readonly string[] {
+  const { speed } = scene.run.payload.verdict;
+  const sentences = speed === undefined ? [] : [`The system ran at ${speed.factor} times its normal speed.`];
+
+  const starved = marksIn(scene, "node-starved").map(({ detail }) => detail.node);
+  const lagsMs = marksIn(scene, "lag").flatMap(({ detail }) => (detail.worst === true ? [] : detail.lag_ms));
+  const worstLagMs = Math.max(0, ...lagsMs);
+  const signs = [
+    ...(starved.length > 0 ? [`${listed(starved)} had to wait for a processor`] : []),
+    ...(worstLagMs >= minLagMs ? [`Minos itself stood still for ${duration(worstLagMs * 1e6)}`] : []),
+  ];
+
+  if (signs.length > 0) sentences.push(`The machine was overloaded at that time: ${signs.join(", and ")}.`);
+  else if (speed?.keptUp === false) sentences.push("The machine did not keep up with that.");
+  return sentences;
+}

@@ -1,0 +1,224 @@
+// Says what Minos did to the system, as in "At 5.000 s, Minos paused n1 for 500 ms and delayed the messages to n1 by
+// 900 ms for 4.80 s." Each length is the measured one, from the request of a fault to the request of its end.
+import { groupBy } from "../../checker/index.js";
+import { fieldOf, type JsonValue } from "../../history/index.js";
+import { byName } from "../order.js";
+import { isRecorded } from "../payload.js";
+import { singledOut, type FaultSpan } from "../viewer/src/faults.js";
+import { duration, plural, seconds } from "../viewer/src/format.js";
+import { listed } from "./phrases.js";
+import { endOf, startOf, type Disturbance, type Scene } from "./scene.js";
+
+/** What the phrase for a fault is made of. */
+interface Parts {
+  /** The nodes at which the fault was aimed, as in `n1 and n2`. */
+  readonly nodes: string;
+  /** The traffic that it hit, as in `the messages from n1 to n2 and n3`. */
+  readonly messages: string;
+  /** Its length, as in `for 500 ms`. */
+  readonly lasting: string;
+  /** A field of the fault as text. If several faults are told as one, their values are joined by "or". */
+  readonly field: (name: string) => string;
+  /** The file call at which it came, such as `sync wal/#.wal`, if it has one. */
+  readonly point: string;
+}
+
+const latencyPhrase = ({ messages, lasting, field }: Parts): string =>
+  `delayed ${messages} by ${field("latency_ms")} ms ${lasting}`;
+
+/** What has happened to a file call at a crash point, by the field `how`. Any other value names an error. */
+const crashPointActions: Readonly<Record<string, string>> = {
+  hang: "blocked",
+  hold: "held",
+  release: "let pass",
+  any: "disturbed",
+};
+
+function crashPointPhrase({ nodes, field, point }: Parts): string {
+  const cutsPower = field("power_cut") === "true";
+  // A node that never comes to its crash point is stopped all the same.
+  if (point === "") return `${cutsPower ? "cut the power of" : "killed"} ${nodes}`;
+
+  const action = crashPointActions[field("how")];
+  const call = `the call "${point}" of ${nodes}`;
+  const failure = action === undefined ? `made ${call} fail with ${field("how")}` : `${action} ${call}`;
+
+  const during = field("operation") === "" ? "" : ` during the admin action ${field("operation")}`;
+  const atStart = field("starting") === "true" ? " while it restarted" : "";
+  return `${failure}${during}${atStart}, and then ${cutsPower ? "cut its power" : "killed it"}`;
+}
+
+function slowCallPhrase({ nodes, lasting, point, field }: Parts): string {
+  const calls = `${point === "" ? "file calls" : `the call "${point}"`} of ${nodes}`;
+  return field("latency_ms") === ""
+    ? `held ${calls} ${lasting}`
+    : `slowed ${calls} by ${field("latency_ms")} ms ${lasting}`;
+}
+
+/** The phrases that follow "Minos". A kind without a row is named by its title, and so is a fault of the user. */
+const phrases: Readonly<Record<string, (parts: Parts) => string>> = {
+  kill: ({ nodes, lasting }) => `took ${nodes} down with SIGKILL ${lasting}`,
+  terminate: ({ nodes, lasting }) => `shut ${nodes} down ${lasting}`,
+  restart: ({ nodes }) => `restarted ${nodes}`,
+  pause: ({ nodes, lasting }) => `paused ${nodes} ${lasting}`,
+  "pause-program": ({ nodes, lasting }) => `paused one program of ${nodes} ${lasting}`,
+  "power-cut": ({ nodes, field }) => `cut the power of ${nodes}${field("flush") === "true" ? " after a flush" : ""}`,
+  "kill-again": ({ nodes }) => `killed ${nodes} several times in a row`,
+  "kill-after": ({ nodes, field }) => `killed ${nodes} just after the admin action ${field("operation")}`,
+  "crash-point": crashPointPhrase,
+  "slow-call": slowCallPhrase,
+  operation: ({ nodes, field }) => `asked ${nodes} for the admin action ${field("name")}`,
+
+  partition: ({ messages, lasting, field }) =>
+    `${field("mode") === "stall" ? "held back" : "blocked"} ${messages} ${lasting}`,
+  latency: latencyPhrase,
+  "link-latency": latencyPhrase,
+  "left-behind": ({ nodes, lasting }) =>
+    `cut ${nodes} off ${lasting} while the others went on writing and were restarted`,
+
+  "member-add": ({ nodes }) => `added ${nodes} to its group`,
+  "member-remove": ({ nodes }) => `removed ${nodes} from its group`,
+  "member-replace": ({ nodes }) => `removed and killed ${nodes} in order to add it again with an empty disk`,
+
+  "client-death": ({ nodes }) => `let clients of ${nodes} die in the middle of their requests`,
+  "lost-answers": ({ nodes, lasting }) => `dropped some answers of ${nodes} to its clients ${lasting}`,
+  "closed-connections": ({ nodes, lasting }) => `closed some connections of the clients of ${nodes} ${lasting}`,
+  "late-requests": ({ nodes, lasting }) => `let some requests to ${nodes} arrive late ${lasting}`,
+  "slow-clients": ({ lasting }) => `let half of the clients read slowly ${lasting}`,
+  "large-values": ({ lasting, field }) => `wrote values of up to ${field("bytes")} bytes ${lasting}`,
+  "load-pause": ({ lasting, field }) => `sent no ${field("of") === "writes" ? "writes" : "requests"} ${lasting}`,
+};
+
+/** Names the traffic on some links, such as `n1>n2`. A target that is a node stands for all its links. */
+function messagesOn(targets: readonly string[]): string {
+  const links = targets.map((target) => target.split(">"));
+  const senders = new Set(links.map(([from = ""]) => from).toSorted(byName));
+  const receivers = new Set(links.flatMap(([, to]) => to ?? []).toSorted(byName));
+  if (receivers.size === 0) return `the messages of ${listed(senders)}`;
+
+  const isOneWay = [...senders].every((node) => !receivers.has(node));
+  if (isOneWay && senders.size * receivers.size === links.length)
+    return `the messages from ${listed(senders)} to ${listed(receivers)}`;
+
+  const [center, ...otherCenters] = singledOut(targets);
+  const peers = [...senders, ...receivers].filter((node) => node !== center);
+  const isStar = otherCenters.length === 0 && links.length === 2 * new Set(peers).size;
+  if (isStar) return `the messages that ${center} exchanged with ${listed(peers)}`;
+
+  // In a partition into two sides, the far side is all that the first sender cannot reach.
+  const [firstSender] = senders;
+  const farSide = [...receivers].filter((node) => targets.includes(`${firstSender}>${node}`));
+  const nearSide = [...senders].filter((node) => !farSide.includes(node));
+  const isCutOff = (near: string): boolean =>
+    farSide.every((far) => targets.includes(`${near}>${far}`) && targets.includes(`${far}>${near}`));
+  if (links.length === 2 * nearSide.length * farSide.length && nearSide.every(isCutOff))
+    return `the messages that ${listed(nearSide)} exchanged with ${listed(farSide)}`;
+  return `the messages on ${links.length} of the links among ${listed([...senders, ...receivers].toSorted(byName))}`;
+}
+
+const textOf = (value: JsonValue | undefined): string =>
+  typeof value === "string" ? value : (JSON.stringify(value) ?? "");
+
+/** What Minos saw at each node when it confirmed a fault. */
+function evidenceByNode({ record }: FaultSpan): Readonly<Record<string, JsonValue>> {
+  const { evidence = null } = record.evidence.find(({ stage }) => stage === "confirmed-on") ?? {};
+  return Object(fieldOf(evidence, "nodes")) as Readonly<Record<string, JsonValue>>;
+}
+
+/** The file call that the evidence of a fault names, or "". */
+function pointOf(fault: FaultSpan): string {
+  const ofNodes = Object.values(evidenceByNode(fault));
+  const points = ofNodes.map((ofNode) => fieldOf(ofNode, "crash_point") ?? fieldOf(ofNode, "held_call"));
+  return points.find((point) => typeof point === "string") ?? "";
+}
+
+/** With `behind_ms`, a fault also has the peers of its victim as targets, which it only kills. Only a victim has `files`. */
+function killedPeersOf(fault: FaultSpan): readonly string[] {
+  const { spec, targets } = fault.record;
+  const victims = targets.filter((node) => fieldOf(evidenceByNode(fault)[node] ?? null, "files") !== undefined);
+  if (fieldOf(spec, "behind_ms") === undefined || victims.length === 0) return [];
+  return targets.filter((node) => !victims.includes(node));
+}
+
+/** The phrase for one fault, or for several of one kind that are told as one. */
+function phraseOf(faults: readonly FaultSpan[]): string {
+  const [first] = faults;
+  if (first === undefined) return "";
+  const { kind, title, healRequestedNs, confirmedOffNs } = first.record;
+  const killedPeers = faults.flatMap(killedPeersOf);
+  const targets = faults.flatMap(({ record }) => record.targets).filter((node) => !killedPeers.includes(node));
+
+  const hasEnded = (healRequestedNs ?? confirmedOffNs) !== null;
+  const parts: Parts = {
+    nodes: listed([...singledOut(targets)].toSorted(byName)),
+    messages: messagesOn(targets),
+    lasting: hasEnded ? `for ${duration(endOf(faults) - startOf(faults))}` : "for the rest of the run",
+    field: (name) => [...new Set(faults.map(({ record }) => textOf(fieldOf(record.spec, name))))].join(" or "),
+    point: pointOf(first),
+  };
+
+  const at = targets.length === 0 ? "" : ` at ${parts.nodes}`;
+  const phrase = Object.hasOwn(phrases, kind) ? phrases[kind]?.(parts) : `injected "${title}"${at} ${parts.lasting}`;
+  const isConfirmed = faults.some(({ record }) => record.confirmedOnNs !== null);
+  const additions = [
+    killedPeers.length > 0 && `and killed ${listed(killedPeers)} around that time`,
+    parts.field("amid") !== "" && `with a ${parts.field("amid")} during the change`,
+    !isConfirmed && "without seeing it take effect",
+  ].filter(Boolean);
+  return [phrase, ...additions.map((addition) => `(${addition})`)].join(" ");
+}
+
+/** Faults of one kind are told as one if they begin and end within this share of their length. */
+const sameTimeShare = 0.1;
+
+/** Groups the faults of a sequence that differ only in their targets, such as the delays of several links. */
+function toldTogether(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
+  const isAlike = (first: FaultSpan, second: FaultSpan): boolean => {
+    const offsetNs = Math.max(Math.abs(first.fromNs - second.fromNs), Math.abs(first.toNs - second.toNs));
+    return first.record.kind === second.record.kind && offsetNs <= sameTimeShare * (first.toNs - first.fromNs);
+  };
+  return [...groupBy(faults, (fault) => faults.find((other) => isAlike(other, fault)) ?? fault).values()];
+}
+
+/** A sentence tells at most this many faults of a sequence, which are its last ones. */
+const maxPhrases = 4;
+
+/** These faults wait for their moment, which lies somewhere between their request and their confirmation. */
+const waitingKinds: ReadonlySet<string> = new Set(["crash-point", "kill-after", "power-cut"]);
+
+function describeStart(faults: Disturbance): string {
+  const { kind = "", confirmedOnNs = null } = faults[0]?.record ?? {};
+  const start = seconds(startOf(faults));
+  return waitingKinds.has(kind) && confirmedOnNs !== null
+    ? `Between ${start} and ${seconds(confirmedOnNs)}`
+    : `At ${start}`;
+}
+
+/** Faults that begin within this time of each other are told with one time. */
+const sameStartNs = 3e8;
+
+function describeDisturbance(disturbance: Disturbance): string {
+  const told = toldTogether(disturbance).slice(-maxPhrases);
+  const untoldCount = disturbance.length - told.flat().length;
+  const after = untoldCount === 0 ? "" : `, after ${plural(untoldCount, "other fault")} in quick succession`;
+
+  // Without its own time, a later fault would seem to overlap the first one.
+  const firstNs = startOf(told[0] ?? []);
+  const timedPhrases = told.map((faults) =>
+    startOf(faults) - firstNs > sameStartNs ? `at ${seconds(startOf(faults))} ${phraseOf(faults)}` : phraseOf(faults),
+  );
+  return `${describeStart(told.flat())}${after}, Minos ${listed(timedPhrases)}.`;
+}
+
+/** The sentences about the faults of a scene. */
+export function describeFaults({ run, disturbances, later, backgrounds }: Scene): readonly string[] {
+  // A history that was read from a file may omit its faults, so the story must not claim that there were none.
+  if (disturbances.length + backgrounds.length === 0)
+    return isRecorded(run.payload.plan) ? [] : ["Minos had injected no fault."];
+
+  const sentences = disturbances.map(describeDisturbance);
+  if (later.length > 0) sentences.push(`It injected ${plural(later.flat().length, "more fault")} after that.`);
+  if (backgrounds.length > 0)
+    sentences.push(`In the background, Minos ${listed(backgrounds.map((fault) => phraseOf([fault])))}.`);
+  return sentences;
+}

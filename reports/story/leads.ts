@@ -1,0 +1,112 @@
+// Finds what sets the time of a violation apart from the rest of its run, without any knowledge of the system.
+//
+// A run has many faults, and the system comes through nearly all of them. Most of what it logs after the last one, it
+// has also logged after the others. So each kind of log line and of event gets a rank by how seldom it has followed the
+// earlier faults:
+//
+//   kind                                       before the violation   after earlier faults
+//   ignored a response with a lower term       yes                     0 of 14     ◄ a lead
+//   became follower at term #                  yes                    12 of 14
+//
+// A lead is only a correlation. It tells the reader where to begin, and may have nothing to do with the cause.
+import { getOrCreate } from "../../checker/index.js";
+import { countWhile } from "../../common/index.js";
+import type { LogEntry } from "../logs/entries.js";
+import { logLevels, withoutTimestamp } from "../logs/line.js";
+import { plural, seconds } from "../viewer/src/format.js";
+import { listed, shortened } from "./phrases.js";
+import { startOf, type Scene } from "./scene.js";
+
+export interface Lead {
+  /** The first line of its kind, or the words for an event. */
+  readonly text: string;
+  readonly timeNs: number;
+  /** Who has logged it, how often, and how seldom that happened before. */
+  readonly evidence: string;
+}
+
+const maxLeads = 4;
+/** A node may log a line just after the answer that it explains. */
+const aftermathNs = 3e8;
+/** A kind that has shown in at least this share of the earlier periods is nothing unusual. */
+const usualShare = 0.5;
+
+/** Matches a field that only says where in the program a line comes from. */
+const fieldOfOrigin = / (?:level|logger|caller)=\S+/g;
+
+/** How one kind has occurred. */
+interface Occurrences {
+  readonly inScene: LogEntry[];
+  /** The periods before the scene in which it occurred. Period 0 ends at the first fault, and each fault begins one. */
+  readonly periods: Set<number>;
+}
+
+/** `incompleteKinds` are too frequent to be leads, and their missing lines would make them look rare. */
+export function leadsOf(
+  scene: Scene,
+  entries: readonly LogEntry[],
+  incompleteKinds: readonly number[],
+): readonly Lead[] {
+  const byKind = occurrencesByKind(scene, entries);
+  for (const kind of incompleteKinds) byKind.delete(kind);
+
+  const periodCount = scene.earlier.length + 1;
+  const unusual = [...byKind.values()].filter(
+    ({ inScene, periods }) => inScene.length > 0 && periods.size < usualShare * periodCount,
+  );
+
+  // Among kinds that are equally rare, the severe ones come first, then those of the node that gave the wrong answer,
+  // and then those closest to the violation.
+  const severityOf = ({ inScene }: Occurrences): number => logLevels.indexOf(inScene[0]?.level ?? "info");
+  const isOfCulprit = ({ inScene }: Occurrences): boolean => inScene.some(({ node }) => node === scene.culprit?.node);
+  const distanceNsOf = ({ inScene }: Occurrences): number =>
+    inScene.reduce((least, { timeNs }) => Math.min(least, Math.abs(scene.toNs - timeNs)), Infinity);
+
+  const ranked = unusual.toSorted(
+    (first, second) =>
+      first.periods.size - second.periods.size ||
+      severityOf(second) - severityOf(first) ||
+      Number(isOfCulprit(second)) - Number(isOfCulprit(first)) ||
+      distanceNsOf(first) - distanceNsOf(second),
+  );
+  return ranked.slice(0, maxLeads).flatMap((occurrences) => leadOf(occurrences, scene));
+}
+
+function occurrencesByKind({ earlier, fromNs, toNs }: Scene, entries: readonly LogEntry[]) {
+  const startsNs = earlier.map(startOf);
+  const byKind = new Map<number | string, Occurrences>();
+
+  for (const entry of entries) {
+    const { timeNs, kind, text } = entry;
+    if (timeNs > toNs + aftermathNs) break;
+    // An indented line, such as a frame of a stack trace, means nothing without the line above it.
+    if (kind === null || !/^\S/.test(text)) continue;
+
+    const { inScene, periods } = getOrCreate(byKind, kind, () => ({ inScene: [], periods: new Set<number>() }));
+    if (timeNs >= fromNs) inScene.push(entry);
+    else periods.add(countWhile(startsNs.length, (index) => (startsNs[index] ?? 0) <= timeNs));
+  }
+  return byKind;
+}
+
+function leadOf({ inScene, periods }: Occurrences, { earlier, toNs: violationNs }: Scene): Lead | [] {
+  const [first] = inScene;
+  if (first === undefined) return [];
+
+  const nodes = listed(inScene.flatMap(({ node }) => node ?? []));
+  const source = first.type === "line" ? `${nodes} logged this` : "Minos saw this";
+  const time = `${seconds(first.timeNs)}${first.timeNs > violationNs ? ", just after the violation" : ""}`;
+  const when = inScene.length === 1 ? `at ${time}` : `${inScene.length} times, first at ${time}`;
+
+  const earlierFaults = earlier.length;
+  const afterFaults = [...periods].filter((period) => period > 0).length;
+  const before =
+    periods.size === 0 && earlierFaults === 0
+      ? "It had not come before."
+      : `It had followed ${afterFaults} of ${plural(earlierFaults, "earlier fault")}.`;
+  return {
+    text: shortened(withoutTimestamp(first.text).replaceAll(fieldOfOrigin, "")),
+    timeNs: first.timeNs,
+    evidence: `${source} ${when}. ${before}`,
+  };
+}

@@ -1,0 +1,12 @@
+// Small pieces of English that the parts of a story share.
+
+const conjunction = new Intl.ListFormat("en", { type: "conjunction" });
+
+/** Joins distinct items, as in `n1, n2, and n3`. */
+export const listed = (items: Iterable<string>): string => conjunction.format(new Set(items));
+
+/** A longer quotation would push the rest of a story out of view. */
+const maxQuotedLength = 150;
+
+export const shortened = (text: string): string =>
+  text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength).trimEnd()}…` : text;

@@ -1,0 +1,94 @@
+// Chooses the part of a run that its story is about.
+//
+// Something has gone wrong after the last moment at which all was known to be well, and before the violation showed.
+// For a wrong answer, that moment is the previous answer on the same key through the same node. The story tells the
+// faults that acted between the two. If there are none, it tells the last one before, whose effect may have come late.
+//
+//   faults     |-- A --|    |-- B --|         |-- C --|    |-- D --|
+//   answers                              right                  ✗ wrong
+//   the story                                 |-----------------|
+//
+// The steps of a sequence overlap and belong together. So the unit here is the *disturbance*, which is a single fault,
+// or all faults of one series.
+import { groupBy, type Violation } from "../../checker/index.js";
+import { fieldOf } from "../../history/index.js";
+import { isOnKey, outcomeOk } from "../encoding/columns.js";
+import { outageOf, spanOf } from "../viewer/src/facts.js";
+import { faultsDuring, type FaultSpan, type Span } from "../viewer/src/faults.js";
+import { operationOf, type NamedOperation, type Run } from "../viewer/src/run.js";
+
+export type Disturbance = readonly FaultSpan[];
+
+/** The span reaches from the first fault that is told to the moment at which the violation was certain. */
+export interface Scene extends Span {
+  readonly run: Run;
+  readonly violation: Violation;
+  /** The operation whose answer is wrong, or null if the violation is not about an answer. */
+  readonly culprit: NamedOperation | null;
+  /** The index of the violation's key among those of the run, or null if it has none. */
+  readonly keyIndex: number | null;
+  /** The disturbances that the story tells. */
+  readonly disturbances: readonly Disturbance[];
+  /** The disturbances before those, which the system has come through without a known violation. */
+  readonly earlier: readonly Disturbance[];
+  /** The disturbances between those that are told and the violation, if there were too many to tell. */
+  readonly later: readonly Disturbance[];
+  /** The faults that only accompanied the others, such as a slow disk. */
+  readonly backgrounds: readonly FaultSpan[];
+}
+
+const maxDisturbances = 3;
+/** Without a fault, the scene begins this long before the violation. */
+const leadInNs = 2e9;
+
+export const startOf = (disturbance: Disturbance): number => disturbance[0]?.fromNs ?? 0;
+export const endOf = (disturbance: Disturbance): number => Math.max(...disturbance.map(({ toNs }) => toNs));
+
+const isBackground = ({ record }: FaultSpan): boolean => fieldOf(record.spec, "background") === true;
+
+export function sceneOf(run: Run, violation: Violation): Scene {
+  const span = spanOf(run, violation);
+  const row = violation.class === "unavailable" ? undefined : (violation.culprit ?? violation.operations.at(-1));
+  const culprit = row === undefined ? null : operationOf(run, row);
+  const foundKey = violation.key === null ? -1 : run.operations.keys.indexOf(JSON.stringify(violation.key));
+  const keyIndex = foundKey < 0 ? null : foundKey;
+
+  const lastAnswerNs = row === undefined || keyIndex === null ? null : previousAnswerNs(run, row, keyIndex);
+  const lastWellNs = Math.min(span.fromNs, lastAnswerNs ?? outageOf(run, violation)?.fromNs ?? Infinity);
+
+  const begun = faultsDuring(run.faults, -Infinity, span.toNs);
+  // If backgrounds are all that has happened, they are the story.
+  const foreground = begun.every(isBackground) ? begun : begun.filter((fault) => !isBackground(fault));
+  const backgrounds = begun.filter((fault) => !foreground.includes(fault));
+  const all = [...groupBy(foreground, ({ record }) => fieldOf(record.spec, "series") ?? record.fault).values()];
+  const sinceLastWell = all.filter((disturbance) => endOf(disturbance) >= lastWellNs);
+  const suspects = sinceLastWell.length > 0 ? sinceLastWell : all.slice(-1);
+
+  const disturbances = suspects.slice(0, maxDisturbances);
+  const fromNs = disturbances.length === 0 ? Math.max(0, span.fromNs - leadInNs) : startOf(disturbances[0] ?? []);
+  return {
+    run,
+    violation,
+    culprit,
+    keyIndex,
+    fromNs: Math.min(fromNs, span.fromNs),
+    toNs: span.toNs,
+    disturbances,
+    earlier: all.filter((disturbance) => !suspects.includes(disturbance) && startOf(disturbance) < fromNs),
+    later: suspects.slice(maxDisturbances),
+    backgrounds: faultsDuring(backgrounds, fromNs, span.toNs),
+  };
+}
+
+/** The call of the last operation on the key that the same node had answered before `row` was called, or null. */
+function previousAnswerNs({ operations }: Run, row: number, keyIndex: number): number | null {
+  const { node, outcome, callNs, endNs } = operations;
+  const calledNs = callNs[row] ?? 0;
+
+  for (let earlier = row - 1; earlier >= 0; earlier -= 1) {
+    const isAnswered = outcome[earlier] === outcomeOk && (endNs[earlier] ?? Infinity) <= calledNs;
+    if (isAnswered && node[earlier] === node[row] && isOnKey(operations, earlier, keyIndex))
+      return callNs[earlier] ?? 0;
+  }
+  return null;
+}

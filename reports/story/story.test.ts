@@ -1,0 +1,222 @@
+// The stories of small made-up runs: what they tell, and what they must leave out.
+import { expect, test } from "vitest";
+import type { Verdict, Violation } from "../../checker/index.js";
+import { judged, second } from "../../checker/testing/judged.js";
+import { runnerEvent, smallGet as get, smallPut as put, smallRun } from "../../checker/testing/small-run.js";
+import type { FaultEvent, HistoryEvent, NodeEvent } from "../../history/index.js";
+import { decodeReport } from "../decode-report.js";
+import type { NodeLog } from "../logs/table.js";
+import type { ReportStatusSample } from "../nodes.js";
+import { sampleRun } from "../testing/sample-run.js";
+import { describeFurtherViolations } from "../verdict-labels.js";
+import { sentencesOf } from "./story.js";
+
+const { plan } = sampleRun({ outcome: "valid", loadSeconds: 30, ratePerSecond: 1 });
+const members = ["n1", "n2", "n3"];
+
+type Other = Exclude<HistoryEvent, { readonly type: "header" }>;
+
+/** The four events of a fault that lasts from one second of the run to another. */
+function fault(number: number, spec: FaultEvent["spec"], targets: string[], from: number, to: number) {
+  const stages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"] as const;
+  return stages.map((stage, index): FaultEvent => {
+    const time = (index < 2 ? from : to) * second;
+    return { type: "fault", time, fault: number, kind: spec.kind, stage, targets, spec, evidence: {} };
+  });
+}
+
+const pause = (number: number, from: number, to: number) => fault(number, { kind: "pause" }, ["n1"], from, to);
+
+const election = (time: number, group = 0): NodeEvent => ({
+  type: "node",
+  time: time * second,
+  node: "n3",
+  what: "leader-change",
+  expected: true,
+  detail: { group, from: "n1", to: "n3" },
+});
+
+/** A node says who leads each group. */
+function sample(time: number, node: string, ...leaders: string[]): ReportStatusSample {
+  const groups = leaders.map((leader, group) => ({ group, leader, members }));
+  return { time_ns: time * second, node, status: { groups } } as unknown as ReportStatusSample;
+}
+
+interface Scene {
+  readonly others?: readonly Other[];
+  readonly status?: readonly ReportStatusSample[];
+  readonly logs?: readonly NodeLog[];
+  readonly violation?: Partial<Violation>;
+}
+
+/** The story of a run in which n1 returns an old value from 50 s to 51 s. It has last answered rightly at 41 s. */
+function storyOfStaleRead({ others = [], status = [], logs = [], violation }: Scene) {
+  const events = smallRun([put("k", 1, 40), put("k", 2, 47, { node: "n3" }), get("k", 1, 50)], others, second);
+  const plain = judged(events);
+  const verdict: Verdict = { ...plain, violations: plain.violations.map((found) => ({ ...found, ...violation })) };
+
+  const { story } = decodeReport({ plan, environment: null, events, verdict, rerun: "", status, logs });
+  if (story === null) throw new Error("the run has no violation");
+  return { ...story, text: sentencesOf(story).join(" ") };
+}
+
+test("the story tells the roles, the fault, the election and the wrong answer, in that order", () => {
+  const status = [...members.map((node) => sample(1, node, "n1")), sample(46, "n3", "n3")];
+
+  const { text } = storyOfStaleRead({ others: [...pause(0, 45, 48), election(46)], status });
+
+  expect(text).toBe(
+    [
+      "n1 was the leader, and n2 and n3 followed it.",
+      "At 45.000 s, Minos paused n1 for 3.00 s.",
+      "n3 was elected at 46.000 s.",
+      "n1, the replaced leader, returned an old value of k at 51.000 s.",
+      "A write through n3 had replaced that value 2.00 s before the read began.",
+      "The last status of n1 still said that it was the leader.",
+    ].join(" "),
+  );
+});
+
+test("a leader that had already stepped down is not said to believe that it leads", () => {
+  const status = [...members.map((node) => sample(1, node, "n1")), sample(49, "n1", "n3")];
+
+  expect(storyOfStaleRead({ others: [...pause(0, 45, 48), election(46)], status }).text).not.toContain("still said");
+});
+
+test("an election in another group than that of the key is no part of the story", () => {
+  const status = members.map((node) => sample(1, node, "n1", "n2"));
+
+  const { text } = storyOfStaleRead({
+    others: [...pause(0, 45, 48), election(46, 0)],
+    status,
+    violation: { group: 1 },
+  });
+
+  expect(text).toMatch(/^n2 was the leader of group 1/);
+  expect(text).not.toMatch(/elected|replaced leader/);
+});
+
+test("only the faults since the last right answer are told", () => {
+  const { faults } = storyOfStaleRead({
+    others: [...pause(0, 30, 31), ...pause(1, 42, 43), ...pause(2, 45, 46), ...pause(3, 55, 56)],
+  });
+
+  expect(faults).toEqual([1, 2]);
+});
+
+test("if no fault came since the last right answer, the one before it is told", () => {
+  expect(storyOfStaleRead({ others: [...pause(0, 20, 21), ...pause(1, 30, 31)] }).faults).toEqual([1]);
+});
+
+test.each([
+  ["held back the messages from n1 to n2 and n3 for 1.00 s", { kind: "partition", mode: "stall" }, ["n1>n3", "n1>n2"]],
+  [
+    "blocked the messages that n1 exchanged with n2 and n3",
+    { kind: "partition" },
+    ["n1>n2", "n2>n1", "n1>n3", "n3>n1"],
+  ],
+  ["cut the power of n2.", { kind: "crash-point", how: "EIO", power_cut: true }, ["n2"]],
+  ["slowed file calls of n2 by 20 ms for 1.00 s", { kind: "slow-call", latency_ms: 20 }, ["n2"]],
+  [
+    "blocked the messages that n1 and n2 exchanged with n3 and n4",
+    { kind: "partition" },
+    ["n1>n3", "n1>n4", "n2>n3", "n2>n4", "n3>n1", "n3>n2", "n4>n1", "n4>n2"],
+  ],
+  ['injected "own-fault" at n2 for 1.00 s', { kind: "own-fault" }, ["n2"]],
+])("Minos %s", (phrase, spec, targets) => {
+  expect(storyOfStaleRead({ others: fault(0, spec, targets, 45, 46) }).text).toContain(`Minos ${phrase}`);
+});
+
+test("a leader that is elected again is not called replaced", () => {
+  const status = members.map((node) => sample(1, node, "n1"));
+  const again = { ...election(46), node: "n1", detail: { group: 0, from: "n1", to: "n1" } } as NodeEvent;
+
+  expect(storyOfStaleRead({ others: [...pause(0, 45, 48), again], status }).text).not.toMatch(
+    /elected|replaced leader/,
+  );
+});
+
+test("faults of one series that follow each other each have their own time", () => {
+  const spec = { kind: "pause", series: "rolling" };
+  const others = [...fault(0, spec, ["n1"], 42, 44), ...fault(1, spec, ["n2"], 45, 48)];
+
+  expect(storyOfStaleRead({ others }).circumstances).toEqual([
+    "At 42.000 s, Minos paused n1 for 2.00 s and at 45.000 s paused n2 for 3.00 s.",
+  ]);
+});
+
+test("the peers that a power cut only kills are not said to have lost power", () => {
+  const spec = { kind: "power-cut", behind_ms: 500 };
+  const evidence = { nodes: { n1: { files: [] }, n2: {}, n3: {} } };
+  const others = fault(0, spec, members, 45, 46).map((event) => ({ ...event, evidence }));
+
+  expect(storyOfStaleRead({ others }).text).toContain("cut the power of n1 (and killed n2 and n3 around that time)");
+});
+
+test("a background is told if there was no other fault", () => {
+  const others = fault(0, { kind: "pause", background: true }, ["n2"], 30, 31);
+
+  expect(storyOfStaleRead({ others }).circumstances).toEqual(["At 30.000 s, Minos paused n2 for 1.00 s."]);
+});
+
+test("a run without faults says so", () => {
+  expect(storyOfStaleRead({}).circumstances).toEqual(["Minos had injected no fault."]);
+});
+
+test("an overloaded machine is told only if that was at the time of the violation", () => {
+  const starvedAt = (time: number) =>
+    runnerEvent(time * second, "node-starved", { node: "n2", waited_ms: 900, ran_ms: 9 });
+
+  expect(storyOfStaleRead({ others: [...pause(0, 45, 48), starvedAt(46)] }).remarks).toEqual([
+    "The machine was overloaded at that time: n2 had to wait for a processor.",
+  ]);
+  expect(storyOfStaleRead({ others: [...pause(0, 45, 48), starvedAt(20)] }).remarks).toEqual([]);
+});
+
+test("the story keeps the hints of a violation, although it replaces its message", () => {
+  const hint = "Possible cause: a broken connection.";
+
+  expect(storyOfStaleRead({ violation: { hints: [hint] } }).outcome).toContain(hint);
+});
+
+test("the story says what the logs call the key", () => {
+  const logs = [{ node: "n1", lines: ["slow read of minos-9b36-kk", 'slow read of "minos-9b36-k"'], timesNs: [0, 0] }];
+
+  expect(storyOfStaleRead({ logs }).remarks).toEqual(["The logs call that key minos-9b36-k."]);
+});
+
+/** Four faults, of which the last comes just before the violation, and a log with these lines at these seconds. */
+function leadsOf(lines: readonly (readonly [time: number, text: string])[], leftOut?: NodeLog["leftOut"]) {
+  const others = [10, 20, 30, 45].flatMap((from, number) => pause(number, from, from + 1));
+  const log = { node: "n1", lines: lines.map(([, text]) => text), timesNs: lines.map(([time]) => time * second) };
+  return storyOfStaleRead({ others, logs: [{ ...log, ...(leftOut && { leftOut }) }] }).leads;
+}
+
+test("a line that follows every fault is no lead, and the rarest line comes first", () => {
+  const usual = [10, 20, 30, 45].map((time) => [time, `WARN election ${time}`] as const);
+
+  const leads = leadsOf([...usual, [21, "WARN seldom"], [46, "WARN seldom"], [47, "INFO new 1"], [48, "INFO new 2"]]);
+
+  expect(leads.map(({ text, evidence }) => `${text}: ${evidence}`)).toEqual([
+    "INFO new 1: n1 logged this 2 times, first at 47.000 s. It had followed 0 of 3 earlier faults.",
+    "WARN seldom: n1 logged this at 46.000 s. It had followed 1 of 3 earlier faults.",
+  ]);
+});
+
+test("a kind whose earlier lines the report has left out is no lead", () => {
+  expect(leadsOf([[47, "busy 1"]], { lines: 9, kinds: ["busy #"], unreadBytes: 0 })).toEqual([]);
+});
+
+test("a log of which a part was not read gives no leads", () => {
+  expect(leadsOf([[47, "a heartbeat"]], { lines: 0, kinds: [], unreadBytes: 1e9 })).toEqual([]);
+});
+
+test("a known bug of a later violation is named together with the violation that it does not explain", () => {
+  const known = { title: "an empty file", link: "", isAccepted: false };
+  const violations = [{ class: "stale read" }, { class: "crash", known }] as Violation[];
+
+  expect(describeFurtherViolations({ violations })).toEqual([
+    "The run has one more violation: crash.",
+    "A known bug explains a further crash, but not this stale read: an empty file.",
+  ]);
+});

@@ -1,0 +1,68 @@
+// Tells the *story* of a run's first violation: a few plain sentences on what led to it. For example:
+//
+//   n1 was the leader, and n2 and n3 followed it. At 5.000 s, Minos paused n1 for 3.50 s. n2 was elected at 6.400 s.
+//   n1, the replaced leader, returned an old value of k16. A write through n2 had replaced that value 1.99 s before
+//   the read began.
+//
+// The page, the picture, the Markdown, the terminal and the page of a hunt all show this one story. It states only what
+// was recorded, in the order in which it happened, and never says that one thing has caused another.
+import type { Violation } from "../../checker/index.js";
+import { logEntriesOf, type LogTable } from "../logs/entries.js";
+import { outageOf } from "../viewer/src/facts.js";
+import type { Span } from "../viewer/src/faults.js";
+import type { Run } from "../viewer/src/run.js";
+import { describeIndeterminate, describeWrongAnswer, indeterminateWritesOf, nameInLogs } from "./answer.js";
+import { describeMachine, describeReaction, describeRoles, groupOf } from "./cluster.js";
+import { describeFaults } from "./fault-phrases.js";
+import { leadsOf, type Lead } from "./leads.js";
+import { sceneOf } from "./scene.js";
+
+export interface Story extends Span {
+  /** The roles of the nodes, the faults, and what the cluster did then. Empty if the history has none of that. */
+  readonly circumstances: readonly string[];
+  /** Which answer was wrong, or what else broke. */
+  readonly outcome: readonly string[];
+  /** What else a reader should know, such as indeterminate writes on the same key, or an overloaded machine. */
+  readonly remarks: readonly string[];
+  /** The log lines and events that set this time apart from the rest of the run, the most unusual first. */
+  readonly leads: readonly Lead[];
+  /** The numbers of the faults that the story tells. */
+  readonly faults: readonly number[];
+  /** The group of replicas that it is about, or null if that is not known. */
+  readonly group: number | null;
+  /** The rows of the indeterminate writes on the violation's key. */
+  readonly indeterminateWrites: readonly number[];
+}
+
+/** The sentences of a story in their order, without its leads. */
+export const sentencesOf = ({ circumstances, outcome, remarks }: Story): readonly string[] => [
+  ...circumstances,
+  ...outcome,
+  ...remarks,
+];
+
+/** Null if the run has no violation. */
+export function storyOf(run: Run, logs: LogTable): Story | null {
+  const violation: Violation | undefined = run.payload.verdict.violations[0];
+  if (violation === undefined) return null;
+
+  const scene = sceneOf(run, violation);
+  const group = groupOf(scene);
+  const indeterminateWrites = indeterminateWritesOf(scene);
+
+  return {
+    fromNs: scene.fromNs,
+    toNs: scene.toNs,
+    circumstances: [...describeRoles(scene, group), ...describeFaults(scene), ...describeReaction(scene, group)],
+    outcome: [...describeWrongAnswer(scene, group), outageOf(run, violation)?.message ?? []].flat(),
+    remarks: [
+      ...describeIndeterminate(scene, indeterminateWrites),
+      ...describeMachine(scene),
+      ...nameInLogs(violation, logs),
+    ],
+    leads: logs.coversRun ? leadsOf(scene, logEntriesOf(run, logs), logs.incompleteKinds) : [],
+    faults: [...scene.disturbances.flat(), ...scene.backgrounds].map(({ record }) => record.fault),
+    group: group?.group ?? null,
+    indeterminateWrites,
+  };
+}
