@@ -29,6 +29,8 @@ export interface TaskSource {
   read(key: JsonValue | null, thread: number, context?: GeneratorContext): Task;
   /** Creates a task that changes something. */
   write(context?: GeneratorContext): Task;
+  /** A task that cannot wait for its turn at the load's rate, such as the renewal of a lease. Null if none is due. */
+  due?(nowMs: number): Task | null;
 }
 
 /** A task of one request. */
@@ -84,7 +86,7 @@ export class TaskLoad implements Generator {
       this.#options.timeLimitMs,
       { ...context, freeThreads: threadsWithoutTask },
       ({ threads, intendedMs }) => this.#chooseTask(threads, intendedMs, context),
-      () => this.#continueTask(freeThreads),
+      () => this.#continueTask(freeThreads) ?? this.#startDueTask(threadsWithoutTask, context),
     );
   }
 
@@ -99,6 +101,14 @@ export class TaskLoad implements Generator {
       return plannedOperation(thread, step, dueMs);
     }
     return null;
+  }
+
+  #startDueTask(threads: readonly number[], { nowMs }: GeneratorContext): PlannedOperation | null {
+    if (this.#source.due === undefined) return null;
+
+    const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
+    const task = writers.length === 0 ? null : this.#source.due(nowMs);
+    return task === null ? null : this.#start(this.#random.pick(writers), task, nowMs);
   }
 
   #chooseTask(threads: readonly number[], intendedMs: number, context: GeneratorContext): PlannedOperation {

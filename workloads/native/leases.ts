@@ -11,6 +11,7 @@ import type { ClientRequest } from "../../cluster/index.js";
 import { fieldOf, type Operation, type Sequence } from "../../history/index.js";
 import { nearest, precedes, unlessAnswer } from "../effects.js";
 import { wholeNumber } from "../options.js";
+import type { Task } from "../task-load.js";
 import { nativeForm } from "./native-workload.js";
 
 const isAcquire = ({ function: name, outcome }: Operation): boolean => name === "lease-acquire" && outcome === "ok";
@@ -50,6 +51,11 @@ const frees: Effect = {
 
 /** A lease that is kept alive by renewals is renewed for this many times its time to live (`ttl_ms`). */
 const renewedLifetimeInTtls = 3;
+/**
+ * Such a lease is renewed this often within its time to live, whatever the rate of the load. That is enough even if the
+ * nodes' clock runs four times as fast, and some renewals are lost.
+ */
+const renewalsPerTtl = 16;
 
 export const nativeMutex = nativeForm({
   name: "mutex",
@@ -79,7 +85,7 @@ export const nativeMutex = nativeForm({
      * By lock: the lease of a stalled holder that is kept alive by renewals until `untilMs`. Any thread may renew it,
      * just as a real holder turns to another node if its own does not answer.
      */
-    const renewedLeases = new Map<string, { readonly token: number; readonly untilMs: number }>();
+    const renewedLeases = new Map<string, { readonly token: number; readonly untilMs: number; dueMs: number }>();
     const canRenew = options.functions?.includes("lease-renew") === true;
     let holderCount = 0;
 
@@ -94,7 +100,11 @@ export const nativeMutex = nativeForm({
       if (stalls) stalledTokens.set(key, token);
       else stalledTokens.delete(key);
       if (stalls && canRenew && random.chance(0.5))
-        renewedLeases.set(key, { token, untilMs: nowMs + renewedLifetimeInTtls * numberOption("ttl_ms") });
+        renewedLeases.set(key, {
+          token,
+          untilMs: nowMs + renewedLifetimeInTtls * numberOption("ttl_ms"),
+          dueMs: nowMs,
+        });
 
       const steps = [write(token)];
       if (staleToken !== undefined) steps.push(write(staleToken), release(staleToken));
@@ -102,19 +112,23 @@ export const nativeMutex = nativeForm({
       return steps;
     };
 
-    return (key) => {
-      const lease = renewedLeases.get(key);
-      if (lease !== undefined && random.chance(0.5)) {
-        return {
-          first: { function: "lease-renew", key, input: { token: lease.token, ttl_ms: numberOption("ttl_ms") } },
-          after({ output }, _, nowMs) {
-            const isOver = output === false || nowMs >= lease.untilMs;
-            if (isOver && renewedLeases.get(key) === lease) renewedLeases.delete(key);
-            return null;
-          },
-        };
-      }
+    /** The next renewal that is due. It does not wait for the one before it, which may hang at a node that has stalled. */
+    const due = (nowMs: number): Task | null => {
+      const [key, lease] = [...renewedLeases].find(([, { dueMs }]) => dueMs <= nowMs) ?? [];
+      if (key === undefined || lease === undefined) return null;
 
+      lease.dueMs = nowMs + numberOption("ttl_ms") / renewalsPerTtl;
+      if (nowMs >= lease.untilMs) renewedLeases.delete(key);
+      return {
+        first: { function: "lease-renew", key, input: { token: lease.token, ttl_ms: numberOption("ttl_ms") } },
+        after({ output }) {
+          if (output === false && renewedLeases.get(key) === lease) renewedLeases.delete(key);
+          return null;
+        },
+      };
+    };
+
+    const holderOf = (key: string): Task => {
       /** The requests that this holder has yet to send. Undefined until the acquire is answered. */
       let steps: ClientRequest[] | undefined;
       return {
@@ -126,5 +140,6 @@ export const nativeMutex = nativeForm({
         },
       };
     };
+    return Object.assign(holderOf, { due });
   },
 });

@@ -35,9 +35,12 @@ interface Specification extends Pick<
   readonly probe: { readonly function: string; readonly input?: (numberOption: NumberOption) => JsonValue };
   /** The default share of tasks that only send the probe. Leave it out if the probe is not a read. */
   readonly readShare?: number;
-  /** Called once for each run. Returns a function that creates a task which changes a key. */
-  readonly writer: (context: Context) => (key: string) => Task;
+  /** Called once for each run. */
+  readonly writer: (context: Context) => Writer;
 }
+
+/** Creates a task which changes a key. `due` is that of a `TaskSource`. */
+type Writer = ((key: string) => Task) & Pick<TaskSource, "due">;
 
 /** Builds a workload that calls a system's own functions. */
 export function nativeWorkload(specification: Specification): Workload {
@@ -80,7 +83,7 @@ export function nativeWorkload(specification: Specification): Workload {
         first: probeOf(key ?? pick(random, inUse), numberOption),
         after: () => null,
       });
-      return { write, read: readShare === undefined ? write : read };
+      return { write, read: readShare === undefined ? write : read, ...(writer.due && { due: writer.due }) };
     };
 
     const shareOfReads = readShare === undefined ? 0 : numberOption("read_share");

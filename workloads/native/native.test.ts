@@ -93,6 +93,17 @@ test("leases are kept alive for several lengths, but only if the client can rene
   expect(renewals([])).toEqual([]);
 });
 
+test("a lease is renewed in time, although the load is too slow to come back to its lock", () => {
+  const own = { ttl_ms: 2_000, stall_every: 2 };
+  const slow = { ...testOptions, keys: 50, ratePerS: 4, timeLimitMs: 20_000, functions: ["lease-renew"], own };
+  const { load } = (builtInWorkloads.mutex.native ?? builtInWorkloads.mutex).create(slow, 1);
+
+  const { events } = simulate({ nodes: 6, concurrency: 18, seed: 1, latencyMs: 8, perform: nativeStore() }, [load]);
+
+  const renewals = operationsOf(events).filter((operation) => operation.function === "lease-renew");
+  expect(renewals.filter(({ output }) => output === true).length).toBeGreaterThan(50);
+});
+
 test("the final reads cover the sets that have replaced full ones", () => {
   const { run } = play("set", { perform: nativeStore() });
   expect(run.keys.length).toBeGreaterThan(5);
