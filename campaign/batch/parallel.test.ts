@@ -105,3 +105,12 @@ test.each([
 ] as const)("starved: %s", (_, document, starved) => {
   expect(isStarved(document)).toBe(starved);
 });
+
+test("runs with little lag make no room for another if one of them already uses most of the processors", () => {
+  const parallel = new AdaptiveParallel({ ...resourcesOfCluster, cores: 2 }, machine(2, 32));
+  const load = { name: "", processors: 2, busy_share: 0.7, load_average: 2 };
+
+  for (let run = 0; run < 10; run += 1) parallel.ended({ ...lagging(30), machine: load });
+
+  expect(parallel.limit).toBe(1);
+});

@@ -2,7 +2,8 @@
 //
 // On an overloaded machine, the process that drives a run's clients and faults (its runner) falls behind its schedule.
 // A run with too much of this lag is starved: it gets no verdict, and its time is wasted. So the limit starts from the
-// machine's cores and memory, falls by one when a run reports much lag, and rises by one after many runs with little.
+// machine's cores and memory, falls by one when a run reports much lag, and rises by one after many runs with little
+// that have left processors to spare.
 import { availableParallelism, cpus } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
 import type { RunSummary } from "./run-summary.js";
@@ -77,6 +78,8 @@ const strainedShare = 0.5;
 const lowLagShare = 0.25;
 /** The limit rises by one after `lowLagRuns * limit` runs in a row had little lag. */
 const lowLagRuns = 3;
+/** The limit does not rise if one more run would keep the processors busy for more than this share of the time. */
+const maxBusyShare = 0.9;
 /** While fewer cores than this are idle, no run starts beside those that are under way. */
 const minIdleCores = 0.6;
 
@@ -108,12 +111,18 @@ export class AdaptiveParallel implements Parallel {
     if (lagShare > strainedShare) {
       this.limit = Math.max(1, this.limit - 1);
       this.#lowLagCount = 0;
-    } else if (lagShare > lowLagShare) this.#lowLagCount = 0;
+    } else if (lagShare > lowLagShare || !this.#hasRoomForAnother(run)) this.#lowLagCount = 0;
     else this.#lowLagCount += 1;
 
     if (this.#lowLagCount < lowLagRuns * this.limit) return;
     this.limit = Math.min(this.#max, this.limit + 1);
     this.#lowLagCount = 0;
+  }
+
+  /** Little lag is not enough, because a hunt raises the rate of its runs until they use most of the machine. */
+  #hasRoomForAnother({ machine }: Partial<RunSummary>): boolean {
+    const busySharePerRun = (machine?.busy_share ?? 0) / this.limit;
+    return busySharePerRun * (this.limit + 1) <= maxBusyShare;
   }
 }
 
