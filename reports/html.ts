@@ -133,7 +133,7 @@ pre{margin:0;white-space:pre-wrap;overflow-wrap:anywhere;font-size:.85rem}code{f
 .actions{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center}
 .open{padding:.2rem .7rem;border:1px solid var(--line);border-radius:5px;background:var(--panel);font-weight:600;text-decoration:none}
 .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(13rem,1fr));gap:1rem 1.6rem}
-figure{margin:0}figcaption{font-weight:600}figure svg{display:block;width:100%;height:70px;margin-top:.3rem;border-bottom:1px solid var(--line);overflow:visible}
+figure{display:flex;flex-direction:column;margin:0}figcaption{flex:1;font-weight:600}figure svg{display:block;width:100%;height:70px;margin-top:.3rem;border-bottom:1px solid var(--line);overflow:visible}
 .area{fill:var(--good-soft)}.line{fill:none;stroke:var(--good);stroke-width:2;vector-effect:non-scaling-stroke}
 .axis{display:flex;justify-content:space-between;font-size:.8rem}
 .pairs th,.pairs td{padding:.05rem .7rem;font-size:.85rem}.pairs td{text-align:center;border:1px solid var(--panel)}

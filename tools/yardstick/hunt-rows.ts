@@ -39,11 +39,15 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
 const missing: Readonly<Record<string, string>> = {
   "etcd-20221":
-    "It needs a watcher that starts far in the future. In that hunt, only a node's third watcher did so, and a node had two. The second one does so now, but no hunt has shown that this is enough.",
-  "etcd-17529":
-    "It needs a watcher that is far behind when its member compacts. On a slow machine, the workload `watch` gets only a few writes a second, which is probably too few for that.",
+    "It needs a snapshot to reach a member whose watcher starts far in the future. A hunt has one or two such trials, and a high drawn threshold for snapshots can spoil them. Two hunts for other rows have shown its class of violation, an early event.",
+  "etcd-19179":
+    "It needs a kill at the right moment of a compaction that ends at a delete. A hunt has only two to four such kills. In the second hunt, watchers then read from exactly that revision, and got the delete.",
+  "etcd-15247":
+    "It needs a lease that is renewed while the disk of the leader stalls. In these hunts, the slow load let nearly all leases expire between two renewals. That is fixed.",
+  "zookeeper-4925":
+    "It needs five nodes, of which two are behind at once. The first hunt had no such trial. Since then, the first cluster of five begins with those families, but that is still only two trials in five minutes.",
   "zookeeper-4712":
-    "It needs a follower with a slow disk to lose its leader, and all nodes to restart before a snapshot repairs it. A hunt draws these three independently, and has room for few trials.",
+    "It needs a follower with a slow disk to lose its leader, and all nodes to restart before a snapshot repairs it. The family `slow-followers` does that and reaches the faulty code, but no run has shown damage.",
   "nats-6944":
     "It needs four leaders in a row. `successive-leaders` and `churn` can draw that, but five minutes on a slow machine have room for only about one trial of each.",
   "nats-6943":
@@ -85,7 +89,12 @@ export const huntRows: readonly HuntRow[] = [
     table: "unreported",
     options: "--system ./test/ratis/system.mjs",
     hunts: 3,
-    bug: { report: null, symptom: symptoms.readAtCutOffLeader },
+    bug: {
+      report: null,
+      symptom: symptoms.readAtCutOffLeader,
+      missing:
+        "The first hunt never cut a leader off, so that is now a family of its own. The second one found stale reads at a replaced leader in its first and its third run. Those leaders had been paused and not cut off, so the finds do not count here.",
+    },
   },
   {
     name: "jgroups-raft",
