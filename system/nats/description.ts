@@ -91,7 +91,8 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
       withLimit(signal, bootTimeoutMs, (limited) =>
         setUp([...clients.values()], groupsOf(thresholds), limited, functions),
       ),
-    status: statusWith(settings),
+    // In 2.9.20, the page of the queues answers with an error and a stack trace in the log, so the 2.9 line is not asked.
+    status: statusWith(settings, { showsQueues: !isBefore("2.10") }),
     digest,
     connect: async (address, _signal, _servers, thresholds = {}) =>
       natsClient(address, {
@@ -138,11 +139,11 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
 
 /** One request tells the status of all groups. */
 const statusWith =
-  ({ catch_up }: NatsSettings): System["status"] =>
+  ({ catch_up }: NatsSettings, { showsQueues }: { readonly showsQueues: boolean }): System["status"] =>
   async (admin, signal, { node, nodes, thresholds }) => {
     const [{ meta, streams }, inCatchUp] = await Promise.all([
       jetStreamAt(admin, signal),
-      streamsInCatchUp(admin, signal),
+      showsQueues ? streamsInCatchUp(admin, signal) : Promise.resolve<readonly string[]>([]),
     ]);
     const isAlone = nodes.length === 1;
 

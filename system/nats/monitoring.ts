@@ -50,7 +50,6 @@ export async function jetStreamAt(admin: Address, signal: AbortSignal) {
  */
 export async function streamsInCatchUp(admin: Address, signal: AbortSignal): Promise<readonly string[]> {
   const page = await fetch(`http://${textOf(admin)}/ipqueuesz?all=1&queues=snapshot`, { signal });
-  // Old servers lack this page.
   const queues = page.ok ? Object.keys((await page.json()) as object) : [];
   return queues.flatMap((queue) => /stream '(.+)' snapshot$/.exec(queue)?.[1] ?? []);
 }
