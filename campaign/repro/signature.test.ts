@@ -40,3 +40,11 @@ test("a failed assertion is the same failure only under its own id", () => {
   const symptoms = [one, other, seen("crash")].flatMap((symptom) => symptom ?? []);
   expect(symptoms.map(isOf(signatureOf(symptoms)))).toEqual([true, false, false]);
 });
+
+test("a watcher that misses its first event is another failure than one that misses a later event", () => {
+  const symptoms = ["events", "first event"].map((shape) => {
+    return { class: "missed event", fingerprint: `missed event/watch/${shape}` };
+  });
+
+  expect(symptoms.map(isOf(signatureOf(symptoms)))).toEqual([true, false]);
+});

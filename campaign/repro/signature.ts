@@ -43,6 +43,12 @@ const classesOfLoss = [
 ];
 
 /**
+ * The classes in which only the same fingerprint counts. Each failed assertion is another bug. And a watcher of etcd
+ * 3.5.12 can miss its first event or later ones, for two unrelated reasons, of which shrinking would keep the commoner.
+ */
+const classesOfSeveralBugs = ["assertion", "missed event"];
+
+/**
  * Whether a violation may be lost data. A stale read is not if its evidence is the system's own log of decided
  * commands, which shows that the write still exists.
  */
@@ -66,8 +72,8 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     // The system's documentation may allow some violations. Shrinking must not turn a real bug into one of these, so
     // they count only if the recorded violation is allowed too.
     excludesDocumented: worst.documented === undefined,
-    // All failed assertions have the same class, but each is another bug. So only the same fingerprint counts.
-    ...(worst.class === "assertion" && worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
+    ...(classesOfSeveralBugs.includes(worst.class) &&
+      worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
 }
 

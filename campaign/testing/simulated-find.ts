@@ -41,9 +41,9 @@ export const simulatedFind: Find = {
   injected: steps,
   seenMs: 43_000,
   limits,
-  clientsByWorkload: new Map([
-    ["register", 6],
-    ["set", 3],
+  sizesByWorkload: new Map([
+    ["register", { concurrency: 6, keys: 2 }],
+    ["set", { concurrency: 3, keys: 8 }],
   ]),
   hasFixedTimes: false,
   build: "with the bug",

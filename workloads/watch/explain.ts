@@ -186,8 +186,10 @@ export function explain(anomaly: Anomaly, history: Sequence<Operation>): Violati
   const involved = operations
     .map((index) => describer.at(index))
     .toSorted((one, other) => (one.returnNs ?? 0) - (other.returnNs ?? 0));
+  // A server finds a watcher's first event by other code than the later ones, so missing it is usually another bug.
+  const shape = anomaly.kind === "missed event" && anomaly.before === null ? "first event" : "events";
   return {
-    ...violationAt(kind, ["watch", "events"], involved, message.charAt(0).toUpperCase() + message.slice(1)),
+    ...violationAt(kind, ["watch", shape], involved, message.charAt(0).toUpperCase() + message.slice(1)),
     sideBySide: { caption: "What each client saw, from left to right", rows },
   };
 }

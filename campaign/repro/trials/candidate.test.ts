@@ -79,14 +79,14 @@ test("a plan has the earlier trials once, and then the last one in a loop that t
   ]);
 });
 
-test("a workload that is left alone keeps its options and its clients, and gets the whole rate", () => {
+test("a workload that is left alone keeps its options, its clients and its keys, and gets the whole rate", () => {
   const workload = { name: "register,set", options: { register: { burst: 3 }, set: { read_share: 0.5 } } };
   const find = { ...simulatedFind, plan: { ...simulatedFind.plan, workload } };
 
   const file = planFileFor(find, { candidate: candidateOf(find, [23], { workloads: ["register"] }), passes: 1 });
 
   expect(file.workload).toEqual({ name: "register", options: { burst: 3 } });
-  expect(file).toMatchObject({ concurrency: 6, rate_per_s: find.plan.rate_per_s });
+  expect(file).toMatchObject({ concurrency: 6, keys: 2, rate_per_s: find.plan.rate_per_s });
 });
 
 const withFixedTimes: Find = {

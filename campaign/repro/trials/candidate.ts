@@ -159,16 +159,23 @@ function faultsOfPlan(find: Find, { candidate, passes }: Choice) {
   ];
 }
 
-/** The workloads that are kept, each with its options and its clients. They share the whole rate of the run. */
-function loadOf({ plan, clientsByWorkload }: Find, { workloads }: Candidate): Pick<Plan, "workload" | "concurrency"> {
+/** The workloads that are kept, each with its options, clients and keys. They share the whole rate of the run. */
+function loadOf(
+  { plan, sizesByWorkload }: Find,
+  { workloads }: Candidate,
+): Pick<Plan, "workload" | "concurrency" | "keys"> {
   const name = workloads.join(",");
-  if (name === plan.workload.name) return { workload: plan.workload, concurrency: plan.concurrency };
+  if (name === plan.workload.name) return { workload: plan.workload, concurrency: plan.concurrency, keys: plan.keys };
 
   // A plan with several workloads has the options of each under its name.
   const ownOptions = Object.entries(plan.workload.options).filter(([workload]) => workloads.includes(workload));
   const options = workloads.length === 1 ? (ownOptions[0]?.[1] ?? {}) : Object.fromEntries(ownOptions);
-  const concurrency = workloads.reduce((sum, workload) => sum + (clientsByWorkload.get(workload) ?? 0), 0);
-  return { workload: { name, options: options as Plan["workload"]["options"] }, concurrency };
+
+  const sizes = workloads.flatMap((workload) => sizesByWorkload.get(workload) ?? []);
+  const concurrency = sizes.reduce((sum, size) => sum + size.concurrency, 0);
+  // Beside others, a workload may have had fewer keys than the plan names. By itself it would take them all.
+  const keys = Math.max(...sizes.map((size) => size.keys));
+  return { workload: { name, options: options as Plan["workload"]["options"] }, concurrency, keys };
 }
 
 export type CandidatePlan = ReturnType<typeof planFileFor>;

@@ -47,8 +47,8 @@ export interface Find {
   /** When the violation showed, in milliseconds since the run began. Infinity if it has no such time. */
   readonly seenMs: number;
   readonly limits: ScheduleLimits;
-  /** How many clients each workload has had. Empty if the run had only one. */
-  readonly clientsByWorkload: ReadonlyMap<string, number>;
+  /** How many clients and keys each workload has had. Empty if the run had only one workload. */
+  readonly sizesByWorkload: ReadonlyMap<string, Pick<Plan, "concurrency" | "keys">>;
   /** A workload that brings its own faults times its operations to fit them, so such faults can neither move nor loop. */
   readonly hasFixedTimes: boolean;
   /** Identifies the code and the settings that would run now. It changes with most fixes, but not with all. */
@@ -97,7 +97,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     injected: withTrials(injected, limits.kinds),
     seenMs,
     limits,
-    clientsByWorkload: clientsByWorkloadOf(prepared, limits),
+    sizesByWorkload: sizesByWorkloadOf(prepared, limits),
     hasFixedTimes: prepared.workload.ownFaults != null || timingOf(plan.nemesis) === "overlapping",
     build: [build, version, settings].join(" "),
   };
@@ -116,10 +116,10 @@ function narrowedToCrash(signature: Signature, violations: readonly Violation[])
     : signature;
 }
 
-function clientsByWorkloadOf(prepared: PreparedTest, { groups }: ScheduleLimits): ReadonlyMap<string, number> {
+function sizesByWorkloadOf(prepared: PreparedTest, { groups }: ScheduleLimits): Find["sizesByWorkload"] {
   const { parts } = prepared.workload;
   const shares = parts === undefined ? [] : sharesOf(parts, workloadOptionsOf(prepared, groups));
-  return new Map(shares.map(({ workload, options }) => [workload.name, options.concurrency]));
+  return new Map(shares.map(({ workload, options: { concurrency, keys } }) => [workload.name, { concurrency, keys }]));
 }
 
 /** Gives each fault a trial, unless all have one. A new trial begins unless a fault continues a series or overlaps. */

@@ -148,8 +148,11 @@ export class Search {
 
   #noteVariation({ candidate, end }: Attempt, name: string): void {
     const isLarger = candidate.injected.length > this.best.injected.length;
-    const judgement =
-      end === "refused" ? "no better" : judgeVariation(this.#yieldOf(candidate), this.#yieldOf(this.best), isLarger);
+    // A plan that comes to no verdict, for example because its rate is too low, could never show that the bug is fixed.
+    const isUseless = end === "refused" || end === "unknown";
+    const judgement = isUseless
+      ? "no better"
+      : judgeVariation(this.#yieldOf(candidate), this.#yieldOf(this.best), isLarger);
     if (judgement === "no better") this.#rejectedVariations.add(name);
     if (judgement !== "better") return;
 
