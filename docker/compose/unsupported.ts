@@ -48,13 +48,8 @@ export function unsupportedReasonsOf(
     return typeof mounts === "string" ? mounts : null;
   };
 
-  // A power cut needs a data volume. But all nodes of a tier (services that do the same job, such as gateways) may do
-  // without data, and a power cut then only kills them. So a node needs data if another node of its tier has some, or
-  // if no node has any.
-  // `system.services` maps each node to its tier.
-  const nodesWithData = roles.nodes.filter((node) => whyNoData(node) === null);
-  const tiersWithData = new Set(nodesWithData.map((node) => system.services?.[node]));
-  const needsData = (node: string): boolean => tiersWithData.size === 0 || tiersWithData.has(system.services?.[node]);
+  // A power cut only kills a node that has no data volume. So one node with such a volume is enough.
+  const hasAnyData = roles.nodes.some((node) => whyNoData(node) === null);
 
   // A node that is removed from the membership can be added again only if its process keeps serving.
   const whyNoRejoin =
@@ -78,7 +73,7 @@ export function unsupportedReasonsOf(
       services[node]?.["cpu_quota"] === undefined ? null : `${node} has its own cpu_quota`,
     ),
     ...unsupportedByInterceptors(),
-    "power-cut": whyNoDiskHolder() ?? firstReason((node) => (needsData(node) ? whyNoData(node) : null)),
+    "power-cut": whyNoDiskHolder() ?? (hasAnyData ? null : firstReason(whyNoData)),
     ...system.unsupportedFaults,
   };
 }

@@ -217,16 +217,15 @@ describe("the derived project", () => {
 test.each([
   ["cut-drop", { a: { network_mode: "host" }, b: {} }, {}, /a has no network of its own/],
   ["packet-loss", { a: {}, b: {} }, { networks: { default: { enable_ipv6: true } } }, /IPv6/],
-  ["power-cut", { a: data("one"), b: {} }, {}, /b has no volume|lacks|needs Linux/],
+  ["power-cut", { a: {}, b: {} }, {}, /a has no volume|lacks|needs Linux/],
   ["power-cut", { a: data("one"), b: data("one") }, {}, /a shares its volume with b|lacks|needs Linux/],
 ] as const)("%s is refused where it could miss: %j", (ability, services, more, reason) => {
   expect(unsupportedReasonsOf(projectOf(modelOf(services, more)), tinySystem())[ability]).toMatch(reason);
 });
 
-test("a tier without a volume does not keep the power cuts from the others", () => {
+test("a service without a volume does not keep the power cuts from the others", () => {
   const project = projectOf(modelOf({ filer: data("one"), gateway: {} }));
-  const system = { ...tinySystem(), services: { filer: "filer", gateway: "gateway" } };
-  expect(unsupportedReasonsOf(project, system)["power-cut"] ?? "").not.toContain("volume");
+  expect(unsupportedReasonsOf(project, tinySystem())["power-cut"] ?? "").not.toContain("volume");
 });
 
 test("a service is not removed from its group if Minos cannot bring it back", () => {

@@ -37,6 +37,8 @@ test.each<[string, Services, servers: string, nodes: string]>([
   ["a dashboard is left alone", { ...three("db"), console: { image: "grafana/grafana", ...after("db1") } }, dbs, dbs],
   ["so is a lone service of any name that only uses the replicas",
     { ...three("db", published), lens: { image: "lens", ...published, environment: { AT: "db1:80" } } }, dbs, dbs],
+  ["a manager that nothing uses is a console of the replicas",
+    { ...three("db", published), "db-manager": { image: "db-manager", ...published, ...after("db1") } }, dbs, dbs],
   ["a job is known by its name", { ...three("db"), init: { image: "busybox" } }, dbs, dbs],
   ["a job is known by its command", { ...three("db"), form: runs("db-cli create db1", { image: "db" }) }, dbs, dbs],
   ["a node that others dial is no job, whatever its name",
@@ -63,6 +65,35 @@ test.each<[string, Services, servers: string, nodes: string]>([
   ["a monitor alone is the system", { prometheus: { image: "prometheus" } }, "prometheus", "prometheus"],
 ])("%s", (_, services, servers, nodes) => {
   expect(rolesIn(services)).toMatchObject({ servers: servers.split(" "), nodes: nodes.split(" ") });
+});
+
+const backends = { db: { image: "postgres:16", ...published, ...data }, queue: { image: "rabbitmq:4", ...published } };
+const api = { image: "shop/api", ...published, ...after("db", "queue") };
+
+// prettier-ignore
+test.each<[string, Services, servers: string, nodes: string]>([
+  ["a worker gets faults, although nothing depends on it",
+    { api, worker: { build: {}, ...after("queue") } }, "api", "api worker"],
+  ["a consumer gets faults, and is not taken for a job",
+    { api, consumer: { image: "shop/mail", environment: { BROKER: "amqp://queue" } } }, "api", "api consumer"],
+  ["a second API on the database gets faults",
+    { api, reports: { image: "shop/reports", ...published, ...after("db") } }, "api", "api reports"],
+  ["a scheduler that differs from the API only in a variable gets no clients",
+    { api, clock: { ...api, ports: [], environment: { ROLE: "clock" } } }, "api", "api clock"],
+  ["the API gets the clients even if only the databases publish ports",
+    { api: { ...api, ports: [], expose: [80] } }, "api", "api"],
+  ["two caches of one image are not taken for the replicas under test",
+    { api: { ...api, ...after("db", "hot", "cold") }, hot: { image: "redis", ...published }, cold: { image: "redis", ...published } },
+    "api", "api hot cold"],
+  ["a console of the database is left alone",
+    { api, look: { image: "x/postgres-commander", ...published, ...after("db") } }, "api", "api"],
+  ["a mail catcher is left alone", { api, mail: { image: "axllent/mailpit", ...published } }, "api", "api"],
+  ["a front end is left alone, and its API gets the clients",
+    { api, frontend: { build: {}, ...published, ...after("api") } }, "api", "api"],
+])("in an application, %s", (_, services, servers, nodes) => {
+  const roles = rolesIn({ ...backends, ...services });
+
+  expect(roles).toMatchObject({ servers: servers.split(" "), nodes: ["db", "queue", ...nodes.split(" ")] });
 });
 
 const shop = { ...three("db"), zk: { image: "zk" }, ui: { image: "ui" }, late: { image: "db" } };

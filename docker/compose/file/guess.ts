@@ -12,7 +12,10 @@
 // For example, with three Kafka brokers, ZooKeeper and a web UI, step 1 sets the UI aside, step 2 prefers the brokers
 // to their coordinator, and step 3 makes nodes of the brokers and ZooKeeper. A service gets faults unless there is
 // evidence against that. Each decision comes with a reason, which the user sees.
-import type { Model } from "./model.js";
+//
+// In an application, the API gets the clients, and not its database. Its workers and consumers get faults although
+// nothing depends on them, because a kill between their work and their acknowledgement is the test that matters.
+import { restartPolicyOf, type Model } from "./model.js";
 import { factsOf, hasSetupCommand, type ObservedServices, type ServiceFacts } from "./service-facts.js";
 
 export interface GuessedRoles {
@@ -23,9 +26,6 @@ export interface GuessedRoles {
   /** Why a service has its role, by the name of the service. */
   readonly reasons: ReadonlyMap<string, string>;
 }
-
-/** Matches the restart policies `always` and `unless-stopped`. */
-const alwaysRestarts = /^al|^un/;
 
 const namesOf = (services: readonly ServiceFacts[]): readonly string[] => services.map(({ name }) => name);
 
@@ -44,7 +44,7 @@ export function guessRoles(
   const all = factsOf(model, [...new Set([...names, ...(statedServers ?? [])])], observations);
 
   for (const facts of all) {
-    const reason = whyOutsideSystem(facts);
+    const reason = whyOutsideSystem(facts, all);
     const isKnownServer = statedServers?.includes(facts.name) || facts.observed?.answersClient;
     if (reason !== null && !isKnownServer) reasons.set(facts.name, reason);
   }
@@ -58,9 +58,15 @@ export function guessRoles(
     ? remaining.filter(({ name }) => statedServers.includes(name))
     : chooseServers(remaining, reasons);
 
-  const system = transitiveClosure(servers, remaining, belongsWith);
+  const system = transitiveClosure(
+    servers,
+    remaining,
+    (member, candidate) => belongsWith(member, candidate) || worksOn(member, candidate, servers),
+  );
   for (const facts of remaining) {
     if (!system.has(facts)) reasons.set(facts.name, "not used by the services that get clients");
+    else if (!servers.includes(facts) && usesDatastore(facts, remaining))
+      reasons.set(facts.name, "uses a database or a queue");
   }
 
   // A load balancer gets no faults. Clients reach the system through it, so it must reach both sides of a partition.
@@ -71,21 +77,60 @@ export function guessRoles(
 }
 
 /** Returns why a service is no part of the system, whichever services get clients, or null if it may be a part. */
-function whyOutsideSystem(facts: ServiceFacts): string | null {
+function whyOutsideSystem(facts: ServiceFacts, all: readonly ServiceFacts[]): string | null {
   const { service, observed, peers, uses, isNamedLike, publishesPort, keepsData } = facts;
   if (observed?.hasEnded === true) return "ended with code 0";
 
   // Some systems, such as Ceph, call their coordinator a monitor. A service that behaves like one is kept.
   const looksLikeCoordinator = facts.isBehindReplicas && keepsData && !publishesPort;
   if (isNamedLike("monitor") && !looksLikeCoordinator) return "named like a dashboard or a monitor";
+  if (isConsole(facts, all)) return "named like a console of the service that it uses";
+  if (isNamedLike("helper") && facts.hasOwnImage && !service.build) return "named like a helper or a stand-in";
 
   const looksLikeServer = publishesPort || facts.isDialled || keepsData || Boolean(observed?.ports.length);
   if (looksLikeServer) return null;
   if (isNamedLike("job")) return "named like a job or a tool, and without a port";
 
-  const isAlwaysRestarted = alwaysRestarts.test(service.restart ?? "");
+  const isAlwaysRestarted = restartPolicyOf(service) === "always";
   const mayBeJob = peers.length === 1 && !isAlwaysRestarted && !service.healthcheck && !service.build;
   return mayBeJob && uses.length > 0 && hasSetupCommand(service) ? "sets others up" : null;
+}
+
+/**
+ * Whether the service looks like the web console of one other program, as `broker-manager` does beside `broker`: it
+ * comes as an image, publishes a port, is used by nothing, and its image is named after the program that it uses.
+ */
+function isConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
+  const isPlacedLikeConsole = facts.isInFront && facts.publishesPort && facts.hasOwnImage && !facts.service.build;
+  if (!isPlacedLikeConsole || !facts.isNamedLike("console")) return false;
+
+  const used = all.filter(({ name }) => facts.uses.includes(name));
+  const isNamedAfter = ({ imageName }: ServiceFacts): boolean => facts.imageName.startsWith(`${imageName}-`);
+  return used.some(isNamedAfter) || (facts.isNamedLike("coordinator") && used.every(({ peers }) => peers.length > 1));
+}
+
+const datastoresUsedBy = ({ uses }: ServiceFacts, all: readonly ServiceFacts[]): readonly ServiceFacts[] =>
+  all.filter(({ name, isDatastore }) => isDatastore && uses.includes(name));
+
+const usesDatastore = (facts: ServiceFacts, all: readonly ServiceFacts[]): boolean =>
+  !facts.isDatastore && datastoresUsedBy(facts, all).length > 0;
+
+/**
+ * Whether the datastores among these services only serve an application. That needs a service that takes requests and
+ * is more than an add-on of one replicated datastore, as a schema registry is for three brokers.
+ */
+function hasApplication(services: readonly ServiceFacts[]): boolean {
+  const hasSingleDatastore = services.some(({ isDatastore, peers }) => isDatastore && peers.length === 1);
+  const takesRequests = ({ publishesPort, isUsed, service, observed }: ServiceFacts): boolean =>
+    publishesPort || isUsed || Boolean(service.expose?.length) || Boolean(observed?.ports.length);
+
+  return services.some((facts) => {
+    if (facts.isDatastore || facts.isNamedLike("coordinator", "balancer") || !takesRequests(facts)) return false;
+    const used = datastoresUsedBy(facts, services);
+    const programs = new Set(used.map(({ peers }) => peers[0]));
+    // An application may name its database only in a file of its own, so that the compose file shows no use.
+    return used.length === 0 ? hasSingleDatastore : programs.size > 1 || used.some(({ peers }) => peers.length === 1);
+  });
 }
 
 /**
@@ -106,6 +151,11 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   const hasOtherSystem = nonCoordinators.length > 1 || nonCoordinators.some(({ keepsData }) => keepsData);
   const onlyCoordinates = (facts: ServiceFacts): boolean =>
     facts.isNamedLike("coordinator") && (hasOtherSystem || facts.peers.length === 1) && !isDispatcher(facts);
+  const isBackingService = ({ isDatastore }: ServiceFacts): boolean => isDatastore && hasApplication(services);
+  // A front end only shows pages. Its data comes from an API, to which a test can talk directly.
+  const isApi = (facts: ServiceFacts): boolean => facts.publishesPort && usesDatastore(facts, services);
+  const isFrontEnd = (facts: ServiceFacts): boolean =>
+    facts.isNamedLike("frontEnd") && !usesDatastore(facts, services) && services.some(isApi);
 
   // The services that may still become the servers, and the reason from the latest step that has dropped any.
   let candidates = services;
@@ -128,6 +178,8 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   prefer(({ observed }) => observed?.answersClient === true, "answered the client", "did not answer the client");
   prefer((facts) => !onlyCoordinates(facts), "in front of the coordinators", "named like a coordinator");
   prefer((facts) => !facts.isNamedLike("storage", "follower"), "in front of the backends", "named like a backend");
+  prefer((facts) => !isBackingService(facts), "in front of the databases and queues", "a database or a queue");
+  prefer((facts) => !isFrontEnd(facts), "the API behind a front end", "named like a front end");
   prefer(anyPeerPublishes, "with a published port", "no published port");
   prefer(isApplication, "built from source", "behind what is built from source");
   prefer(isGateway, "named like a proxy or a gateway", "behind a proxy or a gateway");
@@ -166,6 +218,15 @@ function belongsWith(member: ServiceFacts, candidate: ServiceFacts): boolean {
     candidate.isNamedLike("coordinator", "storage") || (candidate.keepsData && !candidate.publishesPort);
   const isAddOn = isSingle && !looksLikeBackend && candidate.uses.length > 0;
   return !isAddOn;
+}
+
+/**
+ * Whether `candidate` does a part of the system's work on `member`, as a worker does on a queue, or a second API on
+ * the database. A service that publishes a port and uses only the servers is a front end or a viewer instead.
+ */
+function worksOn(member: ServiceFacts, candidate: ServiceFacts, servers: readonly ServiceFacts[]): boolean {
+  if (!candidate.uses.includes(member.name)) return false;
+  return !candidate.publishesPort || (member.isDatastore && !servers.includes(member));
 }
 
 /** Returns the services `start`, and each service of `all` that a chain of `leadsTo` reaches from them. */

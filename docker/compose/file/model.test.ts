@@ -10,6 +10,11 @@ test("containers of one image are alike if a number tells them apart, or if they
   expect(of({ left: running("serve 1 right:7001"), right: running("serve 2 left:7001") })).toBeUndefined();
 });
 
+test("two services of one image that know of no other service are no replicas", () => {
+  const redis = running("redis-server --appendonly yes");
+  expect(of({ cache: redis, queue: redis })).toEqual({ cache: "cache", queue: "queue" });
+});
+
 test("a lone service keeps the number in its name", () => {
   expect(of({ filer: running("filer"), s3: running("gateway") })).toEqual({ filer: "filer", s3: "s3" });
 });

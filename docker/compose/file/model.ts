@@ -141,16 +141,34 @@ function startKeyOf(service: Service | undefined): string {
 }
 
 /**
+ * Whether a service is told of any other, or of a cluster. Replicas must find each other, or share a backend. Two
+ * services that are told nothing, such as a Redis for a cache and one for a queue, are independent.
+ */
+function knowsOthers({ services }: Model, name: string): boolean {
+  const { entrypoint, command, environment = {}, depends_on: dependencies = {} } = services[name] ?? {};
+  const addresses = Object.entries(environment).filter((variable) => addressHint.test(variable.join(" ")));
+  const start = JSON.stringify([entrypoint, command, addresses]);
+  const namesService = start.split(/[^\w.-]+/).some((word) => word !== name && Object.hasOwn(services, word));
+  return namesService || /cluster|\w:\d/i.test(start) || Object.keys(dependencies).length > 0;
+}
+
+/** Matches a variable whose name or value suggests an address. Any other, such as `USER=app`, names no service. */
+export const addressHint = /:|host|addr|seed|server|node|join|peer|endpoint|cluster/i;
+
+/**
  * Maps each of the containers `names` to the name of its tier, or returns undefined if there is only one tier.
  *
  * A tier is a set of containers that do the same job, such as all brokers. `stated` has the tiers that the user has
  * named. Other containers share a tier if they have the same image, and if either only a number tells their names
- * apart, as with `etcd-1` and `etcd-2`, or they start in the same way.
+ * apart, as with `etcd-1` and `etcd-2`, or they start in the same way and know of other services.
  */
-export function tiersOf({ services }: Model, names: readonly string[], stated: Record<string, string> = {}) {
+export function tiersOf(model: Model, names: readonly string[], stated: Record<string, string> = {}) {
+  const { services } = model;
+  const startAlike = (a: string, b: string): boolean =>
+    startKeyOf(services[a]) === startKeyOf(services[b]) && knowsOthers(model, a) && knowsOthers(model, b);
   const imageOf = (name: string): string => JSON.stringify([services[name]?.["image"], services[name]?.["build"]]);
   const areAlike = (a: string, b: string): boolean =>
-    imageOf(a) === imageOf(b) && (stemOf(a) === stemOf(b) || startKeyOf(services[a]) === startKeyOf(services[b]));
+    imageOf(a) === imageOf(b) && (stemOf(a) === stemOf(b) || startAlike(a, b));
   // The first container of a tier stands for all of them.
   const representatives = names.map((name) => names.find((other) => areAlike(name, other)) ?? name);
 

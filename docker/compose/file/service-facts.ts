@@ -1,11 +1,12 @@
 // Collects the evidence from which guess.ts guesses the roles of a compose file's services.
 //
-// Minos knows no particular product here. The evidence is what any compose file shows: which services run the same
-// program, which ones mention each other's names, their ports and volumes, and the common words in their names.
+// The evidence is what any compose file shows: which services run the same program, which ones mention each other's
+// names, their ports and volumes, and the common words in their names. Of particular products, Minos knows only the
+// names: those of the usual databases and queues, and those of the tools that developers run beside them.
 // `minos init` also boots the project once, and adds what it observes.
 //
 // In this file, a "program" is a set of services that run the same image and command, such as the replicas of a store.
-import { tiersOf, type Model, type Service } from "./model.js";
+import { addressHint, tiersOf, type Model, type Service } from "./model.js";
 
 /** What a boot has shown about one service. */
 export interface ObservedService {
@@ -32,15 +33,21 @@ export interface ServiceFacts {
   readonly observed: ObservedService | undefined;
   /** A text that is equal for services with the same image or the same build. */
   readonly image: string;
+  /** The name of the image, without its registry and its tag. It is empty if the service is only built. */
+  readonly imageName: string;
   /** Whether no other service has the same image. */
   readonly hasOwnImage: boolean;
   readonly publishesPort: boolean;
+  /** Whether the service is a well-known database, queue, cache or object store. */
+  readonly isDatastore: boolean;
   /** The services that run the same program, including this one. */
   readonly peers: readonly string[];
   /** The services that this one connects to or depends on. */
   readonly uses: readonly string[];
   /** Whether this service uses another program, and no other program uses it. */
   readonly isInFront: boolean;
+  /** Whether another program connects to this service, or depends on it. */
+  readonly isUsed: boolean;
   /** Whether another program that has several replicas uses this service. */
   readonly isBehindReplicas: boolean;
   /** Whether any other service connects to this one. */
@@ -59,10 +66,17 @@ function anyOf(list: string): RegExp {
 
 /** The words that are typical of the name of each kind of service. */
 const typicalWords = {
-  job: anyOf(`*init initiali[sz]er? setup bootstrap seeder migrat* creat* configur* provision* gen job tests?$
-    client cli shell tools? toolbox bench* workload loadgen producer consumer`),
+  job: anyOf(`*init initiali[sz]er? setup bootstrap seeder migrat* creat* configur* provision* gen tests?$
+    client cli mc shell tools? toolbox bench* workload loadgen`),
   monitor: anyOf(`dashboards? (?:web|g)?ui console *admin adminer *explorer *navigator *insight browser viewer studio
-    monitor* metrics *exporter alert* pushgateway tracing prometheus grafana kibana jaeger zipkin`),
+    monitor* metrics *exporter alert* pushgateway tracing prometheus grafana kibana jaeger zipkin loki promtail tempo otel
+    opentelemetry cadvisor flower kafdrop akhq kowl pgweb pghero dbgate cloudbeaver asynqmon portainer dozzle swagger`),
+  // These words also occur in the names of servers, so they mean a console only if the service is placed like one.
+  console: anyOf("manager management commander express board center web"),
+  // These help to develop or to operate a system. Some stand in for an outside service, such as a mail server.
+  helper: anyOf(`mailhog mailpit maildev mailcatcher mailcrab inbucket smtp *mock* stub fake *backups? watchtower
+    autoheal certbot acme`),
+  frontEnd: anyOf("front frontend webapp web www site spa client"),
   balancer: anyOf("lb *balancer routers? *bouncer *pool haproxy nginx traefik envoy caddy"),
   gateway: anyOf("gateway gw *proxy* api s3* front*"),
   coordinator: anyOf(`zk zoo (?:zoo)?keeper etcd consul pd controller *coord coordinator manager meta* config*
@@ -74,13 +88,21 @@ const typicalWords = {
 };
 type ServiceKind = keyof typeof typicalWords;
 
+/** Matches the bare name of the image of a well-known database, queue, cache or object store. */
+const datastoreImages = new RegExp(
+  `^(?:cp-)?(?:${`postgres postgresql postgis pgvector pgvecto-rs pgautoupgrade timescaledb mysql mariadb percona mssql
+    cockroach mongo mongodb couchdb cassandra scylla neo4j clickhouse influxdb redis redis-stack valkey keydb dragonfly
+    memcached rabbitmq kafka redpanda nats pulsar activemq mosquitto eclipse-mosquitto elasticsearch opensearch solr
+    meilisearch typesense qdrant weaviate minio localstack azurite`.replaceAll(/\s+/g, "|")})(?:-server|-oss|-ha)?$`,
+);
+/** Matches the name of a service that is a database, whatever its image is. */
+const databaseNames = /^(?:db|database|postgres(?:ql)?|mysql|mariadb|mongo(?:db)?|redis|rabbitmq)$/;
+
 const setupCommandWords = anyOf("init initiate create setup configure cli");
 /** The option with which a shell takes a command line, such as `-c` or `-ec`. */
 const shellCommandOption = / -\w*c /;
 /** The rest of a command from its first option, address or assignment on. */
 const optionsAndAddresses = /(?:^| )(?:-|\S*[:=]).*/s;
-/** Matches a variable whose name or value suggests an address. Any other, such as `USER=app`, names no service. */
-const addressHint = /:|host|addr|seed|server|node|join|peer|endpoint/i;
 /** The parts around the bare name of an image, as in `quay.io/coreos/etcd:v3.5`. */
 const registryAndTag = /.*\/|[:@].*/g;
 /** Matches a path in a container that looks like a data directory. */
@@ -90,6 +112,9 @@ const dataPathHint = /data|^\/var/;
 const wordsIn = (text: string): string => (text.toLowerCase().match(/s3[a-z]*|[a-z]+/g) ?? []).join(" ");
 const commandOf = ({ entrypoint, command }: Service): string => [entrypoint ?? [], command ?? []].flat().join(" ");
 const imageOf = ({ image, build }: Service): string => JSON.stringify([image, build]);
+const bareImageOf = ({ image = "" }: Service): string => image.replace(/@.*/, "").replaceAll(registryAndTag, "");
+const isDatastore = (name: string, service: Service): boolean =>
+  datastoreImages.test(bareImageOf(service)) || databaseNames.test(name);
 
 export const hasSetupCommand = (service: Service): boolean => setupCommandWords.test(wordsIn(commandOf(service)));
 
@@ -131,19 +156,25 @@ export function factsOf(
 ): readonly ServiceFacts[] {
   const serviceNamed = (name: string): Service => model.services[name] ?? {};
 
-  // All services of a tier (see `tiersOf`) count as running the same program as the first of them.
-  const tiers = tiersOf(model, names);
-  const programKeys = names.map((name) => {
-    const firstOfTier = names.find((other) => tiers?.[other] === tiers?.[name]) ?? name;
-    return programKeyOf(firstOfTier, serviceNamed(firstOfTier));
-  });
-  const peersOf = (name: string) => names.filter((_, index) => programKeys[index] === programKeys[names.indexOf(name)]);
-
   const dials = (from: string, to: string): boolean => {
     const hostNames = hostNamesOf(to, serviceNamed(to));
     return hostsMentionedBy(serviceNamed(from), observations[from]).some((host) => hostNames.includes(host));
   };
   const uses = (from: string, to: string): boolean => dials(from, to) || to in (serviceNamed(from).depends_on ?? {});
+
+  // All services of a tier (see `tiersOf`) count as running the same program as the first of them. Several tiers may
+  // run one program too, but not in an application: its web server and its worker often differ only in a variable, and
+  // its cache and its queue only in their names.
+  const tiers = tiersOf(model, names);
+  const datastores = names.filter((name) => isDatastore(name, serviceNamed(name)));
+  const applications = names.filter((name) => !datastores.includes(name) && datastores.some((to) => uses(name, to)));
+  const isInApplication = (name: string): boolean =>
+    applications.includes(name) || (datastores.includes(name) && applications.some((from) => uses(from, name)));
+  const programKeys = names.map((name) => {
+    const firstOfTier = names.find((other) => tiers?.[other] === tiers?.[name]) ?? name;
+    return isInApplication(firstOfTier) ? firstOfTier : programKeyOf(firstOfTier, serviceNamed(firstOfTier));
+  });
+  const peersOf = (name: string) => names.filter((_, index) => programKeys[index] === programKeys[names.indexOf(name)]);
 
   return names.map((name) => {
     const service = serviceNamed(name);
@@ -155,19 +186,22 @@ export function factsOf(
 
     // The name of an image that several services share does not tell them apart, so it is ignored for them.
     const hasOwnImage = others.every((other) => imageOf(serviceNamed(other)) !== imageOf(service));
-    const imageName = hasOwnImage ? (service.image ?? "").replaceAll(registryAndTag, "") : "";
-    const nameWords = wordsIn(`${imageName} ${name}`);
+    const imageName = bareImageOf(service);
+    const nameWords = wordsIn(hasOwnImage ? `${imageName} ${name}` : name);
 
     return {
       name,
       service,
       observed: observations[name],
       image: imageOf(service),
+      imageName,
       hasOwnImage,
       publishesPort: Boolean(service.ports?.length),
+      isDatastore: datastores.includes(name),
       peers,
       uses: others.filter((other) => uses(name, other)),
       isInFront: users.length === 0 && nonPeers.some((other) => uses(name, other)),
+      isUsed: users.length > 0,
       isBehindReplicas: users.some((user) => peersOf(user).length > 1),
       isDialled: others.some((other) => dials(other, name)),
       keepsData: hasDataMount(name, service, others.map(serviceNamed)),
