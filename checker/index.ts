@@ -86,3 +86,5 @@ export { allowsDirtyReads } from "./transactions/common/levels.js";
 export { whySessionsAreUnknown } from "./common/sessions.js";
 export { byWorkload, severalWorkloads } from "./workloads/by-workload.js";
 export { reasonOfWorkload } from "./workloads/whole-indices.js";
+export { effectsModel } from "./effects/checker.js";
+export { effectsIn, missingEffects } from "./effects/submissions.js";

@@ -48,6 +48,8 @@ const partFor = {
   "cpu-quota": "resources",
   "memory-limit": "resources",
   "packet-loss": "packets",
+  /** Minos plays a service that the nodes call, such as a payment provider. */
+  "outside-service": "outsideService",
   // The run injects the next four faults into its own clients, so they need no part of the cluster.
   "client-death": null,
   "break-connections": null,
@@ -118,6 +120,9 @@ function whyNot(cluster: Cluster, system: System, name: CapabilityName): string 
     const qualifier = system.adminActions === undefined ? "" : " for a group of this size";
     return `${system.name} lists no admin actions${qualifier}`;
   }
+
+  if (part === "outsideService" && cluster.outsideService === undefined)
+    return `${system.name} does not call the outside service (docs/applications.md)`;
 
   const missingPart = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
   return cluster.whyUnsupported?.(name) ?? missingPart ?? unsupportedBySystem(system)[name] ?? null;

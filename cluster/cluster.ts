@@ -9,6 +9,7 @@ import type { Interceptors } from "./real/interceptor/contract.js";
 import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
 import type { AdminActions } from "./admin-actions.js";
+import type { OutsideService } from "./outside-service/service.js";
 import type * as parts from "./parts.js";
 import type { Plan } from "./plan.js";
 import type { Runtime } from "./runtime.js";
@@ -86,6 +87,7 @@ export interface Parts {
   readonly members: parts.Members;
   readonly messages: parts.Messages;
   readonly inspection: parts.Inspection;
+  readonly outsideService: Pick<OutsideService, "desk">;
 }
 
 /** Returns a part of the cluster. Throws a ClusterError if it is missing. */

@@ -72,3 +72,5 @@ export * from "./clients/stored-value.js";
 export * from "./clients/watching.js";
 export { Turns, turns } from "./turns.js";
 export * from "./unsupported-fault.js";
+export type { ServiceFault } from "./outside-service/desk.js";
+export { needsOutsideService, serviceUrlVariable, type OutsideService } from "./outside-service/service.js";

@@ -80,6 +80,8 @@ export interface PlanDefaults {
   /** The number of nodes in one replication group. Default: all nodes form one group. */
   readonly replication?: number;
   readonly workload?: string;
+  /** The options of that workload, in each run that has it. The options of a plan file take precedence. */
+  readonly workload_options?: Readonly<Record<string, JsonValue>> | undefined;
   /** The consistency model that the system promises, such as `regular`, or the isolation level of its transactions. */
   readonly consistency?: string;
   /** Whether a run checks that the replicas hold the same data at its end. */

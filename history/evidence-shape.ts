@@ -1,5 +1,6 @@
 // The shapes (run-time type checks; see shape.ts) of the evidence of faults, and of the details of node and runner
 // events. Such data is checked once, where it enters Minos, so that all code that reads it can trust its types.
+import { callResults, deliveries, serviceTroubles, waitOutcomes } from "./effects.js";
 import {
   bootStates,
   fileChangeKinds,
@@ -212,6 +213,21 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   }),
   "resumed-session": object<RunnerDetails["resumed-session"]>({ operation: isInteger, moved_from: optional(isString) }),
   "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),
+  "effects-promise": object<RunnerDetails["effects-promise"]>({
+    delivery: oneOf(deliveries),
+    ordered: isBoolean,
+    source: oneOf(["service", "client"]),
+  }),
+  "service-call": object<RunnerDetails["service-call"]>({
+    caller: isString,
+    method: isString,
+    path: isString,
+    ids: listOf(isInteger),
+    idempotency_key: optional(isString),
+    result: oneOf(callResults),
+    trouble: optional(oneOf(serviceTroubles)),
+  }),
+  "effects-awaited": object<RunnerDetails["effects-awaited"]>({ outcome: oneOf(waitOutcomes), bound_ms: isNumber }),
   "live-violation": object<RunnerDetails["live-violation"]>({ key: isPresent, message: isString }),
   "violated-invariant": object<RunnerDetails["violated-invariant"]>({ invariant: isString, message: isString }),
   frozen: object<RunnerDetails["frozen"]>({ all_paused_after_ms: orNull(isNumber), held_ms: isNumber }),

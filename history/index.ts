@@ -65,3 +65,5 @@ export * from "./transact.js";
 export * from "./speed.js";
 export * from "./workload-history.js";
 export * from "./workload-keys.js";
+export { deliveries, effectIds, serviceTroubles } from "./effects.js";
+export type { Delivery, EffectsAwaited, EffectsPromise, ServiceCall, ServiceTrouble } from "./effects.js";

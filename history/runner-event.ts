@@ -1,6 +1,7 @@
 // What the runner, which is Minos itself, records about a run: its own problems, such as a dead proxy, and facts that
 // the checkers need later, such as the links that carried traffic. The field `what` decides which `detail` an event
 // has.
+import type { EffectsAwaited, EffectsPromise, ServiceCall } from "./effects.js";
 import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
@@ -193,6 +194,11 @@ export interface RunnerDetails {
   readonly "resumed-session": ResumedSession;
   /** A supervisor inside a node has replaced a server program that ended by itself. */
   readonly "server-replaced": { readonly node: string; readonly program: string };
+
+  /** What an application promises of its effects, the calls that it makes, and how long the run has waited for them. */
+  readonly "effects-promise": EffectsPromise;
+  readonly "service-call": ServiceCall;
+  readonly "effects-awaited": EffectsAwaited;
 
   /** The check of the growing history has found a violation while the run went on. */
   readonly "live-violation": { readonly key: JsonValue; readonly message: string };

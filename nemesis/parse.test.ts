@@ -30,6 +30,7 @@ const good = [
   { kind: "slow-clients", ...timed, target: { by: "all" }, bytes_per_s: 2_000 },
   { kind: "large-values", ...timed, target: { by: "all" }, bytes: 4_096 },
   { kind: "load-pause", ...timed, target: { by: "all" }, of: "writes" },
+  { kind: "outside-service", ...timed, target: { by: "all" }, how: "lose-answer" },
   { kind: "duplicate-requests", ...timed, target: { by: "all" }, copies: 2, every_ms: 10 },
   { kind: "retry-storm", ...timed, target: { by: "all" }, every_ms: 2 },
   { kind: "latency", ...timed, target: { by: "minority", group: "random" }, latency_ms: 100, jitter_ms: 0 },

@@ -80,7 +80,7 @@ export function gatherPhases(events: readonly HistoryEvent[], endNs: TimeNs): re
 
 /**
  * One mark for each event of a node or of the runner (the part of Minos that performs a run). Frequent events get no
- * mark: a broken connection, a resumed session, and a report from an assertion inside the system under test that shows
+ * mark: a broken connection, a resumed session, an undisturbed call to the outside service, and a report from an assertion inside the system under test that shows
  * no problem.
  */
 export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecord[] {
@@ -89,6 +89,7 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
     if (event.type !== "node" && event.type !== "runner") continue;
     if (event.what === "assertion" && event.expected) continue;
     if (event.what === "broken-connection" || event.what === "resumed-session") continue;
+    if (event.what === "service-call" && event.detail.trouble === undefined) continue;
     // Trials are drawn among the phases.
     if (event.what === "trial-begin" || event.what === "trial-end") continue;
 

@@ -17,3 +17,4 @@ export { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
 export { limitsOfTransactions, stepOptions, Transactions } from "./transactions.js";
 export * from "./workload.js";
 export * from "./registry.js";
+export { effectsSettingsOf } from "./submissions/effects.js";

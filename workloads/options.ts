@@ -34,6 +34,13 @@ export function wholeNumber(
   return { name, default: byDefault, meaning, problem };
 }
 
+/** Declares an option whose value is true or false. */
+export function flag(name: string, byDefault: boolean, meaning: string): OptionDeclaration {
+  const problem = (value: JsonValue): string | null =>
+    typeof value === "boolean" ? null : "is neither true nor false";
+  return { name, default: byDefault, meaning, problem };
+}
+
 /** Declares an option whose value is one of several words. The first word is the default. */
 export function oneOf(name: string, choices: readonly string[], meaning: string): OptionDeclaration {
   const problem = (value: JsonValue): string | null =>

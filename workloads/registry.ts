@@ -12,6 +12,7 @@ import { casContention, deletes, failover, mixed, readWrite, register, registerS
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { set } from "./set.js";
 import { sharedSignatures } from "./signatures.js";
+import { effects } from "./submissions/effects.js";
 import { listAppend, rwRegister } from "./transactions.js";
 import { uniqueIds } from "./unique-ids.js";
 import { watch } from "./watch/index.js";
@@ -36,6 +37,7 @@ export const builtInWorkloads = {
   listAppend,
   rwRegister,
   bank,
+  effects,
   readWrite,
   deletes,
   scenario1,

@@ -25,6 +25,7 @@ import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
 import type { DiskUser, LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
+import { needsOutsideService, OutsideService } from "../outside-service/service.js";
 import { adminActionsOf, type AdminActions } from "../admin-actions.js";
 import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
 import { assertValidOptions } from "./unsupported.js";
@@ -44,6 +45,8 @@ const readyPollMs = 20;
 export interface RealClusterOptions extends ClusterOptions {
   /** Why the power cannot be cut, or null if it can. Default: detected on this machine. */
   readonly noPowerCuts?: string | null;
+  /** Whether the nodes get the outside service even if the system's client does not need it. Default: false. */
+  readonly namesOutsideService?: boolean;
 }
 
 export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
@@ -58,6 +61,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly versions: RealVersions;
   /** Decides for each exit of a node whether a fault explains it, or whether it is a crash. */
   readonly exits = new ExpectedExits();
+  /** The service that Minos plays for an application. A subclass admits its nodes before it starts them. */
+  declare readonly outsideService?: OutsideService;
   /** The disks that can lose power. Empty unless the run has power cuts. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
   /** What a power cut resets besides the disks. Empty unless the run has power cuts. */
@@ -95,6 +100,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
     this.nodes = nodes;
     this.thresholds = thresholdsIn(clusterOptions.plan?.thresholds);
+    if (clusterOptions.namesOutsideService === true || needsOutsideService(system))
+      this.outsideService = new OutsideService();
 
     // To judge an exit, `exits` needs two kinds of evidence: what was seen of the node while it ran, and whether the
     // node may exit by design. The second is left out for a node with a damaged disk, to which the rule of
@@ -208,6 +215,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
+    await this.outsideService?.close();
     for (const { log, assertions } of this.#watches.values()) await log.stop().finally(assertions.close);
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }
@@ -269,6 +277,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   async healEverything(): Promise<void> {
     this.#assertRunning();
+    this.outsideService?.desk.endAllFaults();
     // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
     const restored = [...this.realNodes.values()].map(async (member) => {
       await this.interceptors.of(member.node)?.restore();
@@ -351,7 +360,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.#contexts.set(node, context);
     const launch = completeLaunch((step ?? system).launch(context));
     this.#configurations.set(node, launch.files);
-    return launch;
+    return { ...launch, environment: { ...launch.environment, ...this.outsideService?.environmentOf(node) } };
   }
 
   /** The directory for the node's log and other files. */

@@ -29,6 +29,7 @@ import { attachFilter, filterImage, type Filter } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type Endpoint } from "./links/filtered-links.js";
 import { resetAfterExit, resetAfterPowerCut, type FilterOf } from "./network-reset.js";
+import { namesOutsideService, withOutsideService } from "./outside-service.js";
 import { relaysTo } from "./relays.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
@@ -88,7 +89,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
     const relays = deferred<RelayTo>();
 
-    super(options, unsupportedReasonsOf(options.project, options.system), {
+    const realOptions = { ...options, namesOutsideService: namesOutsideService(options.project.model) };
+    super(realOptions, unsupportedReasonsOf(options.project, options.system), {
       addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
       logOf: (name) => this.#logOf(name),
       start: client === null ? undefined : startIn(clientContainer),
@@ -161,8 +163,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const clientCommand = client === undefined ? null : argsOf(client);
     // The project is completed in three steps. `unfilled` has the run's names and the filters, but its volumes for
-    // private copies of the user's folders are still empty. `filled` has those copies. `derived` also has the
-    // wrappers: the programs that watch the system calls of nodes (interceptors.ts), and that boot them (boots.ts).
+    // private copies of the user's folders are still empty. `filled` has those copies, and the addresses of the outside
+    // service. `derived` also has the wrappers: the programs that watch the system calls of nodes (interceptors.ts), and that boot them (boots.ts).
     const unfilled = deriveProject({
       project,
       identity,
@@ -173,7 +175,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       // that restarts during the boot may empty the file.
       assertionsFileOf: (node) => this.watchOf(node).assertions.path,
     });
-    const filled = await withFilledCopies(unfilled, project, run, { signal, onProgress });
+    const copied = await withFilledCopies(unfilled, project, run, { signal, onProgress });
+    const { outsideService } = this;
+    const names = Object.keys(project.model.services);
+    const filled = outsideService === undefined ? copied : await withOutsideService(copied, names, outsideService, run);
     const withWrappers = async (model: Model) => {
       const options = { docker, identity, project, signal, onProgress };
       const intercepted = await behindInterceptors(model, (node) => this.interceptors.of(node), options);

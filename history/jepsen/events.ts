@@ -24,6 +24,7 @@ import type { Call, Calls } from "./calls.js";
 import { LeftOutCounter } from "./counted.js";
 import { drainsIn, type DrainDequeues } from "./drain.js";
 import { fieldIn, isFinal, type Entry } from "./entry.js";
+import { functionsWithFinalReads } from "../meaning/functions.js";
 import { isTransaction } from "./keyed.js";
 import { plainLayoutOf, type PlainLayout } from "./plain.js";
 import { errorOf, extrasOf, createKeyCheck, outcomeOf, requireNote, sessionOfCall, statedBy } from "./stated.js";
@@ -301,7 +302,8 @@ class HistoryWriter {
     };
     const session = sessionOfCall(entry);
     if (session !== process) event.session = session;
-    if (entry.function === "get" && (isFinal(entry) || isFinal(completion ?? entry))) event.phase = "final-read";
+    if (functionsWithFinalReads.has(entry.function) && (isFinal(entry) || isFinal(completion ?? entry)))
+      event.phase = "final-read";
     this.#add(event, entry);
   }
 

@@ -47,8 +47,11 @@ export const writingFunctions: ReadonlySet<string> = new Set(
  * pass most of their answers on unchecked, because the checkers of these models refuse an unclear answer themselves.
  */
 export const otherWritingFunctions: ReadonlySet<string> = new Set(
-  "broadcast transfer set-add counter-add lease-release commit".split(" "),
+  "broadcast transfer set-add counter-add lease-release commit submit".split(" "),
 );
+
+/** The reads that a file of Jepsen may mark as final. */
+export const functionsWithFinalReads: ReadonlySet<string> = new Set(["get", "effects"]);
 
 /** `--function NAME=ignored` leaves out the operations of a function. */
 export const ignoredFunction = "ignored";

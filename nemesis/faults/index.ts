@@ -18,6 +18,7 @@ import { loadFaults } from "./load.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
 import { adminAction } from "./admin-action.js";
+import { outsideServiceFault } from "./outside-service.js";
 import { packetLoss } from "./packet-loss.js";
 import { partition } from "./partitions.js";
 import { powerCut, unsyncedNames } from "./power-cut.js";
@@ -60,6 +61,7 @@ const definitions = [
   ...partialPauseFaults,
   unsyncedNames,
   ...loadFaults,
+  outsideServiceFault,
 ] as const;
 
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;

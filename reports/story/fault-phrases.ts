@@ -55,6 +55,13 @@ function slowCallPhrase({ nodes, lasting, point, field }: Parts): string {
     : `slowed ${calls} by ${field("latency_ms")} ms ${lasting}`;
 }
 
+/** What Minos has done as the outside service, by the field `how`. */
+const serviceActions: Readonly<Record<string, string>> = {
+  "lose-answer": "dropped every second answer of the outside service",
+  refuse: "refused all calls to the outside service",
+  hold: "held the calls of one caller to the outside service",
+};
+
 /** The phrases that follow "Minos". A kind without a row is named by its title, and so is a fault of the user. */
 const phrases: Readonly<Record<string, (parts: Parts) => string>> = {
   kill: ({ nodes, lasting }) => `took ${nodes} down with SIGKILL ${lasting}`,
@@ -87,6 +94,8 @@ const phrases: Readonly<Record<string, (parts: Parts) => string>> = {
   "slow-clients": ({ lasting }) => `let half of the clients read slowly ${lasting}`,
   "large-values": ({ lasting, field }) => `wrote values of up to ${field("bytes")} bytes ${lasting}`,
   "load-pause": ({ lasting, field }) => `sent no ${field("of") === "writes" ? "writes" : "requests"} ${lasting}`,
+  "outside-service": ({ lasting, field }) =>
+    `${serviceActions[field("how")] ?? "disturbed the calls to the outside service"} ${lasting}`,
 };
 
 /** Names the traffic on some links, such as `n1>n2`. A target that is a node stands for all its links. */

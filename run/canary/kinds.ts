@@ -6,7 +6,7 @@
 import { allowsStaleReads, getOrCreate, arrayOrEmpty } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
-import { fieldOf, transactFunction, transactInputOf, type JsonValue } from "../../history/index.js";
+import { effectIds, fieldOf, transactFunction, transactInputOf, type JsonValue } from "../../history/index.js";
 
 interface CanaryKind {
   /** The bug that the canary imitates, in a few words. */
@@ -18,6 +18,8 @@ interface CanaryKind {
    * in place of `get`.
    */
   readonly fitsLogs?: true;
+  /** Whether the canary also works on an application's effects, with `submit` in place of `put`. */
+  readonly fitsEffects?: true;
   /** The mean number of opportunities per falsified answer. */
   readonly oneIn: number;
   /** Creates the falsifier for one run. */
@@ -35,6 +37,7 @@ const kinds = {
     meaning: "a put is acknowledged and never reaches the system",
     needs: ["get", "put"],
     fitsLogs: true,
+    fitsEffects: true,
     oneIn: 20,
     begin: droppedPut,
   },
@@ -54,6 +57,7 @@ const kinds = {
     meaning: "a write that was applied is reported as certainly not applied",
     needs: ["get"],
     fitsLogs: true,
+    fitsEffects: true,
     oneIn: 20,
     begin: failedButApplied,
   },
@@ -80,6 +84,7 @@ export function whyNotApplicable(canary: CanaryName, functions: readonly string[
   if ((canary === "dropped-put" || canary === "late-put") && allowsStaleReads(model)) return `${model} may allow this`;
   const hasLogs = functions.includes("poll") && (functions.includes("send") || functions.includes(transactFunction));
   if (canaryKinds[canary].fitsLogs === true && hasLogs) return null;
+  if (canaryKinds[canary].fitsEffects === true && functions.includes("submit")) return null;
   const missing = canaryKinds[canary].needs.filter((name) => !functions.includes(name));
   return missing.length === 0 ? null : `there is no ${missing.join(" and no ")}`;
 }
@@ -127,9 +132,9 @@ const jsonOf = (value: JsonValue): string => JSON.stringify(value);
 /** Whether this is a cas that found the expected value and wrote. A cas that found another value is `ok` too. */
 const wasSwapped = (call: Call, reply: ClientReply): boolean =>
   call.function === "cas" && reply.outcome === "ok" && fieldOf(reply.output, "status") === "ok";
-/** Whether the call is a plain write: a put, a send to a log, or a transaction on logs that is to commit. */
+/** Whether the call is a plain write: a put, a submit, a send to a log, or a transaction on logs that is to commit. */
 const isPut = (call: Call): boolean =>
-  call.function === "put" || call.function === "send" || transactInputOf(call)?.end === "commit";
+  ["put", "submit", "send"].includes(call.function) || transactInputOf(call)?.end === "commit";
 const wasPut = (call: Call, reply: ClientReply): boolean => isPut(call) && reply.outcome === "ok";
 const wasRead = (call: Call, reply: ClientReply): boolean => call.function === "get" && reply.outcome === "ok";
 
@@ -227,6 +232,10 @@ function droppedPut({ isDue }: CanaryContext): Falsifier {
       call.noteFalsified("never asked for");
       call.answer({ ...reply, output: withField(trueOutput ?? null, "previous", reply.output) });
     };
+    // A client that submits may have no read, so the application gets an id that no run uses.
+    if (call.function === "submit")
+      return call.ask(answerAsPut, { function: "submit", key: call.key, input: Number(call.input) - effectIds.min });
+
     // Send a read in place of the put. A read takes about as long and fails about as often, so the history looks
     // natural. It also returns the value that the put would have reported as `previous`.
     const read = call.function === "send" ? { function: "poll", input: 0 } : { function: "get", input: null };

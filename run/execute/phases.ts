@@ -4,12 +4,13 @@
 //   heal         The nemesis ends whatever is still broken. The load goes on.
 //   quiet        The load goes on until the system has settled (settling.ts), or the recovery bound has passed.
 //                While the writes of some key keep failing, it goes on until that is decided (stall-watch.ts).
-//   final-read   Every key is read through every server. Then lagging replicas get time to catch up.
+//   final-read   Every key is read through every server. Then late effects and lagging replicas get their time.
 import { defaultLoadAfterReturnMs } from "../../cluster/index.js";
 import type { GroupLayout, GroupStatus, NodeName, Runtime, System, Plan } from "../../cluster/index.js";
 import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
 import type { WorkloadRun } from "../../workloads/index.js";
+import { awaitLateEffects } from "./late-effects.js";
 import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";
 import { Settling } from "./settling.js";
@@ -141,7 +142,19 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
   for (const node of silent) recording.record({ type: "node", node, what: "refused", expected: true, detail });
 
   const without = () => new Set([...notServing(options, refused), ...silent]);
-  await untilConverged(options, () => loop.drive(run.finalReads(plan.recovery_bound_ms, without()), interrupted));
+  const readAgain = () => loop.drive(run.finalReads(plan.recovery_bound_ms, without()), interrupted);
+  await untilConverged(options, readAgain);
+
+  const awaited = await awaitLateEffects({
+    history: recorder.history,
+    recoveryBoundMs: plan.recovery_bound_ms,
+    leaseMs: options.system.timing.leaseMs,
+    nowMs: () => options.nowNs() / 1e6,
+    delay: (ms) => options.runtime.delay(ms, interrupted),
+    readAgain,
+    interrupted,
+  });
+  if (awaited !== null) recording.record({ type: "runner", what: "effects-awaited", detail: awaited });
   return silent;
 }
 

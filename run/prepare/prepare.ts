@@ -100,7 +100,7 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     ...numbers,
     ...speedFieldOf(test),
     ...upgrade,
-    workload: { name: workload.name, options: test.load?.options ?? {} },
+    workload: { name: workload.name, options: completeTest.load?.options ?? {} },
   };
   const limits = await scheduleLimits({ system, on, workload, plan: partialPlan });
   const options = workloadOptionsOf({ system, on, plan: partialPlan }, limits.groups);
@@ -132,12 +132,15 @@ const burstSize = 3;
 const speedFieldOf = ({ speed = 1 }: Pick<Test, "speed">): Pick<Plan, "speed"> => (speed === 1 ? {} : { speed });
 
 /**
- * Fills in the defaults of the system, gives it the times of the test's speed, and chooses the form of the workload that
- * fits the system's functions.
+ * Fills in the defaults of the system, gives it the times of the test's speed, adds the system's options for the workload, and
+ * chooses the form of the workload that fits the system's functions.
  */
 function withCompleteParts(test: Test): CompleteTest {
   const system = atSpeed(completeSystem(test.system), speedFieldOf(test));
-  return { ...test, system, workload: formOf(test.workload, system, test.load?.options) };
+  const { workload: preferredName, workload_options: preferredOptions } = system.defaults ?? {};
+  const optionsOfSystem = ({ name }: Workload) => (name === preferredName ? (preferredOptions ?? {}) : {});
+  const options = withDefaultOptions(test.workload, test.load?.options ?? {}, optionsOfSystem);
+  return { ...test, system, workload: formOf(test.workload, system, options), load: { ...test.load, options } };
 }
 
 /** Throws UsageError if the system cannot have this many nodes, or if some server would get no client. */

@@ -95,7 +95,8 @@ function edn(value: JsonValue): string {
 
 function fieldsOf(line: Line, index: number): Readonly<Record<string, JsonValue>> {
   const { step, type, process, time } = line;
-  const final = step.role === "final" && ["get", transactionFunction].includes(step.function) ? { "final?": true } : {};
+  const final =
+    step.role === "final" && ["get", "effects", transactionFunction].includes(step.function) ? { "final?": true } : {};
   return { index, time, process, value: valueOf(line), ...final, ...(type === "invoke" ? step.called : step.answered) };
 }
 

@@ -190,6 +190,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   "native-set": setOf("set-add", "set-get"),
   "set-full": { ...setOf("add", "get"), converges: true },
   "total-queue": queue,
+  effects: { ...setOf("submit", "effects"), converges: true },
   "unique-ids": { valid: ids(7, 8), faulty: ids(7, 7), answersData: true },
   echo: { valid: [write("echo", "a", "a")], faulty: [write("echo", "a", "b")], answersData: true },
   "eventual-set": { ...setOf("broadcast", "get"), converges: true },

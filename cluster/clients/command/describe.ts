@@ -3,7 +3,7 @@
 // any node runs. A client that does not know `describe` is taken to support only `get` and `put`.
 import * as v from "valibot";
 import { UsageError, within } from "../../../common/index.js";
-import { type AdminAction, type StartClient } from "../../index.js";
+import { type AdminAction, type PlanDefaults, type StartClient } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
 import { seeProtocol, printable, type Reply } from "./protocol.js";
@@ -46,6 +46,8 @@ export interface DescribedClient {
   readonly settings: readonly string[];
   /** The workload that the client asks for, unless the plan names another. */
   readonly workload?: string | undefined;
+  /** The options that the client gives that workload, such as what the application promises. */
+  readonly workloadOptions?: PlanDefaults["workload_options"];
   /** The consistency model that the system promises to this client. */
   readonly consistency?: string | undefined;
   /** A line for the user, if the client did not describe itself and Minos has assumed the defaults. */
@@ -65,7 +67,27 @@ const answerSchema = v.nullable(
       max_value_bytes: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1))),
       admin_actions: v.optional(v.record(name, adminAction, 'expected an object such as {"compact":{"on":"any"}}')),
       settings: v.nullish(v.array(name), []),
-      workload: v.nullish(name),
+      // As in a plan file, a workload is a name, or a name with options.
+      workload: v.nullish(
+        v.union(
+          [
+            v.pipe(
+              name,
+              v.transform((workloadName) => ({ name: workloadName, options: undefined })),
+            ),
+            v.strictObject({
+              name,
+              options: v.optional(
+                v.record(
+                  v.string(),
+                  v.custom<JsonValue>(() => true),
+                ),
+              ),
+            }),
+          ],
+          'expected a name, or an object such as {"name":"effects","options":{"promise":"at-least-once"}}',
+        ),
+      ),
       consistency: v.nullish(v.string()),
     },
     "expected an object with some of functions, routes, buffered, max_value_bytes, admin_actions, settings, workload and consistency",
@@ -132,7 +154,8 @@ export async function describeClient(command: string, options: DescribeOptions =
       hasSetUp: functions.includes("setup"),
       hasStatus: functions.includes("status"),
       hasDigest: functions.includes("digest"),
-      workload: workload ?? undefined,
+      workload: workload?.name,
+      workloadOptions: workload?.options,
       consistency: consistency ?? undefined,
       note: reply.kind === "ok" && reply.output !== null ? undefined : noteOn(reply),
     };

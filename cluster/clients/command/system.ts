@@ -17,8 +17,12 @@ import type { DescribedClient } from "./describe.js";
  * `fallbackWorkload` is used. Without either, Minos later chooses a workload that fits the client's functions.
  */
 function defaultsOf(described: DescribedClient, fallbackWorkload?: string): PlanDefaults {
-  const { consistency, workload = fallbackWorkload } = described;
-  return { ...(workload === undefined ? {} : { workload }), ...(consistency === undefined ? {} : { consistency }) };
+  const { consistency, workload = fallbackWorkload, workloadOptions } = described;
+  return {
+    ...(workload === undefined ? {} : { workload }),
+    ...(workloadOptions === undefined ? {} : { workload_options: workloadOptions }),
+    ...(consistency === undefined ? {} : { consistency }),
+  };
 }
 
 /**

@@ -254,3 +254,6 @@ function dependenciesOnReplicas({ services }: Model, service: Service): NonNulla
   );
   return Object.fromEntries(entries);
 }
+
+/** What `${MINOS_SERVICE_URL}` in a file stands for, until a run knows its addresses (../outside-service.ts). */
+export const serviceUrlPlaceholder = "http://minos-service.invalid";

@@ -8,13 +8,21 @@ import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { either, unknownName, UsageError } from "../../../common/index.js";
-import { ClusterError } from "../../../cluster/index.js";
+import { ClusterError, serviceUrlVariable } from "../../../cluster/index.js";
 import { callEngine, cachedImageLabels, connectEngine, repository } from "../../index.js";
 import { withVolumesOfImages } from "./data.js";
 import { projectFilesOf } from "./files.js";
 import type { ObservedServices } from "./service-facts.js";
 import { describeCopy, withPrivateResources, withPrivateCopies, type Copies } from "./isolate.js";
-import { graceMsOf, mapValues, without, withSingleContainers, type Model, type Service } from "./model.js";
+import {
+  graceMsOf,
+  mapValues,
+  serviceUrlPlaceholder,
+  without,
+  withSingleContainers,
+  type Model,
+  type Service,
+} from "./model.js";
 import { findCompose, linesOf, type ComposeCall, type ComposeResult } from "./program.js";
 import { extensionOf } from "./extension.js";
 import { rolesOf, type Roles, type ServiceChoice } from "./roles.js";
@@ -97,10 +105,11 @@ export async function readProject(
   const program = await findCompose();
   const folder = dirname(resolve(files[0] ?? file));
   const texts = files.map((path) => readFileSync(path, "utf8"));
+  const environment = { [serviceUrlVariable]: serviceUrlPlaceholder, ...variables };
   const readConfig: ReadConfig = (profiles, ...options) => {
     const fileArgs = files.map((path) => `--file=${resolve(path)}`);
     const profileArgs = profiles.map((profile) => `--profile=${profile}`);
-    return program.call({ args: [...fileArgs, ...profileArgs, "config", ...options], environment: variables });
+    return program.call({ args: [...fileArgs, ...profileArgs, "config", ...options], environment });
   };
 
   // Errors about roles name the last file that has a section `x-minos`.

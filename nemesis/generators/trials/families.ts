@@ -35,6 +35,7 @@ import {
 } from "./kinds.js";
 import { lastingChange } from "./lasting-changes.js";
 import { quietElections, slowReaders } from "./load.js";
+import { troubleOfOutsideService } from "./outside-service.js";
 import { restartOfAll, writesAfterDiskError } from "./restarts.js";
 import { slowFollower } from "./slow-node.js";
 import {
@@ -111,6 +112,7 @@ export const families: readonly Family[] = [
   { name: "clients", weight: 0.3, draw: faultOfClients },
   { name: "connections", weight: 1, slowsRun: true, drawsPerTrial: 2, draw: brokenConnections },
   { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
+  { name: "outside-service", weight: 16, drawsPerTrial: 3, draw: troubleOfOutsideService },
   { name: "own-faults", weight: 3, draw: faultOfUser },
   { name: "damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
 ];

@@ -6,6 +6,7 @@ import { collectDecidedLogs } from "./decided-logs.js";
 import { collectFlushes } from "./flushes.js";
 import { collectPowerCuts } from "./power-cuts.js";
 import { collectReplicaDigests } from "./replica-digests.js";
+import { collectServiceCalls } from "./service-calls.js";
 import { collectSnapshotCounts } from "./snapshot-counts.js";
 import { collectUsedLinks } from "./used-links.js";
 
@@ -15,6 +16,7 @@ const allCollectors: readonly CreateCollector[] = [
   collectPowerCuts,
   collectFlushes,
   collectUsedLinks,
+  collectServiceCalls,
   collectDecidedLogs,
   collectReplicaDigests,
 ];

@@ -40,7 +40,7 @@ interface PacingContext extends Omit<WrittenOnceOptions, "writesRest"> {
  */
 const sweptGenerations = { alone: 4, besideOthers: 2 } as const;
 
-function sweptWorkloadOf({ workload, options, keys, ownsThread, rateShare }: RunningWorkload): SweptWorkload {
+function sweptWorkloadOf({ workload, options, keys, setup, ownsThread, rateShare }: RunningWorkload): SweptWorkload {
   const generations = rateShare < 1 ? sweptGenerations.besideOthers : sweptGenerations.alone;
   const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
   const reads = (): readonly ClientRequest[] => {
@@ -48,7 +48,7 @@ function sweptWorkloadOf({ workload, options, keys, ownsThread, rateShare }: Run
     // A read that changes the state, such as a dequeue, is left out. It must wait for the final reads.
     return readsOf(swept, options).filter((request) => workload.reads?.includes(request.function) ?? true);
   };
-  return { reads, readFunctions: workload.reads, ownsThread };
+  return { reads, readFunctions: setup?.declared?.reads ?? workload.reads, ownsThread };
 }
 
 interface Pacing {

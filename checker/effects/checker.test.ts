@@ -1,0 +1,78 @@
+// When the checker of effects dares to judge, and what it says. effects.property.test.ts covers its rules.
+import { expect, test } from "vitest";
+import type { EffectsAwaited, HistoryEvent, ServiceCall } from "../../history/index.js";
+import type { Recorded } from "../common/judge-input.js";
+import { operation } from "../testing/builders.js";
+import { effectsModel } from "./checker.js";
+
+const first = 1_100_000_001;
+const second = 1_100_000_002;
+const secondNs = 1e9;
+
+/** A run in which both ids were accepted, and the outside service then got these calls. */
+function runWith(
+  calls: readonly Partial<ServiceCall>[],
+  outcome: EffectsAwaited["outcome"] | null = "stopped",
+): Recorded {
+  const operations = [first, second].map((id, index) =>
+    operation(index, "submit", id, null, index * secondNs, (index + 0.5) * secondNs, { process: index, node: "api" }),
+  );
+  const events: HistoryEvent[] = [
+    { type: "phase", time: 0, phase: "load" },
+    {
+      type: "runner",
+      time: 0,
+      what: "effects-promise",
+      detail: { delivery: "exactly-once", ordered: false, source: "service" },
+    },
+    ...calls.map((fields, index): HistoryEvent => {
+      const call = { caller: "relay", method: "POST", path: "/charges", ids: [first], result: "carried-out" } as const;
+      return { type: "runner", time: (2 + index) * secondNs, what: "service-call", detail: { ...call, ...fields } };
+    }),
+  ];
+  if (outcome !== null)
+    events.push({
+      type: "runner",
+      time: 40 * secondNs,
+      what: "effects-awaited",
+      detail: { outcome, bound_ms: 30_000 },
+    });
+  return { mode: "run", initial: null, faults: [], operations, events };
+}
+
+const { checker } = effectsModel;
+
+test("a repeat after a lost answer is told with both calls, and with the advice to send a key", () => {
+  const { violations } = checker.check(runWith([{ trouble: "lose-answer" }, {}, { ids: [second] }]));
+
+  expect(violations?.map(({ message }) => message)).toEqual([
+    "The id 1100000001 was submitted by process 0 (api) at 0.000 s, and accepted. The outside service carried it out twice: for POST /charges by relay at 2.000 s, whose answer Minos dropped, and again for POST /charges by relay at 3.000 s. A caller without an answer cannot know whether its call was carried out, so exactly once needs an idempotency key: send the same header Idempotency-Key with each try.",
+  ]);
+});
+
+test("an id that shares its idempotency key with another one is lost, and the message says why", () => {
+  const { violations } = checker.check(runWith([{}, { ids: [second], result: "repeat" }]));
+
+  expect(violations).toMatchObject([{ class: "lost effect", timeNs: 40 * secondNs }]);
+  expect(violations?.[0]?.message).toContain("had the idempotency key of an earlier call");
+});
+
+test("one call that names several ids is an effect of each, and a number that nobody submitted is ignored", () => {
+  expect(checker.check(runWith([{ ids: [first, 1_200_000_000, second] }])).valid).toBe(true);
+});
+
+test.each<readonly [string, Recorded]>([
+  ["the run has not waited", runWith([{}], null)],
+  ["effects were still arriving", runWith([{}], "still-arriving")],
+  ["the system had not recovered", { ...runWith([{}]), isUnsettled: true }],
+  ["the application never called", runWith([])],
+  ["no call named an id", runWith([{ ids: [] }])],
+])("a missing effect is unknown, and no violation, if %s", (_, run) => {
+  expect(checker.check(run).valid).toBe("unknown");
+});
+
+test("the check of a growing history reports a duplicate, and never a loss", () => {
+  const { violations } = checker.checkPrefix?.(runWith([{}, {}])) ?? {};
+
+  expect(violations).toMatchObject([{ class: "duplicate effect" }]);
+});

@@ -1,0 +1,175 @@
+// Judges whether an application has caused the effects that it promised, such as one charge for each payment.
+//
+//   rule                                                              holds under
+//   An id whose submits were all refused has no effect.               every promise
+//   No id has two effects.                                            at most once, exactly once
+//   Each accepted id has an effect in the end.                        at least once, exactly once
+//   If one id was accepted before another was first submitted,        `ordered`, for two ids of one key
+//   its first effect comes first.
+//
+// An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
+// only if the run has waited for it on a healed system, and has recorded that (run/execute/late-effects.ts).
+import { plural } from "../../common/index.js";
+import { runnerEvents, type HistoryEvent, type Operation } from "../../history/index.js";
+import { unknownReason } from "../common/causes.js";
+import { FinalReadRule, isMarkedAsFinal } from "../common/final-reads.js";
+import type { Recorded } from "../common/judge-input.js";
+import { sequencesOf } from "../common/packed-run.js";
+import { answers, isNotNull, shapedModel, takes } from "../common/shapes.js";
+import { getOrCreate } from "../common/values.js";
+import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import { maxShown } from "../objects/common.js";
+import { Explainer, modelName } from "./explain.js";
+import {
+  effectsIn,
+  missingEffects,
+  type Effects,
+  type EffectSequence,
+  type Occurrence,
+  type Submission,
+} from "./submissions.js";
+
+/** Keeps the first few violations of each class, one for each id, because many listings may show the same one. */
+class Findings {
+  readonly violations: Violation[] = [];
+  readonly #idsByClass = new Map<string, Set<string>>();
+
+  add(name: string, id: string, explain: () => Violation): void {
+    const ids = getOrCreate(this.#idsByClass, name, () => new Set<string>());
+    if (ids.has(id)) return;
+
+    ids.add(id);
+    if (ids.size <= maxShown) this.violations.push(explain());
+  }
+
+  count(name: string): number {
+    return this.#idsByClass.get(name)?.size ?? 0;
+  }
+}
+
+const isRefused = ({ submits }: Submission): boolean => submits.every(({ outcome }) => outcome === "fail");
+
+/** Applies the rules that no later event can undo to one sequence of effects. */
+function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Explainer, findings: Findings): void {
+  const { promise, submissions } = effects;
+  const firstById = new Map<string, Occurrence>();
+  /** For each key, the id that was submitted last among those that have had an effect so far. */
+  const latestByKey = new Map<string, { readonly submission: Submission; readonly occurrence: Occurrence }>();
+
+  for (const occurrence of sequence.occurrences) {
+    const { id } = occurrence;
+    const submission = submissions.find(id, sequence.listing);
+    if (submission === undefined || submission.submits[0].callNs > (sequence.listing?.returnNs ?? Infinity)) {
+      findings.add("unexpected", id, () => explainer.neverSubmitted(sequence, occurrence));
+      continue;
+    }
+
+    const first = firstById.get(id);
+    if (first !== undefined) {
+      if (promise.delivery !== "at-least-once")
+        findings.add("duplicated", id, () => explainer.duplicate(sequence, submission, first, occurrence));
+      continue;
+    }
+    firstById.set(id, occurrence);
+    if (isRefused(submission)) findings.add("refused", id, () => explainer.refused(sequence, submission, occurrence));
+
+    const latest = latestByKey.get(submission.key);
+    const latestCallNs = latest?.submission.submits[0].callNs ?? -Infinity;
+    if (promise.ordered && latest !== undefined && (submission.accepted?.returnNs ?? Infinity) < latestCallNs)
+      findings.add("reordered", id, () => explainer.reordered(sequence, { submission, occurrence }, latest));
+    if (submission.submits[0].callNs > latestCallNs) latestByKey.set(submission.key, { submission, occurrence });
+  }
+}
+
+const othersOf = (run: Recorded): readonly HistoryEvent[] => sequencesOf(run).others;
+
+function judgeSequences(run: Recorded) {
+  const effects = effectsIn(sequencesOf(run).operations, othersOf(run));
+  const explainer = new Explainer(effects, run.clock);
+  const findings = new Findings();
+  for (const sequence of effects.sequences) judgeSequence(sequence, effects, explainer, findings);
+  return { effects, explainer, findings };
+}
+
+/** Says why no effect may have been seen. That is more often a mistake in the set-up than a loss of everything. */
+function noEffectReason({ promise, calls }: Effects): UnknownReason {
+  const reason = (message: string, advice: string): UnknownReason => ({
+    ...unknownReason("no-observation", message),
+    advice: `${advice} (docs/applications.md)`,
+  });
+
+  if (promise.source === "client")
+    return reason(
+      "the client's function effects has listed no id",
+      "let it list the ids of its key that have had an effect",
+    );
+  if (calls.length === 0)
+    return reason(
+      "the application made no call to the outside service",
+      "let it call the address in MINOS_SERVICE_URL, from a network that is not internal, or give the client the function effects",
+    );
+  return reason(
+    `none of the ${plural(calls.length, "call")} to the outside service was a POST, PUT, PATCH or DELETE that named a submitted id`,
+    "put the id into the path, the query or the body, with no letter or digit next to it",
+  );
+}
+
+/** Why the accepted ids without an effect may still get one, or null if they are lost. */
+function doubtOfLoss(run: Recorded): string | null {
+  const others = othersOf(run);
+  const isRunOfMinos = others.some(({ type }) => type === "phase");
+  const outcome = runnerEvents(others, "effects-awaited").at(-1)?.detail.outcome;
+
+  if (run.isUnsettled === true) return "the system had not recovered from its faults";
+  if (outcome === "still-arriving") return "effects were still arriving, so a lower --rate may leave less of a backlog";
+  return isRunOfMinos && outcome !== "stopped" ? "the run ended before it had waited for them" : null;
+}
+
+function unmarkedReason(run: Recorded, finding: string): UnknownReason {
+  const { advice } = new FinalReadRule({ format: run.format, others: othersOf(run), hasMarks: false });
+  return { ...unknownReason("final-reads-missing", `${finding}, but no later listing is marked as final`), advice };
+}
+
+function check(run: Recorded): CheckerResult {
+  const { effects, explainer, findings } = judgeSequences(run);
+  const { promise, submissions, sequences } = effects;
+  const hasEffects = sequences.some(({ occurrences }) => occurrences.length > 0);
+  const unknown = hasEffects ? [] : [noEffectReason(effects)];
+
+  const isFinal = (listing: Operation): boolean => isMarkedAsFinal(sequencesOf(run), listing);
+  const hasMarks = sequences.some(({ listing }) => listing !== null && isFinal(listing));
+  const missing = missingEffects(effects, (listing) => !hasMarks || isFinal(listing));
+
+  if (hasEffects && promise.delivery !== "at-most-once" && missing.length > 0) {
+    const provable = missing.filter(({ listing }) => promise.source === "service" || (listing !== null && hasMarks));
+    const doubt = doubtOfLoss(run);
+    const awaited = runnerEvents(othersOf(run), "effects-awaited").at(-1);
+    const finding = `${plural(missing.length, "accepted id")} had no effect`;
+
+    if (doubt !== null) unknown.push(unknownReason("not-settled", `${finding}, but ${doubt}`));
+    else if (provable.length === 0) unknown.push(unmarkedReason(run, finding));
+    else for (const loss of provable) findings.add("lost", loss.submission.id, () => explainer.lost(loss, awaited));
+  }
+
+  const accepted = submissions.all.filter((submission) => submission.accepted !== null).length;
+  const counts = {
+    accepted,
+    without_effect: missing.length,
+    duplicated: findings.count("duplicated"),
+    reordered: findings.count("reordered"),
+  };
+  const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}`;
+  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.`;
+  return { ...resultOf(modelName, findings.violations, counts, unknown), message };
+}
+
+export const effectsModel = shapedModel(
+  {
+    name: modelName,
+    question: "whether each submitted id had its effect as often as promised",
+    check,
+    checkPrefix: (run) => resultOf(modelName, judgeSequences(run).findings.violations),
+    traits: { provesWrite: ({ function: name }) => name === "submit" },
+  },
+  { submit: takes(isNotNull, "an id"), effects: answers((ids) => ids === null || Array.isArray(ids), "a list of ids") },
+);

@@ -1,0 +1,157 @@
+// Words the violations of the model `effects`. Each message says what happened to one id: when it was submitted, and
+// which calls or listings show its effects. A hint follows where the evidence points to a remedy.
+import { formatDuration } from "../../common/index.js";
+import type { Operation, RunnerEvent } from "../../history/index.js";
+import { violationAt, type Violation, type ViolationClass } from "../common/verdict.js";
+import { seconds, type Clock } from "../explain/moments.js";
+import { clientOf, describeWith } from "../objects/common.js";
+import type { Effects, EffectSequence, MissingEffect, Occurrence, Submission, TimedCall } from "./submissions.js";
+
+export const modelName = "effects";
+
+/** The first effect of an id. */
+interface FirstEffect {
+  readonly submission: Submission;
+  readonly occurrence: Occurrence;
+}
+
+/** Formats the moment of an operation, as in `at 1.203 s`. */
+type At = Parameters<Parameters<typeof describeWith>[1]>[0];
+
+const troubleClauses = {
+  "lose-answer": ", whose answer Minos dropped",
+  hold: ", which Minos held",
+  refuse: ", which Minos refused",
+} as const;
+
+/** Names a call, as in `POST /charges by relay-1 at 1.203 s, whose answer Minos dropped`. */
+function describeCall({ method, path, caller, timeNs, trouble }: TimedCall): string {
+  const request = `${method} ${path === "" ? "/" : path}`;
+  return `${request} by ${caller} at ${seconds(timeNs)}${trouble === undefined ? "" : troubleClauses[trouble]}`;
+}
+
+/** Says how an id was submitted, as a sentence. */
+function describeSubmits({ id, submits, accepted }: Submission, at: At): string {
+  const [first] = submits;
+  const submitted = `The id ${id} was submitted by ${clientOf(first)} ${at(first, "call")}`;
+  if (submits.length === 1) return `${submitted}, ${accepted === null ? "without a definite answer" : "and accepted"}.`;
+
+  const again = `${submitted}, and again after ${first.outcome === "fail" ? "a refusal" : "an indeterminate answer"}`;
+  return accepted === null ? `${again}.` : `${again}. It was accepted ${at(accepted)}.`;
+}
+
+/** Why the outside service could not recognise the second call as a repeat. */
+function remedyOf(first: TimedCall, second: TimedCall): string {
+  const resourceOf = ({ method, path }: TimedCall): string => `${method} ${path.replaceAll(/[^/]*\d[^/]*/g, "")}`;
+  if (resourceOf(first) !== resourceOf(second))
+    return "The two calls differ in more than their numbers. If they are two steps of one effect, send only one of them to MINOS_SERVICE_URL.";
+
+  const firstKey = first.idempotency_key;
+  const secondKey = second.idempotency_key;
+  if (firstKey === undefined || secondKey === undefined)
+    return "A caller without an answer cannot know whether its call was carried out, so exactly once needs an idempotency key: send the same header Idempotency-Key with each try.";
+  if (firstKey === secondKey)
+    return "The calls had the same idempotency key, but the service was told to ignore keys. Exactly once needs a service that honours them.";
+  return `The calls had different idempotency keys, "${firstKey}" and "${secondKey}". Exactly once needs the same key for each try of one id.`;
+}
+
+export class Explainer {
+  constructor(
+    private readonly effects: Effects,
+    private readonly clock: Clock | undefined,
+  ) {}
+
+  duplicate({ listing }: EffectSequence, submission: Submission, first: Occurrence, second: Occurrence): Violation {
+    const message = (at: At): string => {
+      const evidence =
+        first.call !== undefined && second.call !== undefined
+          ? `The outside service carried it out twice: for ${describeCall(first.call)}, and again for ${describeCall(second.call)}.`
+          : `${this.#listed(listing, at)} had it twice.`;
+      return `${describeSubmits(submission, at)} ${evidence}`;
+    };
+
+    const hints = [
+      ...(first.call !== undefined && second.call !== undefined ? [remedyOf(first.call, second.call)] : []),
+      ...(submission.submits.length > 1
+        ? ["The option resubmit says that the application recognises an id that it already has."]
+        : []),
+    ];
+    return this.#violation("duplicate effect", submission.submits, listing, second.call?.timeNs, message, hints);
+  }
+
+  refused({ listing }: EffectSequence, { id, submits }: Submission, { call }: Occurrence): Violation {
+    const [first] = submits;
+    const message = (at: At): string => {
+      const error = first.error == null ? "" : ` (${first.error})`;
+      const evidence =
+        call === undefined
+          ? `${this.#listed(listing, at)} had it.`
+          : `The outside service carried out ${describeCall(call)}.`;
+      return `The id ${id} had an effect, although its submit by ${clientOf(first)} was refused ${at(first)}${error}. ${evidence}`;
+    };
+
+    const hint = "If that error leaves open whether the id was stored, the client must answer unknown, and not fail.";
+    return this.#violation("effect of a refused submit", submits, listing, call?.timeNs, message, [hint]);
+  }
+
+  reordered({ listing }: EffectSequence, overtaken: FirstEffect, overtaker: FirstEffect): Violation {
+    const earlier = overtaken.submission.accepted ?? overtaken.submission.submits[0];
+    const [later] = overtaker.submission.submits;
+    const earlierId = overtaken.submission.id;
+    const laterId = overtaker.submission.id;
+    const lateCall = overtaken.occurrence.call;
+    const earlyCall = overtaker.occurrence.call;
+
+    const message = (at: At): string => {
+      const order = `The id ${earlierId} was accepted ${at(earlier)}, before ${laterId} was submitted ${at(later, "call")}.`;
+      if (lateCall === undefined || earlyCall === undefined)
+        return `${order} ${this.#listed(listing, at)} had them the other way round.`;
+      return `${order} But ${laterId} had its effect first, with ${describeCall(earlyCall)}, and ${earlierId} only with ${describeCall(lateCall)}.`;
+    };
+    return this.#violation("reordered effect", [later, earlier], listing, lateCall?.timeNs, message);
+  }
+
+  neverSubmitted({ listing }: EffectSequence, { id }: Occurrence): Violation {
+    const message = (at: At): string => `${this.#listed(listing, at)} had the id ${id}, which no client had submitted.`;
+    return this.#violation("value from nowhere", [], listing, undefined, message);
+  }
+
+  /** `awaited` tells how long the run has waited. The history of another tool has no such event. */
+  lost({ submission, listing }: MissingEffect, awaited: RunnerEvent<"effects-awaited"> | undefined): Violation {
+    const lastCall = this.effects.calls.findLast(({ ids }) => ids.includes(Number(submission.id)));
+    const bound = formatDuration(awaited?.detail.bound_ms ?? 0);
+    const wait =
+      awaited === undefined ? "" : ` All faults were healed, and no further effect had arrived for ${bound}.`;
+
+    const evidenceOf = (at: At): string => {
+      if (listing !== null) return `${this.#listed(listing, at)} lacked it.`;
+      if (lastCall === undefined) return "No call to the outside service ever named it.";
+      return `The last call that named it was ${describeCall(lastCall)}${lastCall.result === "repeat" ? ", and had the idempotency key of an earlier call" : ""}.`;
+    };
+    const message = (at: At): string =>
+      `${describeSubmits(submission, at)} It never had an effect. ${evidenceOf(at)}${wait}`;
+
+    const hint = `If the application may take longer than ${bound} to try again, raise --recovery-bound.`;
+    const timeNs = listing === null ? awaited?.time : undefined;
+    return this.#violation("lost effect", submission.submits, listing, timeNs, message, awaited ? [hint] : []);
+  }
+
+  #listed(listing: Operation | null, at: At): string {
+    return listing === null ? "The effects" : `The effects that ${clientOf(listing)} listed ${at(listing)}`;
+  }
+
+  /** Without a `timeNs`, the violation has the time of its last operation. */
+  #violation(
+    name: ViolationClass,
+    submits: readonly Operation[],
+    listing: Operation | null,
+    timeNs: number | undefined,
+    write: (at: At) => string,
+    hints: readonly string[] = [],
+  ): Violation {
+    const operations = listing === null ? submits : [...submits, listing];
+    const message = [describeWith(this.clock, write), ...hints].join(" ");
+    const violation = violationAt(name, [modelName, this.effects.promise.source], operations, message);
+    return { ...violation, ...(timeNs !== undefined && { timeNs }), ...(hints.length > 0 && { hints }) };
+  }
+}

@@ -1,0 +1,72 @@
+// Gives the services of a compose file their addresses of the outside service (cluster/outside-service/).
+//
+// Each service gets the variable MINOS_SERVICE_URL. The file may also pass the address under a name that the application
+// already knows, as in `STRIPE_API_BASE: ${MINOS_SERVICE_URL:-https://api.stripe.com}`. Compose fills that in long
+// before a run has its addresses, so the project is read with a placeholder, which each run replaces.
+import type Docker from "dockerode";
+import { ClusterError, serviceUrlVariable, type OutsideService } from "../../cluster/index.js";
+import { label, type RunInEngine } from "../index.js";
+import { serviceUrlPlaceholder, type Model, type Service } from "./file/model.js";
+
+/** Whether the compose file passes the address of the outside service on. */
+export const namesOutsideService = ({ services }: Model): boolean =>
+  JSON.stringify(services).includes(serviceUrlPlaceholder);
+
+/**
+ * Opens the outside service for the services with these names, and returns the project with their addresses.
+ * Throws ClusterError if containers have no way to this machine.
+ */
+export async function withOutsideService(
+  model: Model,
+  names: readonly string[],
+  outsideService: OutsideService,
+  run: RunInEngine,
+): Promise<Model> {
+  const host = await gatewayOf(run.docker);
+  outsideService.isOwnAddress = ownAddressTest(run, host);
+
+  const services = { ...model.services };
+  for (const name of names) {
+    const url = await outsideService.admit(name, host);
+    const service = JSON.parse(JSON.stringify(services[name]).replaceAll(serviceUrlPlaceholder, url)) as Service;
+    services[name] = { ...service, environment: { ...service.environment, [serviceUrlVariable]: url } };
+  }
+  return { ...model, services };
+}
+
+/**
+ * This machine's address in the engine's default network. Containers reach it from any network that is not internal, and
+ * unlike the gateways of the run's own networks, it is known before they are created.
+ */
+async function gatewayOf(docker: Docker): Promise<string> {
+  const bridge = await docker
+    .getNetwork("bridge")
+    .inspect()
+    .catch(() => null);
+  const range = bridge?.IPAM?.Config?.find(({ Subnet }) => Subnet?.includes(".") === true);
+  // An engine does not name the gateway after its very first start. It is the first address of the network then.
+  const gateway = range?.Gateway ?? range?.Subnet?.replace(/\d+\/\d+$/, (last) => `${Number.parseInt(last, 10) + 1}`);
+  if (gateway !== undefined) return gateway;
+
+  throw new ClusterError(
+    "the engine has no default network `bridge`, through which containers would reach the outside service",
+    "start the engine with that network, or let the client list the effects (docs/applications.md)",
+  );
+}
+
+/**
+ * Returns the function that tells the run's containers from all others of this engine. A service that shares this
+ * machine's network calls from `host` itself.
+ */
+function ownAddressTest({ docker, identity }: RunInEngine, host: string): OutsideService["isOwnAddress"] {
+  const ownAddresses = new Set([host]);
+  const filters = { label: [`${label.cluster}=${identity.cluster}`] };
+
+  return async (address) => {
+    if (ownAddresses.has(address)) return true;
+
+    for (const { NetworkSettings } of await docker.listContainers({ filters }))
+      for (const { IPAddress } of Object.values(NetworkSettings.Networks)) ownAddresses.add(IPAddress);
+    return ownAddresses.has(address);
+  };
+}

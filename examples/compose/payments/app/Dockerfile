@@ -1,0 +1,7 @@
+ARG BASE=python:3.11-slim
+FROM ${BASE}
+WORKDIR /app
+COPY requirements.txt .
+RUN pip install --no-cache-dir --disable-pip-version-check --requirement requirements.txt
+COPY *.py ./
+USER nobody

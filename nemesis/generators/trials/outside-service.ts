@@ -1,0 +1,23 @@
+// The family that disturbs the outside service, which Minos plays for an application (docs/applications.md).
+import { serviceTroubles } from "../../../history/index.js";
+import type { Fault } from "../../faults/index.js";
+import { logUniform } from "../distributions.js";
+import { pacedFor } from "../paced/common.js";
+import { inTurn, type TrialContext } from "./family.js";
+
+/** The range of a fault's length. Short faults meet the first retries of a caller, and long ones its time-outs. */
+const lengthsMs = { min: 300, max: 3_000 };
+/** A call is held for this many leases, so that another worker has the time to take its work over. */
+const heldLeases = 1.5;
+
+/** Loses answers, refuses calls and holds calls in turn. */
+export function troubleOfOutsideService(context: TrialContext): readonly Fault[] {
+  const { limits, random } = context;
+  const how = inTurn(serviceTroubles, context);
+  if (how === undefined) return [];
+
+  const drawnMs = logUniform(random, lengthsMs.min, lengthsMs.max);
+  const heldMs = Math.max(lengthsMs.max, heldLeases * (limits.system.timing.leaseMs ?? 0));
+  const forMs = Math.ceil(Math.min(limits.timeLimitMs, how === "hold" ? heldMs : drawnMs));
+  return [{ kind: "outside-service", ...pacedFor(forMs), target: { by: "all" }, how }];
+}

@@ -1,0 +1,24 @@
+// Records what the application promises of its effects, and each call that it makes to the outside service
+// (history/effects.ts). Calls during the boot are left out, because no id has been submitted by then.
+import { effectsSettingsOf, ownOptionsOf, partsOf } from "../../../workloads/index.js";
+import type { Collector, CollectorContext } from "./collector.js";
+
+export function collectServiceCalls({ test, cluster, recording }: CollectorContext): Collector | null {
+  const { workload, plan, system } = test;
+  const desk = cluster.outsideService?.desk;
+  const submitting = partsOf(workload).find(({ name }) => name === "effects");
+  if (desk === undefined && submitting === undefined) return null;
+
+  return {
+    beforeLoad() {
+      if (desk !== undefined)
+        desk.onCall = (detail) => recording.record({ type: "runner", what: "service-call", detail });
+      if (submitting === undefined) return;
+
+      const own = workload === submitting ? plan.workload.options : ownOptionsOf(submitting, plan.workload.options);
+      const { promise, honoursKeys } = effectsSettingsOf({ own, functions: system.functions });
+      recording.record({ type: "runner", what: "effects-promise", detail: promise });
+      if (desk !== undefined) desk.ledger.honoursKeys = honoursKeys;
+    },
+  };
+}

@@ -1,0 +1,79 @@
+// The wait for late effects, on a clock that only its pauses move.
+import { expect, test } from "vitest";
+import { Recorder, type Delivery } from "../../history/index.js";
+import { awaitLateEffects } from "./late-effects.js";
+
+interface Case {
+  /** For each accepted id, when its effect arrives. */
+  readonly arrivalsMs: readonly number[];
+  readonly delivery?: Delivery;
+  readonly leaseMs?: number;
+}
+
+async function waitFor({ arrivalsMs, delivery = "exactly-once", leaseMs }: Case) {
+  let nowMs = 0;
+  const header = {
+    model: "effects",
+    initial: null,
+    keyed: true,
+    plan: "",
+    run: "",
+    build: null,
+    concurrency: 1,
+    startedAt: "",
+  };
+  const recorder = new Recorder({ clock: () => nowMs * 1e6, sink: null, header });
+  recorder.record({ type: "runner", what: "effects-promise", detail: { delivery, ordered: false, source: "service" } });
+
+  const submit = { process: 0, function: "submit", key: "k0" };
+  for (const id of arrivalsMs.keys()) {
+    recorder.call({ ...submit, thread: 0, node: "n1", input: id, intended: 0, phase: "load" });
+    recorder.complete({ ...submit, type: "ok", output: null });
+  }
+
+  const delay = async (ms: number): Promise<void> => {
+    const ids = [...arrivalsMs.entries()].filter(([, atMs]) => atMs > nowMs && atMs <= nowMs + ms).map(([id]) => id);
+    nowMs += ms;
+    const detail = { caller: "n1", method: "POST", path: "/", ids, result: "carried-out" } as const;
+    recorder.record({ type: "runner", what: "service-call", detail });
+  };
+  const awaited = await awaitLateEffects({
+    history: recorder.history,
+    recoveryBoundMs: 10_000,
+    leaseMs,
+    nowMs: () => nowMs,
+    delay,
+    readAgain: async () => undefined,
+    interrupted: new AbortController().signal,
+  });
+  return { ...awaited, waitedMs: nowMs };
+}
+
+test("a backlog may take longer than the bound, as long as its effects keep arriving", async () => {
+  expect(await waitFor({ arrivalsMs: [8_000, 16_000, 24_000] })).toMatchObject({ outcome: "arrived" });
+});
+
+test("the wait stops once no effect has arrived for the bound", async () => {
+  const { outcome, waitedMs } = await waitFor({ arrivalsMs: [5_000, Infinity] });
+
+  expect(outcome).toBe("stopped");
+  expect(waitedMs).toBeGreaterThanOrEqual(15_000);
+});
+
+test("a lease extends the bound, and the wait for duplicates", async () => {
+  expect(await waitFor({ arrivalsMs: [50_000], leaseMs: 30_000 })).toMatchObject({
+    outcome: "arrived",
+    bound_ms: 60_000,
+  });
+  expect((await waitFor({ arrivalsMs: [1], leaseMs: 30_000 })).waitedMs).toBeGreaterThanOrEqual(60_000);
+});
+
+test("a backlog that hardly shrinks ends the wait without a loss", async () => {
+  const arrivalsMs = Array.from({ length: 100 }, (_, index) => 5_000 * (index + 1));
+
+  expect(await waitFor({ arrivalsMs })).toMatchObject({ outcome: "still-arriving" });
+});
+
+test("under at most once, a missing effect is not awaited for the whole bound", async () => {
+  expect((await waitFor({ arrivalsMs: [Infinity], delivery: "at-most-once" })).waitedMs).toBeLessThan(10_000);
+});

@@ -1,0 +1,144 @@
+// The workload `effects`, for applications that accept a piece of work and carry it out later: outboxes, job queues,
+// webhooks and change streams. Clients submit unique ids, and checker/effects/ judges what became of them.
+//
+// The effects are the calls that arrive at the outside service (cluster/outside-service/). If the client has the function
+// `effects`, they are the ids that it lists instead.
+import { anyAnswer, effectsModel } from "../../checker/index.js";
+import type { ClientRequest } from "../../cluster/index.js";
+import type { Random } from "../../common/index.js";
+import { deliveries, effectIds, type Delivery, type EffectsPromise, type JsonValue } from "../../history/index.js";
+import { generatedWorkload, withoutStaleReads, type LoadContext } from "../generated-workload.js";
+import { keySuccessors } from "../keys.js";
+import { burstOption, pickerOf, shapeOptions } from "../load-shape.js";
+import { flag, oneOf, valueOf } from "../options.js";
+import { declareFunctions } from "../signatures.js";
+import { once, TaskLoad, type Task, type TaskSource } from "../task-load.js";
+import type { WorkloadOptions } from "../workload.js";
+
+const table = [
+  oneOf(
+    "promise",
+    deliveries,
+    "how often each accepted id has its effect: `exactly-once`, `at-least-once` or `at-most-once`",
+  ),
+  flag("ordered", false, "whether the effects of one key come in the order of their submits"),
+  flag("resubmit", false, "whether Minos may submit an id again after an indeterminate answer"),
+  flag("idempotency_keys", true, "whether the outside service carries out only one call for each idempotency key"),
+  ...shapeOptions,
+  burstOption,
+];
+
+/** The share of the tasks that list effects, if the client can. Listings are long, and only the last ones must be complete. */
+const listingShare = 0.05;
+/** After this many accepted ids, a new key replaces the old one, so that listings stay short. */
+const maxListedIds = 500;
+/** An id is submitted at most this often. */
+const maxSubmits = 5;
+/** The ids of one run are consecutive, and begin at one of this many places, so that runs seldom share an id. */
+const idBlocks = { count: 300, size: 1_000_000 };
+
+const isListing = ({ functions = [] }: Pick<WorkloadOptions, "functions">): boolean => functions.includes("effects");
+const listingOf = (key: JsonValue): ClientRequest => ({ function: "effects", key, input: null });
+
+/** What the workload's options promise, and how the outside service is to behave. */
+export function effectsSettingsOf(options: Pick<WorkloadOptions, "own" | "functions">) {
+  const promise: EffectsPromise = {
+    delivery: valueOf(table, options.own, "promise") as Delivery,
+    ordered: valueOf(table, options.own, "ordered") === true,
+    source: isListing(options) ? "client" : "service",
+  };
+  return { promise, honoursKeys: valueOf(table, options.own, "idempotency_keys") === true };
+}
+
+type Submit = ClientRequest & { readonly key: string };
+
+/** Creates the tasks of one run. `finalKeys` gains each key that gets an id. */
+function submitter({ keys, options }: LoadContext, finalKeys: Set<JsonValue>, random: Random): TaskSource {
+  const inUse = [...keys];
+  const pick = pickerOf(options);
+  const successorOf = keySuccessors(keys, options);
+  const acceptedCounts = new Map<string, number>();
+  const mayResubmit = valueOf(table, options.own, "resubmit") === true;
+  /** The ids whose outcome is still open. The next free thread takes one, because the first one's node may be down. */
+  const undecided: { readonly submit: Submit; readonly tries: number }[] = [];
+  let lastId = effectIds.min + random.integer(0, idBlocks.count - 1) * idBlocks.size;
+
+  function noteAccepted(key: string): void {
+    const count = (acceptedCounts.get(key) ?? 0) + 1;
+    acceptedCounts.set(key, count);
+    finalKeys.add(key);
+    if (isListing(options) && count === maxListedIds) inUse[inUse.indexOf(key)] = successorOf(key);
+  }
+
+  const taskOf = (submit: Submit, tries: number): Task => ({
+    first: submit,
+    after({ outcome }) {
+      // A refusal decides nothing if an earlier submit of the id was indeterminate.
+      const isUndecided = outcome === "info" || (outcome === "fail" && tries > 1);
+      if (outcome === "ok") noteAccepted(submit.key);
+      else if (isUndecided && mayResubmit && tries < maxSubmits) undecided.push({ submit, tries });
+      return null;
+    },
+  });
+
+  function write(): Task {
+    const earlier = undecided.shift();
+    if (earlier !== undefined) return taskOf(earlier.submit, earlier.tries + 1);
+
+    lastId += 1;
+    return taskOf({ function: "submit", key: pick(random, inUse), input: lastId }, 1);
+  }
+
+  const list = (key: JsonValue): Task => once("effects", null, key ?? pick(random, inUse));
+  return { write, read: isListing(options) ? list : write };
+}
+
+const declared = declareFunctions({
+  submit: { effect: anyAnswer },
+  effects: {
+    reads: true,
+    effect: anyAnswer,
+    answer: (output) =>
+      output === null || Array.isArray(output) ? null : 'but effects answers "ok":[…] with a list of ids',
+  },
+});
+
+export const effects = generatedWorkload(
+  {
+    name: "effects",
+    description:
+      "Clients submit unique ids to an application, which must cause [an effect](applications.md) for each, such as a charge or a job that runs.",
+    checker: effectsModel.checker,
+    problemOfOperation: effectsModel.validate,
+    ...declared,
+    functions: ["submit"],
+    createsKeys: true,
+    prefers: { keys: 4 },
+    readsOf: (keys, options) => (isListing(options) ? keys.map(listingOf) : []),
+    notTested: { "stale-reads": "effects may come late, so no read is required to be fresh" },
+    requirementsBeyond: {
+      mean_concurrency: "each id is judged by itself",
+      reads_after_fault: "the effects are judged at the end, whenever they arrive",
+      ...withoutStaleReads(),
+    },
+  },
+  table,
+  (context) => {
+    const { keys, options, numberOption } = context;
+    const finalKeys = new Set<JsonValue>(keys);
+    const source = (random: Random): TaskSource => submitter(context, finalKeys, random);
+    const reads = isListing(options) ? ["effects"] : [];
+
+    return {
+      load: new TaskLoad(source, context, "effects", isListing(options) ? listingShare : 0, numberOption("burst")),
+      keys: () => [...finalKeys],
+      declared: {
+        functions: ["submit", ...reads],
+        reads,
+        get finalReads() {
+          return isListing(options) ? [...finalKeys].map(listingOf) : [];
+        },
+      },
+    };
+  },
+);
