@@ -39,6 +39,7 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "large-values": { bytes: 1_024, target: { by: "all" } },
   "load-pause": { of: "writes", target: { by: "all" } },
   "slow-close": { delay_ms: 1_000 },
+  "outside-service": { how: "refuse", target: { by: "all" } },
 };
 const clusters = capabilitiesByCluster();
 
