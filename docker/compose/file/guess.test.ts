@@ -87,6 +87,9 @@ test.each<[string, Services, servers: string, nodes: string]>([
     "api", "api hot cold"],
   ["a console of the database is left alone",
     { api, look: { image: "x/postgres-commander", ...published, ...after("db") } }, "api", "api"],
+  ["a backup is left alone, although it uses the database", { api, backup: { build: {}, ...after("db") } }, "api", "api"],
+  ["a worker that waits for the API gets no clients, even if the API publishes no port",
+    { api: { ...api, ports: [] }, cron: { image: "shop/api", command: ["tick"], ...after("api") } }, "api", "api cron"],
   ["a mail catcher is left alone", { api, mail: { image: "axllent/mailpit", ...published } }, "api", "api"],
   ["a front end is left alone, and its API gets the clients",
     { api, frontend: { build: {}, ...published, ...after("api") } }, "api", "api"],
@@ -97,6 +100,12 @@ test.each<[string, Services, servers: string, nodes: string]>([
 });
 
 const shop = { ...three("db"), zk: { image: "zk" }, ui: { image: "ui" }, late: { image: "db" } };
+
+test("each replica is known by the name of its service, which its certificate has", () => {
+  const { serviceNames } = rolesIn({ api: { ...api, scale: 2 }, ...backends });
+
+  expect(serviceNames).toEqual({ "api-1": "api", "api-2": "api", db: "db", queue: "queue" });
+});
 
 test("what the user states overrules the guess", () => {
   expect(rolesIn(shop, { serve: ["ui"] }).servers).toEqual(["ui"]);

@@ -85,7 +85,12 @@ function whyOutsideSystem(facts: ServiceFacts, all: readonly ServiceFacts[]): st
   const looksLikeCoordinator = facts.isBehindReplicas && keepsData && !publishesPort;
   if (isNamedLike("monitor") && !looksLikeCoordinator) return "named like a dashboard or a monitor";
   if (isConsole(facts, all)) return "named like a console of the service that it uses";
-  if (isNamedLike("helper") && facts.hasOwnImage && !service.build) return "named like a helper or a stand-in";
+  if (isNamedLike("backup") && !facts.isUsed && !facts.isDatastore && peers.length === 1) return "named like a backup";
+
+  const isBesideData = facts.hasOwnImage && !facts.isDatastore && !usesDatastore(facts, all);
+  if (isBesideData && isNamedLike("helper")) return "named like a helper or a stand-in";
+  const hasBackEnd = all.some((other) => usesDatastore(other, all));
+  if (isBesideData && isNamedLike("frontEnd") && hasBackEnd) return "named like a front end";
 
   const looksLikeServer = publishesPort || facts.isDialled || keepsData || Boolean(observed?.ports.length);
   if (looksLikeServer) return null;
@@ -155,7 +160,7 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   // A front end only shows pages. Its data comes from an API, to which a test can talk directly.
   const isApi = (facts: ServiceFacts): boolean => facts.publishesPort && usesDatastore(facts, services);
   const isFrontEnd = (facts: ServiceFacts): boolean =>
-    facts.isNamedLike("frontEnd") && !usesDatastore(facts, services) && services.some(isApi);
+    facts.isNamedLike("website") && !usesDatastore(facts, services) && services.some(isApi);
 
   // The services that may still become the servers, and the reason from the latest step that has dropped any.
   let candidates = services;
@@ -181,6 +186,7 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   prefer((facts) => !isBackingService(facts), "in front of the databases and queues", "a database or a queue");
   prefer((facts) => !isFrontEnd(facts), "the API behind a front end", "named like a front end");
   prefer(anyPeerPublishes, "with a published port", "no published port");
+  prefer((facts) => !facts.isNamedLike("background"), "in front of the workers", "named like a worker");
   prefer(isApplication, "built from source", "behind what is built from source");
   prefer(isGateway, "named like a proxy or a gateway", "behind a proxy or a gateway");
   prefer(({ peers }) => peers.length > 1, "replicas of one program", "not replicated");

@@ -35,6 +35,8 @@ export interface Roles {
   readonly others: readonly string[];
   /** Why each container has its role. */
   readonly reasons: ReadonlyMap<string, string>;
+  /** The service of each container. Only replicas have names that differ from that of their service. */
+  readonly serviceNames: Readonly<Record<string, string>>;
   /** The service in whose container the clients run, or null if they run on this machine. */
   readonly client: NodeName | null;
   /** Nodes that end by design when something fails. Minos starts them again. */
@@ -146,7 +148,10 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   };
   const reasons = new Map(containers.map((name) => [name, reasonOf(nodeName(name))]));
   const others = containers.map(nodeName).filter((name) => name !== client && ![...nodes, ...jobs].includes(name));
-  return { nodes, servers, others, reasons, client, ...settingsOf(extension, file, choice, resolve) };
+  const serviceNames = Object.fromEntries(
+    [...replicas].flatMap(([service, names]) => names.map((name) => [name, service])),
+  );
+  return { nodes, servers, others, reasons, serviceNames, client, ...settingsOf(extension, file, choice, resolve) };
 }
 
 function assertUsableNames(containers: readonly string[], file: string): void {
@@ -178,7 +183,7 @@ function settingsOf(
   file: string,
   choice: Choice,
   resolve: ResolveNames,
-): Omit<Roles, "nodes" | "servers" | "others" | "reasons" | "client"> {
+): Omit<Roles, "nodes" | "servers" | "others" | "reasons" | "serviceNames" | "client"> {
   const originOf = (field: string): string => `${file}: x-minos.${field}`;
   const durationMsOf = (
     field: "election_timeout" | "boot_timeout" | "recovery_bound" | "lease",

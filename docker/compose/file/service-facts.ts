@@ -74,9 +74,14 @@ const typicalWords = {
   // These words also occur in the names of servers, so they mean a console only if the service is placed like one.
   console: anyOf("manager management commander express board center web"),
   // These help to develop or to operate a system. Some stand in for an outside service, such as a mail server.
-  helper: anyOf(`mailhog mailpit maildev mailcatcher mailcrab inbucket smtp *mock* stub fake *backups? watchtower
-    autoheal certbot acme`),
-  frontEnd: anyOf("front frontend webapp web www site spa client"),
+  helper: anyOf(`mailhog mailpit maildev mailcatcher mailcrab inbucket smtp *mock* stub fake watchtower
+    autoheal certbot letsencrypt playwright cypress selenium ngrok cloudflared docs`),
+  backup: anyOf("*backups?"),
+  frontEnd: anyOf("front frontend spa"),
+  // A service with one of these names may be a front end, or the whole application.
+  website: anyOf("webapp web www site client"),
+  background: anyOf(`*workers? *consumers? *scheduler cron* beat clock housekeeping sidekiq celery* queue jobs? tasks?
+    async relay runner processor`),
   balancer: anyOf("lb *balancer routers? *bouncer *pool haproxy nginx traefik envoy caddy"),
   gateway: anyOf("gateway gw *proxy* api s3* front*"),
   coordinator: anyOf(`zk zoo (?:zoo)?keeper etcd consul pd controller *coord coordinator manager meta* config*

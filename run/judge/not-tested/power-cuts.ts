@@ -23,7 +23,7 @@
 //    text log, which is never read. A simulated node has no other disk, and needs no such proof. (`diskActivityOf`)
 // 4. The same fault hit more than half of the node's replicas. That includes replicas that it only killed: with
 //    `behind_ms`, some replicas are killed early so that they miss the write, and the peers that got the write come
-//    back last. A replica whose disk shows that it fails condition 3 has lost nothing, and does not count.
+//    back last. A replica that has no volume, or fails condition 3, has lost nothing, and does not count.
 //    (`whyFsyncNotTested`, and `whyReplicasHideLoss` in fault-rules.ts)
 // 5. The last acknowledged write of some key before the heal was recent enough to be unsynced: it was called after the
 //    node was ready, and at most 5 s before the fault was requested (or confirmed, if it waits for a crash point). If
@@ -67,7 +67,11 @@ export function whyFsyncNotTested(candidate: Candidate): Rejection | null {
     return { why: `nothing shows that ${node} keeps its data on a disk that lost its power`, advice };
   }
 
-  const losers = fault.targets.filter((target) => diskActivityOf({ ...candidate, node: target })?.isReadBack !== false);
+  // A real node without any record of the cut has no volume, and keeps its files. Only `behind_ms` spares others too.
+  const isLoserByDefault = facts.input.isVirtual || (cutSpecOf(candidate)?.behind_ms ?? 0) > 0;
+  const losers = fault.targets.filter(
+    (target) => diskActivityOf({ ...candidate, node: target })?.isReadBack ?? isLoserByDefault,
+  );
   return whyReplicasHideLoss(candidate, losers) ?? whyNotFlushing(candidate);
 }
 

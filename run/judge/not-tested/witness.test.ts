@@ -263,9 +263,19 @@ describe("a power cut", () => {
       "tests fsync if a read returns the old value despite a later write",
       [put, powerCut(), indeterminatePut, getOf(1)],
     ],
-    ["tests fsync if it hits all replicas", [put, powerCut({ targets: threeNodes }), get], { nodes: threeNodes }],
+    [
+      "tests fsync if it hits all replicas",
+      [put, powerCut({ written: { n1: underLoadMs, n2: underLoadMs, n3: underLoadMs } }), get],
+      { nodes: threeNodes },
+    ],
   ])("%s", (_, steps, setup) => {
     expect(judgeRecord(steps, setup).tested).toContain("missing-fsyncs");
+  });
+
+  test("does not test fsync if most replicas have no volume, and so are only killed", () => {
+    const cut = powerCut({ targets: threeNodes, written: { n1: underLoadMs } });
+
+    expect(judgeRecord([put, cut, get], { nodes: threeNodes }).tested).not.toContain("missing-fsyncs");
   });
 
   test("tests fsync by a key that is not overwritten, although another one is", () => {
