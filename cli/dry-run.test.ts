@@ -13,20 +13,21 @@ test("a dry run lists the nodes and says why a fault is not possible, and writes
   expect(readdirSync(cwd)).toEqual([]);
 });
 
-test("a dry run does not start the client", async () => {
-  const { cwd, minos } = folderWith({});
-  expect((await minos("run", "--dry-run", "--client", "touch started", "--nemesis", "none")).code).toBe(0);
-  expect(readdirSync(cwd)).toEqual([]);
-});
+/** The options for a client that answers `describe` with these functions. */
+const clientWith = (...functions: readonly string[]): readonly string[] => {
+  const answer = JSON.stringify({ id: 1, ok: { functions } });
+  return ["--client", `read request; echo '${answer}'`, "--nemesis", "none"];
+};
 
-test.each([
-  ["--nemesis kil", 254],
-  ["--workload registr", 254],
-  ["--nemesis partition --nodes 1 --on simulation", 254],
-  ["--client absent --nemesis none --consistency serializable", 0],
-  ["--client absent --nemesis none --workload list-append", 0],
-  ["--client absent --nemesis none --consistency serial", 254],
-])("a dry run refuses what a run with any client would: %s", async (options, code) => {
-  const ended = await folderWith({}).minos("run", "--dry-run", ...options.split(" "));
+test.each<[claim: string, options: readonly string[], code: number]>([
+  ["refuses an unknown fault", ["--nemesis", "kil"], 254],
+  ["refuses an unknown workload", ["--workload", "registr"], 254],
+  ["refuses a fault that the cluster cannot do", "--nemesis partition --nodes 1 --on simulation".split(" "), 254],
+  ["refuses a client that does not start", ["--client", "absent", "--nemesis", "none"], 254],
+  ["refuses a client that no workload fits", clientWith("pay", "statement"), 254],
+  ["refuses a workload that the client lacks", [...clientWith("get", "put"), "--workload", "list-append"], 254],
+  ["accepts a level that fits the client", [...clientWith("transaction"), "--consistency", "serializable"], 0],
+])("a dry run %s, as a run does", async (_, options, code) => {
+  const ended = await folderWith({}).minos("run", "--dry-run", ...options);
   expect(ended.code, ended.err).toBe(code);
 });

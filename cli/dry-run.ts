@@ -1,4 +1,4 @@
-// minos run --dry-run: prints the roles of the nodes and the faults that they support, without starting anything.
+// minos run --dry-run: prints the roles of the nodes and the faults that they support, without starting a node.
 import { whyUnable } from "../nemesis/index.js";
 import { givenOptions, testOf, workloadNamed } from "../plan/index.js";
 import { prepare, scheduleLimits, type CompleteTest } from "../run/index.js";
@@ -6,11 +6,14 @@ import { faultLines } from "./commands/systems.js";
 import { requestFrom, clusterSettingsFrom, type RunFlags } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
 
-/** Starts nothing, not even a client command. Throws UsageError for options that a run would refuse. */
+/** Starts only the client, to ask what it can do. Throws UsageError for whatever a run would refuse before its start. */
 export async function printDryRun(options: RunFlags, terminal: Terminal): Promise<void> {
   const request = requestFrom(options);
   const test = await testOf(request, clusterSettingsFrom(options), true);
-  const { plan } = await prepareWithAnyClient(test, givenOptions(request).workload !== undefined);
+  // Only a compose file can do without a client, for which the empty command then stands.
+  const lacksClient = test.system.clientCommand === "";
+  const isWorkloadGiven = givenOptions(request).workload !== undefined;
+  const { plan } = await (lacksClient ? prepareWithAnyClient(test, isWorkloadGiven) : prepare(test));
 
   const { system, on } = test;
   const limits = await scheduleLimits({ ...test, plan });
@@ -21,17 +24,15 @@ export async function printDryRun(options: RunFlags, terminal: Terminal): Promis
 
   const roles = on.notes ?? [`nodes on ${on.name}: ${nodes.join(", ")}`];
   for (const line of [...roles, "", ...faultLines(support)]) terminal.out(line);
-  if (system.clientCommand !== undefined) terminal.out("\nA client with `status` or admin actions allows more faults.");
+  if (lacksClient) terminal.out("\nA client with `status` or admin actions allows more faults.");
   terminal.document({ nodes, servers: system.servers ?? nodes, notes: roles, faults: Object.fromEntries(faults) });
 }
 
 /**
- * Prepares the test. What a client command can do is known only once it runs, and it may even decide the workload. So
- * this tries the test with several abilities that the client might have, and rejects only if none fits the options.
+ * Prepares a test whose client is yet to be written. That client may even decide the workload. So this tries the test
+ * with several abilities that the client might have, and rejects only if none fits the options.
  */
 function prepareWithAnyClient(test: CompleteTest, isWorkloadGiven: boolean) {
-  if (test.system.clientCommand === undefined) return prepare(test);
-
   // The most able client reports a leader, and has an admin action (a task of maintenance that a fault can ask of a
   // node). The action `any` is a placeholder that is never performed.
   const adminActions = { ...test.system.adminActions, any: { on: "any", perform: async () => null } } as const;

@@ -56,6 +56,8 @@ export interface ClientSite {
    * port is unknown. Call this only after the nodes have started.
    */
   readonly addresses: () => ReadonlyMap<NodeName, Address>;
+  /** The host name that a node's certificate has, such as the name of its service. Default: the nodes have none. */
+  readonly hostnames?: Readonly<Record<string, string>>;
   /** The path of the log of a node or a server. Default: there are no logs. */
   readonly logOf?: (node: NodeName) => string;
   /** Starts one process of a client command. Default: the process runs on this machine. */

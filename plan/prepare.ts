@@ -66,8 +66,8 @@ export async function controlLine(plan: Plan, provenance: Provenance | null): Pr
 
 /**
  * Loads the system, and finds the backend, the workload and the nemesis that a request names. Options that it leaves
- * open stay undefined, for `prepare` to fill in. With `isDryRun`, a user's client command is not started to ask what it
- * can do. Throws UsageError.
+ * open stay undefined, for `prepare` to fill in. With `isDryRun`, a compose file needs no client.
+ * Throws UsageError.
  */
 export async function testOf(
   asked: PlanRequest,

@@ -31,7 +31,10 @@ export function registerRun(command: Command, session: Session): void {
       "--memory <file>",
       "record in this file at which crash points nodes were killed, and prefer the untried ones, as a hunt does",
     )
-    .option("--dry-run", "only print the roles of the nodes and the faults that they support; it starts nothing")
+    .option(
+      "--dry-run",
+      "only check the options and the client, and print the roles of the nodes and the faults that they support; it starts no node",
+    )
     .addOption(allowCodeOption());
   addResultOptions(command, session.terminal);
   addFreezeOptions(command);

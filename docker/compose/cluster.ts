@@ -74,7 +74,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #bootAbort = new AbortController();
 
   constructor(private readonly options: ComposeClusterOptions) {
-    const { nodes, client } = options.project.roles;
+    const { nodes, client, serviceNames } = options.project.roles;
     const { servers = [] } = options.system;
 
     // The base class needs functions that start clients and relays now, but these can work only after the boot. So they
@@ -92,6 +92,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const realOptions = { ...options, namesOutsideService: namesOutsideService(options.project.model) };
     super(realOptions, unsupportedReasonsOf(options.project, options.system), {
       addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
+      hostnames: serviceNames,
       logOf: (name) => this.#logOf(name),
       start: client === null ? undefined : startIn(clientContainer),
       relayTo: async (...args) => {

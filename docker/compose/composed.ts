@@ -49,7 +49,7 @@ export interface ComposeOptions extends ServiceChoice {
   readonly system?: SystemDescription | ((settings: Settings) => Promise<SystemDescription>) | undefined;
   /** Variables for the file, and for the client's environment. */
   readonly settings?: Settings | undefined;
-  /** Starts no client, and needs none. The result then serves only to show the roles and the possible faults. */
+  /** Needs no client. Without one, the result serves only to show the roles and the possible faults. */
   readonly isDryRun?: boolean | undefined;
 }
 
@@ -77,8 +77,7 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
   hideVariables(project.files, project.model, settings);
   withholdMountedKeys(project);
   hideCommand(client ?? "");
-  const describedClient =
-    client === undefined ? null : await describeProjectClient(project, client, settings, isDryRun);
+  const describedClient = client === undefined ? null : await describeProjectClient(project, client, settings);
 
   const settingsOfClient = describedClient?.settings ?? [];
   // The settings that neither the client nor the file knows can only be meant for the user's system.
@@ -181,9 +180,18 @@ function systemWithClient(userSystem: System | undefined, described: DescribedCl
 
 /**
  * Asks the client what it can do. The client runs where it will run in the test: in its service, or on this machine.
+ * The empty command stands for a client that is yet to be written, with `get`, `put` and any setting.
  */
-export function describeProjectClient(project: Project, command: string, environment: Settings, isDryRun = false) {
-  if (isDryRun || project.roles.client === null) return describeClient(command, { environment, isDryRun });
+export async function describeProjectClient(
+  project: Project,
+  command: string,
+  environment: Settings,
+): Promise<DescribedClient> {
+  if (command === "") {
+    const assumed = { functions: ["get", "put"], settings: Object.keys(environment) };
+    return { ...assumed, command, environment, hasSetUp: false, hasStatus: false, routes: false };
+  }
+  if (project.roles.client === null) return describeClient(command, { environment });
   return withLoneClient(project, command, (start) => describeClient(command, { environment, start }));
 }
 

@@ -43,8 +43,7 @@ export async function writeRoles(
   if (existsSync(path)) return [...describeRoles(project.roles), `kept     ${path}; delete it to guess again`];
   if (hasStatedRoles) return [...describeRoles(project.roles), "kept     your x-minos"];
 
-  const isDryRun = client === undefined;
-  const described = await describeProjectClient(project, client ?? "", {}, isDryRun);
+  const described = await describeProjectClient(project, client ?? "", {});
   const observations = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
     if (!(error instanceof ClusterError) || progress.signal.aborted) throw error;
     const note = `the guess rests on the file alone: ${error.message}`;

@@ -16,12 +16,12 @@ import type { SystemChoice, SystemSource } from "./source.js";
  * Starts the client once, to ask which functions and settings it has. The settings of `--set` that it declares become
  * its environment, and `otherSettings` are the rest. Throws UsageError.
  */
-async function askClient(client: string, { on, settings }: SystemChoice, isDryRun?: boolean) {
+async function askClient(client: string, { on, settings }: SystemChoice) {
   if (on === "simulation")
     throw new UsageError("--client: a simulation has no addresses that a client could dial", "use --on local");
 
   const pairs = parseSettingPairs(settings);
-  const description = await describeClient(client, { environment: Object.fromEntries(pairs), isDryRun });
+  const description = await describeClient(client, { environment: Object.fromEntries(pairs) });
   const clientSettings = pairs.filter(([name]) => description.settings.includes(name));
   const otherSettings = pairs.filter(([name]) => !description.settings.includes(name));
 
@@ -37,8 +37,8 @@ export function clientSource(client: string, choice: SystemChoice): SystemSource
   return {
     ...named,
     options: { client },
-    async load(isDryRun) {
-      const { described, otherSettings } = await askClient(client, choice, isDryRun);
+    async load() {
+      const { described, otherSettings } = await askClient(client, choice);
       const system = await namedSource({ ...choice, settings: settingsText(otherSettings) }).load();
       return withClient(system, { ...described, environment: { ...described.environment, MINOS_PASSWORD: password } });
     },
@@ -61,7 +61,7 @@ export const meansRunningSystem = ({ system = runningName }: SystemChoice): bool
 /** The source of a system that already runs, and that Minos knows only through the command `client`. */
 export const runningSource = (client: string, choice: SystemChoice): SystemSource => ({
   ...clientSource(client, choice),
-  load: (isDryRun) => loadRunningSystem(client, choice, isDryRun),
+  load: () => loadRunningSystem(client, choice),
   bringsNames: true,
   assertNemesis(nemesis) {
     if (nemesis === "none") return;
@@ -75,14 +75,14 @@ export const runningSource = (client: string, choice: SystemChoice): SystemSourc
   withOwnClient: null,
 });
 
-async function loadRunningSystem(client: string, choice: SystemChoice, isDryRun?: boolean): Promise<SystemWithParts> {
+async function loadRunningSystem(client: string, choice: SystemChoice): Promise<SystemWithParts> {
   const { on = "auto" } = choice;
   // "simulation" is let through here, because `askClient` refuses it with a better error.
   if (!["auto", "simulation", runningName].includes(on))
     throw new UsageError(`--on ${on}: --client names no system to start there`, "add --system NAME or --compose FILE");
 
   // Minos starts no system here that could take a setting, so a setting that the client does not declare is an error.
-  const { described, otherSettings } = await askClient(client, choice, isDryRun);
+  const { described, otherSettings } = await askClient(client, choice);
   const unknownSetting = otherSettings[0]?.[0];
   if (unknownSetting !== undefined) {
     if (described.settings.length > 0)

@@ -55,7 +55,7 @@ export interface SystemSource {
   readonly options: SourceOptions;
   /** The fields of a plan whose values follow from `options`, so that a command that repeats it need not name them. */
   readonly implied?: readonly string[];
-  /** Loads the system. A dry run starts no client command. Rejects with UsageError, ModuleError or ClusterError. */
+  /** Loads the system. A dry run needs no client. Rejects with UsageError, ModuleError or ClusterError. */
   load(isDryRun?: boolean): Promise<SystemWithParts>;
   /** What another thread needs to load the system, if its name and its settings are not enough. */
   readonly build?: SystemChoice;

@@ -198,7 +198,7 @@ export class CommandClients implements Clients {
 
   /** Builds the request `open`, which tells a process its node and the addresses of all nodes. */
   async #openRequestFor(destination: Destination, relay?: Relay): Promise<Request> {
-    const { prefix, relayTo = relayOnLoopback } = this.site;
+    const { prefix, hostnames, relayTo = relayOnLoopback } = this.site;
     const addresses = [...this.site.addresses()];
     // A client may follow a redirect to any of the nodes, so each address is replaced by one that leads to the relay.
     if (relay !== undefined) for (const entry of addresses) entry[1] = await relayTo(relay, ...entry);
@@ -209,6 +209,7 @@ export class CommandClients implements Clients {
       node: destination,
       nodes: Object.fromEntries(addresses.map(([node, { host }]) => [node, host])),
       ports: Object.fromEntries(withKnownPort.map(([node, { port }]) => [node, port])),
+      ...(hostnames === undefined ? {} : { hostnames }),
       timeout_ms: this.#timeoutMs,
       ...(prefix === undefined ? {} : { prefix }),
     };

@@ -14,10 +14,6 @@ export interface DescribeOptions {
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /** Starts the process that is asked. Default: it runs on this machine. */
   readonly start?: StartClient | undefined;
-  /**
-   * Starts no process, and assumes a client that supports `get` and `put` and accepts the variables of `environment`.
-   */
-  readonly isDryRun?: boolean | undefined;
 }
 
 /** A client command, together with its answer to `describe`. */
@@ -124,8 +120,6 @@ const secondStartMs = 10_000;
  */
 export async function describeClient(command: string, options: DescribeOptions = {}): Promise<DescribedClient> {
   const { environment = {}, start = startHere } = options;
-  const assumed = { command, environment, functions: ["get", "put"], settings: Object.keys(environment) };
-  if (options.isDryRun === true) return { ...assumed, hasSetUp: false, hasStatus: false, routes: false };
   if (options.start === undefined) assertShellAvailable();
 
   const conversations: Conversation[] = [];

@@ -30,6 +30,10 @@ export interface SetUpOptions {
   readonly mistake: () => string | null;
 }
 
+/** Libraries word a failed check of a certificate in many ways. This pattern only chooses a hint. */
+const mentionsCertificate = /certificate|x509/i;
+const certificateHint = "check the certificate against the name in `hostnames` of open (docs/compose.md#tls)";
+
 const retryMs = 100;
 /** After this time, the user learns what Minos waits for. */
 const reportWaitAfterMs = 5_000;
@@ -113,6 +117,7 @@ export class SetUp {
   #failure(detail: string, ...hints: string[]): SystemFailed {
     const { site, logPath } = this.options;
     const [node] = [...this.#errors.keys()].map((destination) => destination ?? site.nodes[0]);
+    if (site.hostnames !== undefined && mentionsCertificate.test(this.#describeErrors())) hints.push(certificateHint);
     if (node && site.logOf) hints.push(`the log of ${node} is ${site.logOf(node)}`);
     if (statSync(logPath, { throwIfNoEntry: false })?.size) hints.push(`the client's standard error is in ${logPath}`);
     const message = `the system did not serve the client${detail}: ${this.#describeErrors()}`;
