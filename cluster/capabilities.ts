@@ -48,6 +48,8 @@ const partFor = {
   "cpu-quota": "resources",
   "memory-limit": "resources",
   "packet-loss": "packets",
+  /** The cluster can put a relay between a node and another one that it calls, such as its database. */
+  "service-connections": "serviceConnections",
   /** Minos plays a service that the nodes call, such as a payment provider. */
   "outside-service": "outsideService",
   // The run injects the next four faults into its own clients, so they need no part of the cluster.

@@ -77,6 +77,7 @@ export interface Parts {
   readonly nodePrograms: parts.Programs;
   readonly links: parts.Links;
   readonly packets: parts.Packets;
+  readonly serviceConnections: parts.ServiceConnections;
   readonly clocks: parts.Clocks;
   readonly disks: parts.Disks;
   readonly power: parts.Power;

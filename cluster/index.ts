@@ -55,6 +55,7 @@ export * from "./real/own-files.js";
 export * from "./real/ownership.js";
 export * from "./relay/operation.js";
 export * from "./relay/relay.js";
+export * from "./relay/service-relay.js";
 export * from "./runtime.js";
 export * from "./real/status-sampler.js";
 export * from "./secret-options.js";

@@ -6,6 +6,7 @@ import {
   fileChangeKinds,
   noEffectCauses,
   processStates,
+  type BrokenRequests,
   type FaultEvidence,
   type FileChange,
   type FileDamage,
@@ -78,9 +79,18 @@ const linkEvidenceShape = object<LinkEvidence>({
   extra,
 });
 
+const brokenRequestsShape = object<BrokenRequests>({
+  link: isString,
+  how: isString,
+  request: isInteger,
+  command: optional(isString),
+  count: isInteger,
+});
+
 export const faultEvidenceShape = object<FaultEvidence>({
   nodes: optional(recordOf(nodeEvidenceShape)),
   links: optional(recordOf(linkEvidenceShape)),
+  broken_requests: optional(listOf(brokenRequestsShape)),
   no_effect: optional(object<NoEffect>({ cause: oneOf(noEffectCauses), message: isString })),
   missing: optional(isString),
   call_error: optional(isString),

@@ -22,6 +22,8 @@ export type FaultEvidence = {
   readonly nodes?: { readonly [node: string]: NodeEvidence };
   /** What was seen on each direction of a link, by a name such as "n1>n2". */
   readonly links?: { readonly [link: string]: LinkEvidence };
+  /** The requests at which a fault has broken the connections between services so far. */
+  readonly broken_requests?: readonly BrokenRequests[];
   /** Why the fault was skipped, or why it cannot have an effect. */
   readonly no_effect?: NoEffect;
   /** What keeps the fault from being confirmed, in words, where the other fields do not show that. */
@@ -35,6 +37,19 @@ export type FaultEvidence = {
   readonly extra?: ExtraEvidence;
 };
 
+/** Some breaks of the connections between two services, which are alike in all these fields. */
+export type BrokenRequests = {
+  /** The caller and the service that it called, such as "api>db". */
+  readonly link: string;
+  /** How the connection was broken, such as "answer-lost". */
+  readonly how: string;
+  /** The number of the request in its exchange, which is a series of requests without a pause. It counts from 1. */
+  readonly request: number;
+  /** The request's command, such as "COMMIT", if Minos could tell. */
+  readonly command?: string;
+  readonly count: number;
+};
+
 /**
  * The reasons why a fault has no effect.
  * - `no-target`: no node or link could take the fault, for example because its target was already down.
@@ -43,7 +58,7 @@ export type FaultEvidence = {
  *   seen that nodes like the target never come to that point.
  * - `no-transition`: the fault aims at a node in an election, a catch-up or the like, and none came.
  * - `load-ended`: the load was over before the fault was due.
- * - `relay-bypassed`: the clients did not connect through the relay, a proxy that was to break their connections.
+ * - `relay-bypassed`: the clients or services did not connect through the relay, a proxy that was to break their connections.
  */
 export const noEffectCauses = [
   "no-target",

@@ -38,6 +38,8 @@ export interface ScheduleLimits {
   readonly capabilities: Capabilities;
   /** The admin actions that the cluster offers, such as a compaction. Default: none. */
   readonly adminActions?: AdminActions["offered"];
+  /** The nodes that other nodes call as their clients, such as the database of an application. Default: none. */
+  readonly calledNodes?: readonly NodeName[];
   /** The versions of `--upgrade-to`. Default: none. */
   readonly upgradeTo?: readonly string[] | undefined;
 }

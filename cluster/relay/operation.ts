@@ -88,6 +88,8 @@ export class RelayedOperation {
    * when a rival has written.
    */
   onRival: () => void = () => undefined;
+  /** The relay calls this at the moment of the break. */
+  onBroken: (point: BreakPoint) => void = () => undefined;
   /** The run sets this. The relay calls it when a later operation uses the connection that went silent in this one. */
   onReuse: () => void = () => undefined;
   /** The relay sets this, and the run calls it when the operation has its outcome. */

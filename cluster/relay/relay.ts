@@ -70,7 +70,7 @@ export class Relay {
   async listen(target: Address, address: Address = { host: "127.0.0.1", port: 0 }): Promise<Address> {
     // Some clients end their side of the connection after the request, and then wait for the answer. `allowHalfOpen`
     // keeps the other direction open for that.
-    const listener = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.#accept(client, target));
+    const listener = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.forward(client, target));
     this.#listeners.push(listener);
     await once(listener.listen(address.port, address.host), "listening");
     return { host: address.host, port: (listener.address() as AddressInfo).port };
@@ -112,7 +112,8 @@ export class Relay {
     for (const { client } of this.#connections) client.destroy();
   }
 
-  #accept(client: Socket, target: Address): void {
+  /** Takes a connection that the client has opened, and forwards it to `target`. */
+  forward(client: Socket, target: Address): void {
     const server = connect({ ...target, noDelay: true });
     const throttle = new Throttle({
       server,
@@ -249,8 +250,11 @@ const breakerOf =
   (breakage: Breakage): boolean => {
     const { planned, broken, faultOver } = operation;
     const isDue = broken === null && planned?.how === breakage && planned.request === request && !faultOver.aborted;
-    if (isDue) operation.broken = planned;
-    return isDue;
+    if (!isDue) return false;
+
+    operation.broken = planned;
+    operation.onBroken(planned);
+    return true;
   };
 
 /**

@@ -25,6 +25,7 @@ import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/mode
 import type { Project } from "./file/project.js";
 import { healthCommandOf } from "./health.js";
 import { behindInterceptors } from "./interceptors.js";
+import { callingLinksOf, Diversions } from "./links/diversions.js";
 import { attachFilter, filterImage, type Filter } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type Endpoint } from "./links/filtered-links.js";
@@ -50,6 +51,7 @@ const megabyte = 1024 * 1024;
 
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
+  readonly serviceConnections: Diversions;
   readonly #identity: RunIdentity;
   /** Resolves when the services run. Rejects if the teardown comes first. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
@@ -102,6 +104,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     });
 
     this.versions = new ServiceVersions(this, options, (event) => this.emit(event));
+    this.serviceConnections = new Diversions(callingLinksOf(options.project), {
+      started: async () => (await running.promise).started,
+      filterOf: this.#filterOf,
+    });
     this.running = running;
     this.#relays = relays;
     this.#identity = newIdentity(options.runId);
@@ -453,6 +459,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   protected async remove(): Promise<readonly string[]> {
     for (const member of this.realNodes.values()) member.expectEnd();
     this.#events?.close();
+    this.serviceConnections.close();
     // A connection that is still being opened is closed as soon as it is there.
     for (const filter of this.#filters.values()) filter.then((opened) => opened.close()).catch(() => undefined);
 

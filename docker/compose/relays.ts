@@ -17,7 +17,8 @@ import type { StartedProject } from "./start.js";
  */
 export const isOnLoopback = ({ localHex }: { readonly localHex: string }): boolean => localHex.endsWith("7F");
 
-function openPorts(pid: number): readonly number[] {
+/** The TCP ports at which other containers reach the network namespace of this process. */
+export function openPorts(pid: number): readonly number[] {
   const reachable = listeningSockets(pid).filter((socket) => !isOnLoopback(socket));
   return [...new Set(reachable.map(({ localPort }) => localPort))];
 }

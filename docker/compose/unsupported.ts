@@ -12,6 +12,7 @@ import {
 import type { UnsupportedReasons, System } from "../../cluster/index.js";
 import { dataMountsOf } from "./file/data.js";
 import type { Project } from "./file/project.js";
+import { callingLinksOf } from "./links/diversions.js";
 
 const noFiles = "Minos does not know the files of a service";
 
@@ -67,6 +68,11 @@ export function unsupportedReasonsOf(
       ["wipe-disk", "replace-member", "latent-error", "disk-full", "disk-slow", "simulated-disk"],
       noFiles,
     ),
+    "service-connections":
+      whyNoLinkFaults ??
+      (callingLinksOf({ model, roles }).length > 0
+        ? null
+        : "no node uses a database or a service of another image, in a network that is not internal"),
     "damage-file": firstReason(whyNoData),
     "change-members": unsupportedBySystem(system)["change-members"] ?? whyNoRejoin,
     "cpu-quota": firstReason((node) =>

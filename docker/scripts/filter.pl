@@ -21,6 +21,10 @@
 #   probe IP ...            sends a datagram to each of these filters
 #   redirect IP TO_IP PORT:TO_PORT ...
 #                           sends the TCP connections of this namespace to IP:PORT on to TO_IP:TO_PORT
+#   end-redirect IP TO_IP PORT:TO_PORT ...
+#                           undoes that for new connections
+#   reset-dialled IP PORT ...
+#                           resets the connections that the service has opened to these ports of a peer
 #   dial IP                 connects to that filter, and answers accepted, refused or silent
 #   destroy-sockets         destroys the TCP sockets that no process holds. Answers "ok" and those that remain,
 #                           or "failed"
@@ -316,16 +320,28 @@ sub count {
   return map { join ",", map 0 + $_, @$_{qw(offered delivered lost open accepted packets dropped)} } @peers;
 }
 
-# Handles the request `redirect`.
-sub redirect {
-  my ($from, $to, @port_pairs) = @_;
+# Handles the requests `redirect` and `end-redirect`. `$change` is the option of iptables that adds or deletes a rule.
+sub change_redirection {
+  my ($change, $from, $to, @port_pairs) = @_;
   # Called as iptables-nft-restore, the program iptables-nft takes all rules at once from its input.
   my $pid = open(my $rules, "|-") // die "fork: $!\n";
   exec { "iptables-nft" } "iptables-nft-restore", "--noflush" unless $pid;
 
-  my @lines = map s/(\d+):(\d+)/-A OUTPUT -d $from -p tcp --dport $1 -j DNAT --to-destination $to:$2\n/r, @port_pairs;
+  my $rule = "$change OUTPUT -d $from -p tcp";
+  my @lines = map s/(\d+):(\d+)/$rule --dport $1 -j DNAT --to-destination $to:$2\n/r, @port_pairs;
   print $rules "*nat\n", @lines, "COMMIT\n";
   close $rules or die "the kernel refuses a redirection\n";
+}
+
+# Handles the request `reset-dialled`.
+sub reset_dialled {
+  my ($address, @ports) = @_;
+  forget_closed();
+  for my $key (keys %flows) {
+    my ($their_ip, $their_port) = unpack "a4x4n", $key;
+    next if $flows{$key}{is_theirs} || $their_ip ne pack_ip($address);
+    end_flow($key) if grep $_ == $their_port, @ports;
+  }
 }
 
 sub probe { send $probes, "?", 0, socket_address(pack_ip($_), $filter_port) for @_ }
@@ -341,7 +357,14 @@ sub destroy_sockets {
 }
 
 # The handlers of the requests that only change something, and of those that answer with fields.
-my %commands = (peers => \&set_peers, set => \&set_faults, redirect => \&redirect, probe => \&probe);
+my %commands = (
+  peers => \&set_peers,
+  set => \&set_faults,
+  probe => \&probe,
+  redirect => sub { change_redirection("-A", @_) },
+  "end-redirect" => sub { change_redirection("-D", @_) },
+  "reset-dialled" => \&reset_dialled,
+);
 my %queries = (count => \&count, "destroy-sockets" => \&destroy_sockets, "restore-network" => \&NetworkState::restore);
 
 sub handle_request {

@@ -7,14 +7,19 @@
 // Each client of a target node connects anew, through a *relay*: a small TCP proxy that breaks the client's connections
 // (`client-control.ts`). The fault is confirmed when a relay has broken a connection, and most operations went through
 // the relays and not around them.
+//
+// With `of: services`, the same faults hit the connections of other nodes instead (`service-connections.ts`).
 import type { NodeName } from "../../cluster/index.js";
+import type { ScheduleLimits } from "../check-schedule.js";
 import type { Action } from "./actions.js";
 import { cannotUseRelays, minBypassing, type ConnectionFault } from "./client-control.js";
 import { confirmQuiet, counterIncrease } from "./clients.js";
 import { notYet, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
+import { oneOf, optional, type Target } from "./fields.js";
 import type { Sample } from "./observe.js";
-import { planOnNodes } from "./planning.js";
+import { planProcessFault } from "./planning.js";
+import { breakServiceConnections } from "./service-connections.js";
 
 const bypassedMessage =
   "the client's operations succeed without the addresses that Minos gave it, so its library dials others that it has learned";
@@ -61,17 +66,38 @@ const breakConnections = (fault: ConnectionFault, nodes: readonly NodeName[]): A
   confirmOff: ({ observationMs }, beforeHeal) => confirmQuiet("broken", nodes, beforeHeal, observationMs),
 });
 
+/** Refuses a fault of the connections between services that names a node which no other node calls. */
+function uncalledTargets(target: Target, { calledNodes = [] }: ScheduleLimits): readonly string[] {
+  if (target.by !== "name" || calledNodes.length === 0) return [];
+
+  const uncalled = target.nodes.filter((node) => !calledNodes.some((called) => called === node));
+  return uncalled.map((node) => `no other node calls ${node}; with "of: services", target ${calledNodes.join(", ")}`);
+}
+
 const defineConnectionFault = <const K extends ConnectionFault>(kind: K, description: string, confirmedOn: string) =>
   defineKind(kind, {
+    fields: {
+      of: optional(
+        oneOf(["clients", "services"]),
+        "Whose connections to the target break: those of Minos' clients, which is the default, or [those of the other services](client-libraries.md#between-services).",
+      ),
+    },
     description,
-    confirmedOn,
-    confirmedOff: "for a while operations were called, and no connection was broken",
+    confirmedOn: `${confirmedOn}; with \`of: services\`, a relay has broken a connection in this way`,
+    confirmedOff:
+      "for a while operations were called, and no connection was broken; with `of: services`, the relays are gone",
+    title: ({ of }) => (of === "services" ? `${kind} between services` : kind),
     tests: ["broken-connections"],
     layer: "clients",
     needs: ["break-connections"],
+    needsOf: ({ of }) => [of === "services" ? "service-connections" : "break-connections"],
+    problems: ({ of, target }, limits) => (of === "services" ? uncalledTargets(target, limits) : []),
     needsOfSystem: "a client that dials the addresses that it is given, over TCP",
     onlyByName: true,
-    plan: planOnNodes((nodes) => breakConnections(kind, nodes)),
+    plan({ of }, nodes, view, random) {
+      const action = of === "services" ? breakServiceConnections(kind, nodes, random) : breakConnections(kind, nodes);
+      return planProcessFault(nodes, view, action);
+    },
     draw: ({ members }) => ({ target: { by: "name" as const, nodes: members } }),
   });
 

@@ -8,6 +8,7 @@ import { singledOut, type FaultSpan } from "../viewer/src/faults.js";
 import { duration, plural, seconds } from "../viewer/src/format.js";
 import { listed } from "./phrases.js";
 import { endOf, startOf, type Disturbance, type Scene } from "./scene.js";
+import { serviceConnectionsPhrase } from "./service-connections.js";
 
 /** What the phrase for a fault is made of. */
 interface Parts {
@@ -167,7 +168,8 @@ function phraseOf(faults: readonly FaultSpan[]): string {
   };
 
   const at = targets.length === 0 ? "" : ` at ${parts.nodes}`;
-  const phrase = Object.hasOwn(phrases, kind) ? phrases[kind]?.(parts) : `injected "${title}"${at} ${parts.lasting}`;
+  const ofKind = Object.hasOwn(phrases, kind) ? phrases[kind]?.(parts) : `injected "${title}"${at} ${parts.lasting}`;
+  const phrase = parts.field("of") === "services" ? serviceConnectionsPhrase(first, parts) : ofKind;
   const isConfirmed = faults.some(({ record }) => record.confirmedOnNs !== null);
   const additions = [
     killedPeers.length > 0 && `and killed ${listed(killedPeers)} around that time`,

@@ -153,6 +153,20 @@ test("the peers that a power cut only kills are not said to have lost power", ()
   expect(storyOfStaleRead({ others }).text).toContain("cut the power of n1 (and killed n2 and n3 around that time)");
 });
 
+test("a fault between services is told with its links, and with the commands that it has hit", () => {
+  const brokenRequests = [
+    { link: "n2>n1", how: "answer-lost", request: 3, command: "COMMIT", count: 2 },
+    { link: "n3>n1", how: "answer-lost", request: 2, count: 1 },
+  ];
+  const spec = { kind: "lost-answers", of: "services" };
+  const events = fault(0, spec, ["n1"], 45, 46);
+  const others = events.map((event) => ({ ...event, evidence: { broken_requests: brokenRequests } }));
+
+  expect(storyOfStaleRead({ others }).text).toContain(
+    "dropped 3 answers on the connections from n2 and n3 to n1 for 1.00 s (at COMMIT, among others)",
+  );
+});
+
 test("a background is told if there was no other fault", () => {
   const others = fault(0, { kind: "pause", background: true }, ["n2"], 30, 31);
 

@@ -2,7 +2,7 @@
 import { perlProgram } from "../../../common/index.js";
 
 /** The port on which the filters probe and dial each other. The kernel's ephemeral ports lie below it. */
-const filterPort = 65_431;
+export const filterPort = 65_431;
 
 /** For each processor, the numbers of `clock_gettime` and `getsockopt`, which plain Perl can call only by number. */
 const systemCalls: Readonly<Record<string, readonly [clockGettime: number, getsockopt: number]>> = {

@@ -35,10 +35,24 @@ export const connectionFault = (kind: ConnectionFault, nodes: GroupLayout["membe
   target: { by: "name", nodes },
 });
 
+/**
+ * A paced fault for the connections from other nodes to these. A silence must outlast a time-out that Minos does not
+ * know, so with `isLong` it has room for the usual ones of up to ten seconds.
+ */
+export function serviceConnectionFault(kind: ConnectionFault, nodes: GroupLayout["members"], isLong = false): Fault {
+  const silenceMs = isLong ? 12_000 : 3_000;
+  const forMs = kind === "silent-connections" ? silenceMs : meanLengthMs;
+  return { kind, of: "services", ...pacedFor(forMs), target: { by: "name", nodes } };
+}
+
+/** The nodes among these that other nodes call, if the cluster can break those connections. */
+export const calledAmong = (nodes: GroupLayout["members"], { capabilities, calledNodes = [] }: ScheduleLimits) =>
+  capabilities["service-connections"].able ? nodes.filter((node) => calledNodes.includes(node)) : [];
+
 export const connections = {
   name: "connections",
   description:
-    "Breaks the connections of the clients in each way, and nothing else. It tests a [client library](client-libraries.md), and how a system treats requests that come twice or late.",
+    "Breaks the connections of the clients in each way, and in a compose file also those between its services, and nothing else. It tests a [client library](client-libraries.md), and how a system treats requests that come twice or late.",
   maxKeys: 8,
   requirementsBeyond: { ...waivedForPacedFaults, cut_links_proved: "no link is cut" },
   draw(seed, limits: ScheduleLimits) {
@@ -52,7 +66,11 @@ export const connections = {
     const rounds = Array.from({ length: count }, () => random.shuffle(connectionFaults));
     const kinds = rounds.flat().slice(0, Math.max(count, requiredCount));
 
-    const faults = kinds.map((kind) => connectionFault(kind, members, Math.min(lengthsMs[kind], limits.timeLimitMs)));
-    return { timing: "paced", faults: droppableAfter(requiredCount, faults) };
+    const called = calledAmong(members, limits);
+    const faults = kinds.flatMap((kind) => [
+      connectionFault(kind, members, Math.min(lengthsMs[kind], limits.timeLimitMs)),
+      ...(called.length > 0 ? [serviceConnectionFault(kind, called)] : []),
+    ]);
+    return { timing: "paced", faults: droppableAfter(requiredCount * (called.length > 0 ? 2 : 1), faults) };
   },
 } as const satisfies Nemesis;

@@ -17,6 +17,7 @@ const takingAll: ScheduleLimits = {
   groups: [{ group: 0, members: nodeNames(3), spares: nodeNames(4).slice(3) }],
   kinds: kindsWith([ownKind]),
   workload: workloads.get("watch"),
+  calledNodes: nodeNames(1),
   system: systemWith({
     claimsDurability: true,
     toleratesDamage: true,

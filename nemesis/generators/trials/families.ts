@@ -3,7 +3,7 @@
 import { connectionFaults } from "../../faults/client-control.js";
 import { toleratedKinds } from "../../faults/clocks.js";
 import type { Fault } from "../../faults/index.js";
-import { connectionFault } from "../paced/connections.js";
+import { calledAmong, connectionFault, serviceConnectionFault } from "../paced/connections.js";
 import type { SequenceBuilder } from "../paced/sequence-builder.js";
 import {
   churn,
@@ -70,6 +70,16 @@ function brokenConnections(context: TrialContext): readonly Fault[] {
   return kind === undefined ? [] : [connectionFault(kind, context.group.members, 500)];
 }
 
+/** The four faults take turns, and in every third round the silence is long. */
+function brokenServiceConnections(context: TrialContext): readonly Fault[] {
+  const kind = inTurn(connectionFaults, context);
+  const called = calledAmong(context.group.members, context.limits);
+  if (kind === undefined || called.length === 0) return [];
+
+  const round = Math.floor(context.turn / connectionFaults.length);
+  return [serviceConnectionFault(kind, called, round % 3 === 0)];
+}
+
 /** Each fault of clocks that the system tolerates comes twice: while the leader is cut off, and alone. */
 function wrongClocks(context: TrialContext): readonly Fault[] {
   const { system, capabilities } = context.limits;
@@ -111,6 +121,7 @@ export const families: readonly Family[] = [
   { name: "disk-limits", weight: 1, slowsRun: true, draw: fullOrSlowDisk },
   { name: "clients", weight: 0.3, draw: faultOfClients },
   { name: "connections", weight: 1, slowsRun: true, drawsPerTrial: 2, draw: brokenConnections },
+  { name: "service-connections", weight: 12, drawsPerTrial: 4, draw: brokenServiceConnections },
   { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
   { name: "outside-service", weight: 16, drawsPerTrial: 3, draw: troubleOfOutsideService },
   { name: "own-faults", weight: 3, draw: faultOfUser },
