@@ -272,6 +272,11 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /n1 runs 1.0/,
     /runningVersion/,
   ],
+  "no-handover": [
+    { checker: saying({ valid: "unknown", unknown: [unknownReason("no-handover", "the lead never passed")] }) },
+    /lead never passed/,
+    /explore,candidates/,
+  ],
   "checker-unsatisfied": [
     { checker: saying({ valid: "unknown", unknown: [{ code: "vacuous", message: "no transfer crossed groups" }] }) },
     /no transfer/,

@@ -18,7 +18,7 @@ export { all, composeResults, assertChecker, judgesRegisters, resultsOf, type Ch
 export type { Cell, SideBySide } from "./common/side-by-side.js";
 export { endOf, nodeOf, seconds } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
-export { growingRun, sequencesOf, withSequences } from "./common/packed-run.js";
+export { growingRun, packedRunOf, sequencesOf, withSequences } from "./common/packed-run.js";
 export { isCalledIn, promisedConsistencyIn, startOfPhase, unhealedFault } from "./common/events.js";
 export * from "./checkers/assertions.js";
 export { hasSurvivedLastWords, isCrash, lastWordsOf } from "./checkers/crash.js";
@@ -46,6 +46,8 @@ export { WriteStalls } from "./recovery/write-stalls.js";
 export { checkCounter } from "./checkers/counter.js";
 export { validateDeliveryOperation } from "./checkers/delivery.js";
 export { checkMonotonic, validateMonotonicOperation } from "./checkers/monotonic.js";
+export { oneLeader } from "./election/election.js";
+export { defaultLeaseMs, leadsFunction, problemOfLeadsAnswer, validateElectionOperation } from "./election/tenures.js";
 export { endNs, lastWriteNs } from "./objects/common.js";
 export { objectModels } from "./objects/index.js";
 export { answers, anyShape, firstRefused, isNotNull, validating, takes } from "./common/shapes.js";

@@ -52,8 +52,9 @@ const partFor = {
   "service-connections": "serviceConnections",
   /** Minos plays a service that the nodes call, such as a payment provider. */
   "outside-service": "outsideService",
-  // The run injects the next four faults into its own clients, so they need no part of the cluster.
+  // The run injects the next five faults into its own clients, so they need no part of the cluster.
   "client-death": null,
+  "pause-clients": null,
   "break-connections": null,
   "repeat-requests": null,
   "large-values": null,
@@ -102,6 +103,7 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
       system.clientsAt !== undefined && system.clientCommand === undefined
         ? `${name} makes its clients by itself, so no relay can stand in front of them`
         : null,
+    "pause-clients": system.clientCommand === undefined ? `the clients of ${name} are no processes of their own` : null,
     "repeat-requests": unlessDeclared(repeatsRequests, "its clients can send a request again, byte for byte"),
     "large-values": unlessDeclared(system.maxValueBytes !== undefined, "it stores texts of many sizes (maxValueBytes)"),
     "lose-majority":

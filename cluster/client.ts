@@ -71,6 +71,14 @@ export interface RequestRepeat {
   readonly untilAnswered: boolean;
 }
 
+/** Asks a client that is a process to stand still before it gets its request. */
+export interface ClientPause {
+  /** Aborts when the process shall go on. */
+  readonly until: AbortSignal;
+  /** The client calls this when it has stopped the process. */
+  readonly onPaused: () => void;
+}
+
 export interface ClientInvocation extends ClientRequest {
   /** The operation must end within this time, if necessary with the outcome `info`. */
   readonly timeoutMs: number;
@@ -80,6 +88,8 @@ export interface ClientInvocation extends ClientRequest {
   readonly repeat?: RequestRepeat | null;
   /** Instructions for the TCP relay that breaks this client's connections (cluster/relay/). The client ignores them. */
   readonly relayed?: RelayedOperation | undefined;
+  /** Present during the fault `client-pause`, which only a client command gets. */
+  readonly pause?: ClientPause | undefined;
 }
 
 export interface Client {

@@ -12,6 +12,7 @@ import type { Plan } from "./plan.js";
 import { relayedClient, type Relay } from "./relay/relay.js";
 import type { NodeStatus } from "./status.js";
 import type { System } from "./system.js";
+import type { ClientRule } from "./clients/rule.js";
 import type { Signatures } from "./clients/signature.js";
 
 /** A client's program that has been started, on this machine or in a container. */
@@ -23,6 +24,8 @@ export interface ClientProcess {
   readonly ended: Promise<number | string>;
   /** Kills the process and all its children. Safe to call twice. */
   kill(): void;
+  /** Stops or continues the process and all its children. Absent if that is not possible. */
+  readonly signal?: (name: "SIGSTOP" | "SIGCONT") => void;
 }
 
 /** Starts a shell command with further variables in its environment. Rejects if it cannot. */
@@ -93,6 +96,8 @@ export interface Clients {
   digest?(node: NodeName): Promise<unknown>;
   /** Asks a client of the node to perform an admin action that it offers. Returns the evidence that it was done. */
   perform?(action: string, node: NodeName): Promise<JsonValue>;
+  /** The client's own rule, if it has one. It is there from `warmUp` on. */
+  readonly rule?: ClientRule | undefined;
   /** Ends all clients. Safe to call twice. */
   close(): Promise<void>;
 }

@@ -68,6 +68,7 @@ export { transactionFunction, type JsonValue, type MicroOperation } from "../his
 export * from "./upgrades/contract.js";
 export { RealVersions } from "./real/real-versions.js";
 export * from "./clients/large-values.js";
+export * from "./clients/rule.js";
 export * from "./clients/signature.js";
 export * from "./clients/stored-value.js";
 export * from "./clients/watching.js";

@@ -14,6 +14,7 @@ import type { Client } from "./client.js";
 import type { Clients, ClientSite } from "./clients.js";
 import type { Digest, DigestSite } from "./clients/digest.js";
 import type { DeterministicSystem } from "./deterministic.js";
+import type { DescribedRule } from "./clients/rule.js";
 import type { Driver } from "./driver.js";
 import type { LaunchDescription, NodeContext, PeerAddressing, Ports } from "./launch.js";
 import type { Membership } from "./membership.js";
@@ -264,6 +265,8 @@ export interface ClientBehaviour {
 export interface ClientReplacement {
   /** The shell command of the clients, if they are processes. A stored plan keeps it. */
   readonly clientCommand?: string;
+  /** Present if that command has a rule of its own. The system then has the workload `rule`. */
+  readonly clientRule?: DescribedRule | undefined;
   /** Creates the clients of one cluster, in place of `connect`. This call must start nothing. */
   clientsAt?(site: ClientSite): Clients;
   /**

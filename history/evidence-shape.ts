@@ -16,7 +16,7 @@ import {
   type PowerCutRecord,
 } from "./evidence.js";
 import { assertionStates, type NodeDetails, type OutsideCause, type LastWords } from "./node-event.js";
-import { breakages, transitionKinds, transitionSigns, type RunnerDetails } from "./runner-event.js";
+import { breakages, transitionKinds, transitionSigns, type RuleJudgement, type RunnerDetails } from "./runner-event.js";
 import {
   isBoolean,
   isInteger,
@@ -238,6 +238,11 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     trouble: optional(oneOf(serviceTroubles)),
   }),
   "effects-awaited": object<RunnerDetails["effects-awaited"]>({ outcome: oneOf(waitOutcomes), bound_ms: isNumber }),
+  "rule-judged": object<RuleJudgement>({
+    checked: isInteger,
+    violations: listOf(object({ class: isString, message: isString, operations: listOf(isInteger) })),
+    error: optional(isString),
+  }),
   "live-violation": object<RunnerDetails["live-violation"]>({ key: isPresent, message: isString }),
   "violated-invariant": object<RunnerDetails["violated-invariant"]>({ invariant: isString, message: isString }),
   frozen: object<RunnerDetails["frozen"]>({ all_paused_after_ms: orNull(isNumber), held_ms: isNumber }),

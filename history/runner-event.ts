@@ -93,6 +93,20 @@ export type TrialMark = {
   readonly family: string;
 };
 
+/** What a client's own rule has said about the history of a run (docs/own-rule.md). */
+export type RuleJudgement = {
+  /** The number of cases that the rule has checked. */
+  readonly checked: number;
+  /** `operations` has the `index` of each operation that shows the violation. */
+  readonly violations: readonly {
+    readonly class: string;
+    readonly message: string;
+    readonly operations: readonly number[];
+  }[];
+  /** Why the rule has given no judgement. Absent if it has. */
+  readonly error?: string;
+};
+
 /** The detail of each kind of runner event. */
 export interface RunnerDetails {
   /** A message for people. No code reads it. */
@@ -200,6 +214,7 @@ export interface RunnerDetails {
   readonly "service-call": ServiceCall;
   readonly "effects-awaited": EffectsAwaited;
 
+  readonly "rule-judged": RuleJudgement;
   /** The check of the growing history has found a violation while the run went on. */
   readonly "live-violation": { readonly key: JsonValue; readonly message: string };
   /** A simulated system has violated one of its own invariants. */

@@ -19,6 +19,8 @@ import type { Schedule } from "./schedule.js";
 export interface ScheduleLimits {
   readonly system: System;
   readonly workload?: Workload | undefined;
+  /** The length of the candidates' lease, if the workload is an election. */
+  readonly leaseMs?: number | undefined;
   /** Whether the cluster runs in virtual time. */
   readonly isVirtual?: boolean | undefined;
   /** The definitions of all kinds of faults that a schedule may use: those of Minos, and those of the user. */

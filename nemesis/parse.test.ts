@@ -27,6 +27,8 @@ const good = [
   { kind: "lost-answers", ...timed, target: { by: "all" } },
   { kind: "client-death", ...timed, target: { by: "leader", group: 0 } },
   { kind: "client-death", ...timed, target: { by: "all" }, within_ms: 20 },
+  { kind: "client-pause", ...timed, target: { by: "all" } },
+  { kind: "silent-connections", ...timed, target: { by: "all" }, candidate: "follower" },
   { kind: "slow-clients", ...timed, target: { by: "all" }, bytes_per_s: 2_000 },
   { kind: "large-values", ...timed, target: { by: "all" }, bytes: 4_096 },
   { kind: "load-pause", ...timed, target: { by: "all" }, of: "writes" },

@@ -5,7 +5,14 @@ import { isWeaker } from "../checker/index.js";
 import type { Backend, System } from "../cluster/index.js";
 import { unknownName, UsageError } from "../common/index.js";
 import { type SystemWithParts } from "../run/index.js";
-import { combineWorkloads, fittingWorkload, workloads, type Workload } from "../workloads/index.js";
+import {
+  combineWorkloads,
+  fittingWorkload,
+  ruleName,
+  ruleWorkload,
+  workloads,
+  type Workload,
+} from "../workloads/index.js";
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
 import * as backends from "./backends.js";
 
@@ -36,8 +43,10 @@ function withSystemParts<T>(builtIn: Iterable<T>, ofSystem: readonly T[] = [], s
 }
 
 /** The workloads that can be named for a system. */
-export const workloadsOf = (system?: SystemWithParts): readonly Workload[] =>
-  withSystemParts(workloads.values(), system?.parts?.workloads, system);
+export function workloadsOf(system?: SystemWithParts): readonly Workload[] {
+  const ofRule = system?.clientRule === undefined ? [] : [ruleWorkload(system.functions, system.clientRule)];
+  return [...withSystemParts(workloads.values(), system?.parts?.workloads, system), ...ofRule];
+}
 
 /** The backends that can be named for a system. */
 export function backendsOf(system?: SystemWithParts, settings: ClusterSettings = {}): readonly Backend[] {
@@ -59,12 +68,13 @@ function findByName<T extends { readonly name: string }>(
 }
 
 /**
- * The workload of a run that names none. That is the system's default, or else one whose functions the user's client
- * (`--client`) has, or else `register`.
+ * The workload of a run that names none. That is the system's default, or else the rule of the user's client
+ * (`--client`), or else one whose functions that client has, or else `register`.
  */
 export function defaultWorkloadOf(system?: SystemWithParts, consistency = system?.defaults?.consistency): string {
   const fitting = system?.clientCommand === undefined ? undefined : fittingWorkload(workloadsOf(system), system)?.name;
-  const name = system?.defaults?.workload ?? fitting ?? "register";
+  const ofRule = system?.clientRule === undefined ? undefined : ruleName;
+  const name = system?.defaults?.workload ?? ofRule ?? fitting ?? "register";
 
   // The workload `register` uses compare-and-set, which most weaker models do not define. So a system with a
   // weaker consistency model gets `read-write`.

@@ -52,6 +52,16 @@ await describeWithCompose("the compose examples", () => {
     },
   );
 
+  test("bookings is valid, and the rule of its client finds a missing ticket", async () => {
+    const runs = await prepared("bookings");
+
+    const correct = await runs.correct();
+    const wrong = await runs.wrong();
+
+    expect(correct.code, correct.out + correct.err).toBe(0);
+    expect(wrong.out, wrong.err).toMatch(/VIOLATION .*missing ticket/);
+  });
+
   test("the first tutorial finds a bug, shrinks it to no fault, and writes its report", async () => {
     const options = { cwd: inProject("examples/compose/app-postgres"), program: inProject("node_modules/.bin/minos") };
     const lines =

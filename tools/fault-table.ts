@@ -67,7 +67,7 @@ export function faultTable(): readonly {
 export function faultTableSection(): string {
   const rows = faultTable().map(({ kind, cells }) => {
     const able = Object.entries(cells).flatMap(([cluster, cell]) => (cell === "yes" ? cluster : []));
-    return [`\`${kind}\``, able.join(", ") || "none, because the store has no admin actions"];
+    return [`\`${kind}\``, able.join(", ") || "none, because the store lacks what they need"];
   });
   return `## Faults and clusters
 

@@ -1,6 +1,7 @@
 // Lists the built-in workloads, and finds one that fits a system. A new workload needs one line in `builtInWorkloads`.
 import type { Signatures, System } from "../cluster/index.js";
 import { counter } from "./counter.js";
+import { election } from "./election.js";
 import { logTransactions } from "./log/transaction-workload.js";
 import { log } from "./log/workload.js";
 import { monotonic } from "./monotonic.js";
@@ -26,6 +27,7 @@ export const builtInWorkloads = {
   set,
   counter,
   mutex,
+  election,
   uniqueIds,
   monotonic,
   failover,

@@ -2,7 +2,7 @@
 // description. For each run, its `create` returns a `WorkloadRun` with two generators: the load, which runs during the
 // faults, and the final reads, which follow after the system has recovered.
 import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
-import type { ClientRequest, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
+import type { ClientRequest, ClientRule, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
 import { transactFunction, transactionFunction, type JsonValue, type Operation } from "../history/index.js";
 import type { Generator } from "./generator.js";
 
@@ -30,6 +30,8 @@ export interface WorkloadOptions {
   readonly operationTimeoutMs: number;
   /** The functions of the system's client, for a workload that calls some only if they exist. Default: none. */
   readonly functions?: readonly string[];
+  /** The process of the client's own rule, while a run has one. Only the workload `rule` uses it. */
+  readonly rule?: Pick<ClientRule, "draw"> | undefined;
   /** The workload's own options, as in the plan; unknown names are refused by `problems`. */
   readonly own: { readonly [name: string]: JsonValue };
 }
@@ -95,6 +97,8 @@ export interface Workload {
    * anything beyond its own keys. Only such a workload can share a cluster with others.
    */
   readonly keepsToKeys?: boolean;
+  /** Set if the run must ask the client's own rule for its judgement, which the checker then finds in the history. */
+  readonly asksRule?: true;
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly createsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */
@@ -119,7 +123,12 @@ export interface Workload {
   /** The options that only this workload has, with the default and the meaning of each. */
   readonly ownOptions: readonly { readonly name: string; readonly default: JsonValue; readonly meaning: string }[];
   /** Overrides the plan's defaults, but not the user's choices. */
-  readonly prefers?: { readonly keys?: number; readonly nodes?: number };
+  readonly prefers?: { readonly keys?: number; readonly nodes?: number; readonly nemesis?: string };
+  /**
+   * Set if each client is a *candidate*, whose library keeps a lease in the background. Takes the workload's own
+   * options, and returns the length of that lease, from which the lengths of the candidates' faults follow.
+   */
+  readonly leaseMsOf?: (own: WorkloadOptions["own"]) => number;
   /** Returns a fixed schedule (faults as JSON) that replaces the drawn one. With null, the plan decides the faults. */
   readonly ownFaults: ((options: WorkloadOptions) => readonly JsonValue[]) | null;
   /** The minimum work of a meaningful run, if that does not follow from rate and time. */

@@ -342,6 +342,14 @@ export const causes = {
     meaning: "no answer could have contradicted the model",
     advice: "let the workload read what it writes, and raise --rate or --time-limit until some reads succeed",
   },
+  "no-handover": {
+    owner: "setup",
+    code: "vacuous",
+    meaning: "the lead of an election never passed from one candidate to another",
+    advice:
+      "use faults that depose the leader, such as `--nemesis explore,candidates`, and give the workload's option " +
+      "`lease_ms` the lease that the library really has",
+  },
   "leader-kept": {
     owner: "setup",
     code: "weak",

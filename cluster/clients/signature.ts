@@ -32,6 +32,11 @@ export interface Signature extends JudgedSignature {
   /** The values that the function may write to its key. Without `stores` and `reads`, it may write any value. */
   readonly stores?: (input: JsonValue) => readonly JsonValue[];
   /**
+   * The client's process goes on acting after this call, as a candidate of an election does. So it never serves another
+   * client, and ends with its own.
+   */
+  readonly keepsProcess?: true;
+  /**
    * Checks the form of an answer of `--client`, because a checker would blame the system for a value that the client
    * has garbled. Returns what is wrong, or null. It must accept a wrong answer of the right form, which is for the
    * checker to judge. Default: any answer is accepted.

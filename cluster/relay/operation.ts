@@ -92,6 +92,8 @@ export class RelayedOperation {
   onBroken: (point: BreakPoint) => void = () => undefined;
   /** The run sets this. The relay calls it when a later operation uses the connection that went silent in this one. */
   onReuse: () => void = () => undefined;
+  /** The relay sets this when it goes silent. A call delivers what it has withheld so far, and the silence goes on. */
+  letThrough: () => void = () => undefined;
   /** The relay sets this, and the run calls it when the operation has its outcome. */
   end: (isOk: boolean) => void = () => undefined;
 

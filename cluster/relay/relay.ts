@@ -224,6 +224,9 @@ export class Relay {
   #silence(connection: Connection, operation: RelayedOperation): void {
     connection.silentIn = operation;
     this.#withheld ??= [];
+    operation.letThrough = () => {
+      for (const action of this.#withheld?.splice(0) ?? []) action();
+    };
 
     const requestsAtBreak = operation.requests.length;
     const onFaultOver = (): void => {

@@ -73,6 +73,7 @@ export function unsupportedReasonsOf(
       (callingLinksOf({ model, roles }).length > 0
         ? null
         : "no node uses a database or a service of another image, in a network that is not internal"),
+    "pause-clients": roles.client === null ? null : "the engine cannot signal a client that runs in a container",
     "damage-file": firstReason(whyNoData),
     "change-members": unsupportedBySystem(system)["change-members"] ?? whyNoRejoin,
     "cpu-quota": firstReason((node) =>

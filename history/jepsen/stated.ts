@@ -99,6 +99,7 @@ const functionsWithMaps: ReadonlySet<string> = new Set([
   "events",
   "lease-acquire",
   "lease-renew",
+  "leads",
   "balances",
 ]);
 

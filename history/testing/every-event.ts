@@ -96,6 +96,11 @@ const runnerDetails: RunnerDetails = {
   "effects-awaited": { outcome: "arrived", bound_ms: 30_000 },
   "resumed-session": { operation: 0, moved_from: "n2" },
   "server-replaced": { node: "n1", program: "postgres" },
+  "rule-judged": {
+    checked: 3,
+    violations: [{ class: "sold twice", message: "A seat was sold twice.", operations: [0] }],
+    error: "the rule's judge failed",
+  },
   "live-violation": { key: "k0", message: "A read was stale." },
   "violated-invariant": { invariant: "agreement", message: "Two logs differ." },
   frozen: { all_paused_after_ms: 12, held_ms: 3_000 },

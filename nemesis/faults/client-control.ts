@@ -26,6 +26,9 @@ export interface ClientCounts {
   readonly lost: number;
   /** Clients that have replaced a dead one, and have not had an answer yet. */
   readonly unanswered: number;
+  /** How often a candidate was paused, and how often the question that it got then has ended. */
+  readonly paused: number;
+  readonly resumed: number;
   /** Extra copies of requests that the clients have written to their sockets. */
   readonly copies: number;
   /** Requests that were answered more than once. */
@@ -46,10 +49,20 @@ export const connectionFaults = ["lost-answers", "closed-connections", "late-req
 export type ConnectionFault = (typeof connectionFaults)[number];
 export const isConnectionFault = (kind: string): boolean => connectionFaults.some((fault) => fault === kind);
 
+/** In an election, each client is a candidate, and a fault hits only one: the leader, or one of the others. */
+export const candidateRoles = ["leader", "follower"] as const;
+export type CandidateRole = (typeof candidateRoles)[number];
+
+/** The faults that can hit one candidate. Without `candidate`, they hit the leader. */
+export type CandidateTrouble = { readonly candidate?: CandidateRole | undefined } & (
+  | { readonly how: "break"; readonly fault: ConnectionFault }
+  | { readonly how: "pause" }
+);
+
 /** What a fault does to clients. `ClientControl.trouble` describes the cases. */
 export type ClientTrouble =
   | { readonly how: "die"; readonly withinMs?: number | undefined }
-  | { readonly how: "break"; readonly fault: ConnectionFault }
+  | CandidateTrouble
   | { readonly how: "repeat"; readonly repeat: RequestRepeat };
 
 /**
@@ -94,7 +107,8 @@ export interface ClientControl {
    * Disturbs the clients of these nodes; `null` ends this.
    * - `die`: each client dies once, just after it sent a request, and is replaced at once. With `withinMs`, it dies
    *   at a drawn moment of a write.
-   * - `break`: each client gets a relay, which breaks its connections.
+   * - `break`: each client gets a relay, which breaks its connections. In an election, only one candidate's break.
+   * - `pause`: one candidate of an election stands still.
    * - `repeat`: each request is sent more than once.
    */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void;

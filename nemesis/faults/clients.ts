@@ -8,12 +8,12 @@
 // The run's clients carry these faults out themselves (`client-control.ts`), and their counters confirm them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
-import type { ClientCounts, ClientTrouble } from "./client-control.js";
+import { candidateRoles, type CandidateTrouble, type ClientCounts, type ClientTrouble } from "./client-control.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
-import { optional, whole } from "./fields.js";
+import { oneOf, optional, whole } from "./fields.js";
 
 /** The most copies of one request that a plan may ask for. Further copies would only fill buffers. */
 const maxCopies = 20;
@@ -28,6 +28,14 @@ const sharedByRepeats = {
   needs: ["repeat-requests"],
   needsOfSystem: "`repeatsRequests`",
 } as const;
+
+/** The field of the faults that hit one candidate of an election. */
+export const candidateField = {
+  candidate: optional(
+    oneOf(candidateRoles),
+    "In an [election](elections.md#faults), the one candidate that the fault hits. Default: the leader.",
+  ),
+};
 
 export const clientFaults = [
   defineKind("client-death", {
@@ -78,8 +86,8 @@ export const clientFaults = [
   }),
 ] as const;
 
-/** What the faults of this file do to clients. Broken connections are left out, as `connections.ts` handles them. */
-type Trouble = Exclude<ClientTrouble, { readonly how: "break" }>;
+/** What the faults of this file do to clients. `connections.ts` and `client-pause.ts` have the others. */
+type Trouble = Exclude<ClientTrouble, CandidateTrouble>;
 
 /** The action that lets the clients of these nodes die, or repeat their requests. */
 const troubleClients = (nodes: readonly NodeName[], trouble: Trouble): Action => ({

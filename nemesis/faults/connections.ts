@@ -12,8 +12,8 @@
 import type { NodeName } from "../../cluster/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { Action } from "./actions.js";
-import { cannotUseRelays, minBypassing, type ConnectionFault } from "./client-control.js";
-import { confirmQuiet, counterIncrease } from "./clients.js";
+import { cannotUseRelays, minBypassing, type CandidateRole, type ConnectionFault } from "./client-control.js";
+import { candidateField, confirmQuiet, counterIncrease } from "./clients.js";
 import { notYet, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { oneOf, optional, type Target } from "./fields.js";
@@ -57,8 +57,8 @@ export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confi
 });
 
 /** The action that gives each client of these nodes a relay with this fault. */
-const breakConnections = (fault: ConnectionFault, nodes: readonly NodeName[]): Action => ({
-  begin: async (_, control) => control.clients().trouble(nodes, { how: "break", fault }),
+const breakConnections = (fault: ConnectionFault, nodes: readonly NodeName[], candidate?: CandidateRole): Action => ({
+  begin: async (_, control) => control.clients().trouble(nodes, { how: "break", fault, candidate }),
   end: async (_, control) => control.clients().trouble(nodes, null),
   endsWithLoad: true,
   probesBefore: { clients: nodes },
@@ -81,6 +81,7 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
         oneOf(["clients", "services"]),
         "Whose connections to the target break: those of Minos' clients, which is the default, or [those of the other services](client-libraries.md#between-services).",
       ),
+      ...candidateField,
     },
     description,
     confirmedOn: `${confirmedOn}; with \`of: services\`, a relay has broken a connection in this way`,
@@ -91,11 +92,16 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
     layer: "clients",
     needs: ["break-connections"],
     needsOf: ({ of }) => [of === "services" ? "service-connections" : "break-connections"],
-    problems: ({ of, target }, limits) => (of === "services" ? uncalledTargets(target, limits) : []),
+    problems({ of, target, candidate }, limits) {
+      const hitsCandidate = of !== "services" && limits.leaseMs !== undefined;
+      if (candidate !== undefined && !hitsCandidate) return ['only the clients of an election take "candidate"'];
+      return of === "services" ? uncalledTargets(target, limits) : [];
+    },
     needsOfSystem: "a client that dials the addresses that it is given, over TCP",
     onlyByName: true,
-    plan({ of }, nodes, view, random) {
-      const action = of === "services" ? breakServiceConnections(kind, nodes, random) : breakConnections(kind, nodes);
+    plan({ of, candidate }, nodes, view, random) {
+      const action =
+        of === "services" ? breakServiceConnections(kind, nodes, random) : breakConnections(kind, nodes, candidate);
       return planProcessFault(nodes, view, action);
     },
     draw: ({ members }) => ({ target: { by: "name" as const, nodes: members } }),

@@ -2,6 +2,7 @@
 // kind is defined.
 import type { CapabilityName } from "../../cluster/index.js";
 import { clientFaults } from "./clients.js";
+import { clientPause } from "./client-pause.js";
 import { faultsOfConnections } from "./connections.js";
 import { clockFaults } from "./clocks.js";
 import { crashPoint } from "./crash-point.js";
@@ -62,6 +63,7 @@ const definitions = [
   unsyncedNames,
   ...loadFaults,
   outsideServiceFault,
+  clientPause,
 ] as const;
 
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;

@@ -77,6 +77,10 @@ function planLoadFault(nodes: readonly NodeName[], { begin, isOn, isOff, ...trai
 const problemsOfTarget = ({ target }: Pick<TargetedFault, "target">): readonly string[] =>
   target.by === "all" ? [] : ['it changes the load of all nodes, so give it the target { by: "all" }'];
 
+/** The requests of an election come from the candidates' libraries, so a change of the load would not reach them. */
+const problemsOfWorkload = ({ leaseMs }: ScheduleLimits): readonly string[] =>
+  leaseMs === undefined ? [] : ["it changes the load, and the candidates of an election make their own requests"];
+
 const slowClients = defineKind("slow-clients", {
   fields: { bytes_per_s: whole(minBytesPerS) },
   description:
@@ -89,6 +93,7 @@ const slowClients = defineKind("slow-clients", {
   needs: ["break-connections"],
   needsOfSystem: "a client that dials the addresses that it is given, over TCP",
   onlyByName: true,
+  problems: (_fault, limits) => problemsOfWorkload(limits),
   plan: ({ bytes_per_s }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.slowDown(nodes, bytes_per_s),
@@ -129,7 +134,7 @@ const largeValues = defineKind("large-values", {
   problems(fault, limits) {
     const maxBytes = limits.system.maxValueBytes ?? Infinity;
     const tooLarge = fault.bytes > maxBytes ? [`the system takes values of at most ${maxBytes} bytes`] : [];
-    return [...problemsOfTarget(fault), ...tooLarge];
+    return [...problemsOfTarget(fault), ...problemsOfWorkload(limits), ...tooLarge];
   },
   plan: ({ bytes }, nodes) =>
     planLoadFault(nodes, {
@@ -157,7 +162,7 @@ const loadPause = defineKind("load-pause", {
   layer: "clients",
   needs: [],
   onlyByName: true,
-  problems: problemsOfTarget,
+  problems: (fault, limits) => [...problemsOfTarget(fault), ...problemsOfWorkload(limits)],
   plan: ({ of }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.pause(of),

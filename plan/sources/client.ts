@@ -42,6 +42,7 @@ export function clientSource(client: string, choice: SystemChoice): SystemSource
       const system = await namedSource({ ...choice, settings: settingsText(otherSettings) }).load();
       return withClient(system, { ...described, environment: { ...described.environment, MINOS_PASSWORD: password } });
     },
+    bringsNames: true,
     commands: [client],
     needsCheckout: true,
     needs: [`the client ${client}`, ...named.needs],
@@ -62,7 +63,6 @@ export const meansRunningSystem = ({ system = runningName }: SystemChoice): bool
 export const runningSource = (client: string, choice: SystemChoice): SystemSource => ({
   ...clientSource(client, choice),
   load: () => loadRunningSystem(client, choice),
-  bringsNames: true,
   assertNemesis(nemesis) {
     if (nemesis === "none") return;
     throw new UsageError(

@@ -9,6 +9,7 @@ import { clientSource, meansRunningSystem, runningSource } from "./client.js";
 import { assertNoServices, composeSource } from "./compose.js";
 import { namedSource } from "./named.js";
 import { isPath, type SystemChoice, type SystemSource } from "./source.js";
+import { withWorkloadModules } from "./workload-module.js";
 
 /** The source of the system that a plan or a command names. It loads nothing, and so it never fails. */
 export const sourceOf = (choice: SystemChoice): SystemSource => ({
@@ -42,7 +43,7 @@ function selectSource(choice: SystemChoice): SystemSource {
   const [extensionSource] = extensions.flatMap((extension) => extension.sourceOf(choice) ?? []);
   if (extensionSource !== undefined) return extensionSource;
 
-  const source = selectBuiltInSource(choice);
+  const source = withWorkloadModules(selectBuiltInSource(choice), choice);
   return {
     ...source,
     // Finding a source must not fail, so options that do not apply are refused only when the system is loaded.

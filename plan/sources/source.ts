@@ -64,7 +64,10 @@ export interface SystemSource {
   /** Throws UsageError if the system cannot take the faults that `--nemesis` names. */
   assertNemesis?(nemesis: string | undefined): void;
 
-  /** The commands that a run starts with the user's rights. They run in the working folder. */
+  /**
+   * The commands that a run starts with the user's rights, and the modules of its workloads. Their paths begin in the
+   * working folder.
+   */
   readonly commands: readonly string[];
   /** The files with code that a run loads, by the field of the plan that names them, with commas between several. */
   readonly paths: Partial<Pick<Plan, "system" | "compose">>;

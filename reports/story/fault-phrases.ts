@@ -99,6 +99,21 @@ const phrases: Readonly<Record<string, (parts: Parts) => string>> = {
     `${serviceActions[field("how")] ?? "disturbed the calls to the outside service"} ${lasting}`,
 };
 
+/** The phrases of the faults that have hit one candidate of an election. */
+const phrasesOfCandidates: Readonly<Record<string, (candidate: string, lasting: string) => string>> = {
+  "client-pause": (candidate, lasting) => `paused ${candidate} ${lasting}`,
+  "silent-connections": (candidate, lasting) => `stalled the connections of ${candidate} ${lasting}`,
+  "closed-connections": (candidate) => `closed the connections of ${candidate}`,
+  "lost-answers": (candidate) => `dropped answers to ${candidate}`,
+  "late-requests": (candidate) => `let requests of ${candidate} arrive late`,
+};
+
+function candidatePhrase(kind: string, { field, lasting }: Parts): string | undefined {
+  if (field("candidate") === "" || !Object.hasOwn(phrasesOfCandidates, kind)) return undefined;
+  const candidate = field("candidate") === "leader" ? "the leading candidate" : "a candidate that did not lead";
+  return phrasesOfCandidates[kind]?.(candidate, lasting);
+}
+
 /** Names the traffic on some links, such as `n1>n2`. A target that is a node stands for all its links. */
 function messagesOn(targets: readonly string[]): string {
   const links = targets.map((target) => target.split(">"));
@@ -169,7 +184,10 @@ function phraseOf(faults: readonly FaultSpan[]): string {
 
   const at = targets.length === 0 ? "" : ` at ${parts.nodes}`;
   const ofKind = Object.hasOwn(phrases, kind) ? phrases[kind]?.(parts) : `injected "${title}"${at} ${parts.lasting}`;
-  const phrase = parts.field("of") === "services" ? serviceConnectionsPhrase(first, parts) : ofKind;
+  const phrase =
+    parts.field("of") === "services"
+      ? serviceConnectionsPhrase(first, parts)
+      : (candidatePhrase(kind, parts) ?? ofKind);
   const isConfirmed = faults.some(({ record }) => record.confirmedOnNs !== null);
   const additions = [
     killedPeers.length > 0 && `and killed ${listed(killedPeers)} around that time`,

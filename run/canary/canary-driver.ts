@@ -53,7 +53,7 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
   // The load uses the threads below `concurrency`. Each unrecorded request gets a new thread above those.
   let nextHiddenThread = plan.concurrency;
   // The number of the opportunity at which the next answer is falsified.
-  let nextDue = random.integer(1, firstWithin);
+  let nextDue = random.integer(1, Math.min(firstWithin, oneIn));
   // Once this is set, calls bypass the falsifier.
   let isHonest = false;
 

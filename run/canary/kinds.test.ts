@@ -1,5 +1,5 @@
 // Tests each canary on handmade replies: it is rare, and changes only what it should. The last test
-// runs a simulated store under the first canary, and at night under all seven.
+// runs a simulated store under the first canary, and at night under all that it can have.
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type Driver, type JsonValue } from "../../cluster/index.js";
 import type { Phase } from "../../history/index.js";
@@ -237,7 +237,24 @@ test("each stale answer is judged as if it were the only falsified one", () => {
 });
 
 // `minos ci` tells all seven every day.
-test.each(canaryNames.slice(0, cases(canaryNames.length)))(
+test("lingering-leader lets a candidate that has stepped down answer with its tenure for three more leases", () => {
+  const clients = new Clients("lingering-leader");
+  const heardAt = (nowMs: number, truth: JsonValue) => {
+    clients.nowMs = nowMs;
+    const call = clients.call("leads", { lease_ms: 100 });
+    call.reply(reply(truth));
+    return call.heard[0]?.output;
+  };
+
+  const heard = [heardAt(0, null), heardAt(10, 4), heardAt(20, null), heardAt(319, null), heardAt(320, null)];
+
+  expect(heard).toEqual([null, 4, 4, 4, null]);
+});
+
+/** The included store has no candidates, so test/election.systems.nightly.test.ts runs the remaining canary. */
+const canariesOfStore = canaryNames.filter((name) => name !== "lingering-leader");
+
+test.each(canariesOfStore.slice(0, cases(canariesOfStore.length)))(
   "%s: the clients of a simulation tell it, its history shows it, and no invariant of the nodes does",
   async (canary) => {
     const flags = { on: "simulation", seed: 11, time_limit_ms: 6_000, nemesis: "none", canary };

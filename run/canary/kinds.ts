@@ -1,4 +1,4 @@
-// The seven canaries. Each imitates one sort of bug by falsifying some answers of a correct system (see `canary.ts`).
+// The canaries. Each imitates one sort of bug by falsifying some answers of a correct system (see `canary.ts`).
 //
 // A canary sees every call of a run. An opportunity is a call whose answer it could falsify, such as a read of a key
 // that has an earlier value. The seed picks about one in `oneIn` opportunities, so most answers stay true, as with a
@@ -73,6 +73,12 @@ const kinds = {
     needs: ["get"],
     oneIn: 20,
     begin: swappedReplies,
+  },
+  "lingering-leader": {
+    meaning: "a candidate that has lost the lead still answers with its tenure",
+    needs: ["leads"],
+    oneIn: 1,
+    begin: lingeringLeader,
   },
 } satisfies Readonly<Record<string, CanaryKind>>;
 export type CanaryName = keyof typeof kinds;
@@ -350,4 +356,25 @@ function swappedReplies({ after, isDue }: CanaryContext): Falsifier {
     if (call.function === "get") open.add(call);
     call.ask((reply) => onReply(call, reply));
   };
+}
+
+/** A lingering leader goes on for this many leases. A pause just before excuses only two of them. */
+const lingeringLeases = 3;
+
+/** Lets a candidate that has stepped down go on answering with the number of its last tenure. */
+function lingeringLeader({ nowMs, isDue }: CanaryContext): Falsifier {
+  /** For each candidate and key, the last tenure. Once that has ended, `untilMs` says how long it lingers. */
+  const tenures = new Map<string, { readonly number: JsonValue; untilMs?: number }>();
+
+  return changingReplies((call, reply) => {
+    const candidate = jsonOf([call.thread, call.key]);
+    if (reply.outcome !== "ok") tenures.delete(candidate);
+    else if (reply.output !== null) tenures.set(candidate, { number: reply.output });
+
+    const tenure = tenures.get(candidate);
+    if (tenure === undefined || reply.output !== null) return null;
+
+    tenure.untilMs ??= isDue() ? nowMs() + lingeringLeases * Number(fieldOf(call.input, "lease_ms")) : 0;
+    return nowMs() < tenure.untilMs ? { ...reply, output: tenure.number } : null;
+  });
 }

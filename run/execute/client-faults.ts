@@ -14,6 +14,7 @@ import {
 } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
+import { Candidates, type CandidatesContext } from "./candidates.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 
 /** In a simulation, a client dies this long after its request. The time is short so that few answers come first. */
@@ -52,6 +53,8 @@ const newClients = (): NodeClients => ({
   bypassed: 0,
   relayProblem: null,
   lost: 0,
+  paused: 0,
+  resumed: 0,
   copies: 0,
   answeredAgain: 0,
 });
@@ -69,6 +72,8 @@ export class ClientFaults implements ClientControl {
   readonly #memory: BreakerMemory = { random: createRandom(0, "connections"), lengths: new Map(), redials: new Set() };
   /** Whether any fault of connections has begun in this run. Until then, no breaker needs to hear of writes. */
   #hasBreakers = false;
+  /** Null unless the clients are the candidates of an election. */
+  readonly candidates: Candidates | null;
 
   /**
    * `kill` is called when a thread's client shall die. That callback must call the method `dies` a moment later, or
@@ -79,12 +84,22 @@ export class ClientFaults implements ClientControl {
     readonly load: LoadControl,
     private readonly kill: (thread: number, afterMs?: number) => void,
     private readonly serversOf: (node: NodeName) => readonly NodeName[] = (node) => [node],
-  ) {}
+    election?: Omit<CandidatesContext, "random" | "countsOf">,
+  ) {
+    const countsOf = (node: NodeName): NodeClients => this.#clients(node);
+    this.candidates =
+      election === undefined ? null : new Candidates({ ...election, random: this.#memory.random, countsOf });
+  }
 
   /** Gives the clients of these nodes a fault, or with null ends it. */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void {
+    const servers = [...new Set(nodes.flatMap((target) => this.serversOf(target)))];
+    if (trouble === null) this.candidates?.heal();
+    else if (this.candidates !== null && (trouble.how === "break" || trouble.how === "pause"))
+      return this.candidates.disturb(servers, trouble);
+
     this.#hasBreakers ||= trouble?.how === "break";
-    for (const node of new Set(nodes.flatMap((target) => this.serversOf(target)))) {
+    for (const node of servers) {
       const clients = this.#clients(node);
       clients.trouble = trouble;
       clients.died.clear();
@@ -109,6 +124,8 @@ export class ClientFaults implements ClientControl {
       bypassed: sum(({ bypassed }) => bypassed),
       relayProblem: clientsOfServers.find(({ relayProblem }) => relayProblem !== null)?.relayProblem ?? null,
       lost: sum(({ lost }) => lost),
+      paused: sum(({ paused }) => paused),
+      resumed: sum(({ resumed }) => resumed),
       copies: sum(({ copies }) => copies),
       answeredAgain: sum(({ answeredAgain }) => answeredAgain),
       unanswered: sum(({ unanswered }) => unanswered.size),

@@ -29,6 +29,7 @@ import {
   type TransitionWatch,
 } from "../../nemesis/index.js";
 import { mayWrite, signaturesOf, type WorkloadRun } from "../../workloads/index.js";
+import { electionOf, limitsOfElection } from "./candidates.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { Collectors } from "./collectors/index.js";
@@ -294,13 +295,14 @@ export class Execution {
       concurrency: plan.concurrency,
       among: { firstThread: 0, threads: threadCount },
       seed: plan.seed,
+      election: electionOf(this.input),
       operationTimeoutMs: plan.operation_timeout_ms,
       // A replay file holds the hash of a simulated history, which therefore has only what its model needs.
       recordsSessions: !this.#isVirtual || hasSessions(plan.consistency),
     });
     const { changes } = loop;
 
-    this.#workload = createLoad(this.input, groups, recording.note);
+    this.#workload = createLoad(this.input, groups, recording.note, this.cluster.clients?.rule);
     const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
     const changedLoad = new ChangedLoad(this.#workload.load, changes, (request) =>
       mayWrite(request, this.input.workload),
@@ -520,6 +522,7 @@ export class Execution {
       random: createRandom(plan.seed, "nemesis"),
       limits: {
         ...limitsOf(system.timing),
+        ...limitsOfElection(this.input),
         recoveryMs: plan.recovery_bound_ms,
         slowRestartMs: bootsPerRestart * this.#bootMs,
       },

@@ -11,6 +11,7 @@ import { ClientFailed, neverCalled, type Driver, type NodeName } from "../../clu
 import { countWhile } from "../../common/index.js";
 import type { CallRecord, Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
 import { type Generator, type PlannedOperation, onlyReads } from "../../workloads/index.js";
+import type { CandidatesOptions } from "./candidates.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
 import { LoadChanges } from "./load/load-changes.js";
 import { ThreadSession } from "./thread-session.js";
@@ -37,6 +38,8 @@ export interface RunLoopOptions {
   readonly recordsSessions?: boolean;
   /** The run's seed, from which the sizes of large values are drawn. Default: 0. */
   readonly seed?: number;
+  /** Set if each client is a candidate of an election. */
+  readonly election?: CandidatesOptions | undefined;
 }
 
 interface Thread {
@@ -89,7 +92,12 @@ export class RunLoop {
       else driver.soon(die);
     };
     this.changes = new LoadChanges({ clock: driver, seed, operationTimeoutMs, serversOf });
-    this.clients = new ClientFaults(this.changes, killClientSoon, serversOf);
+    const election = options.election && {
+      ...options.election,
+      nowMs: () => driver.now() / 1e6,
+      note: (detail: string) => options.recorder.record({ type: "runner", what: "note", detail }),
+    };
+    this.clients = new ClientFaults(this.changes, killClientSoon, serversOf, election);
 
     if (nodes.length === 0) throw new Error("a run loop needs at least one node");
     this.#threads = Array.from({ length: concurrency }, (_, index) => {
@@ -273,10 +281,11 @@ class Drive {
     };
     // A fault that breaks connections must see each answer in time, so it takes precedence over one that slows them.
     const slow = plannedBreak === undefined ? this.loop.changes.beginSlowly(thread.thread, node, hangUp) : undefined;
-    const relayed = (plannedBreak ?? slow)?.relayed;
+    const question = clients.candidates?.begin({ thread: thread.thread, process: thread.process, node });
+    const relayed = (plannedBreak ?? slow ?? question)?.relayed;
     const isRelayed = relayed !== undefined;
     // If the relay breaks this operation's connection, the client's library may repeat it on a new one unnoticed.
-    const mayBreak = isRelayed && relayed.planned !== null;
+    const mayBreak = plannedBreak !== undefined && plannedBreak.relayed.planned !== null;
     if (mayBreak || isRelayed !== thread.isRelayed) session.disconnect();
     thread.isRelayed = isRelayed;
 
@@ -306,10 +315,11 @@ class Drive {
         function: name,
         key,
         input,
-        timeoutMs: slow?.timeoutMs ?? operationTimeoutMs,
+        timeoutMs: slow?.timeoutMs ?? operationTimeoutMs + (clients.candidates?.extraTimeoutMs ?? 0),
         phase: operation.phase,
         repeat: clients.repeatFor(node),
         relayed,
+        pause: question?.pause,
         sessionToken: session.token,
       },
       {
@@ -361,6 +371,7 @@ class Drive {
             this.#fail(error);
           }
           slow?.completed(reply.outcome);
+          question?.completed(reply);
           session.completed(reply);
           if (mayBreak) session.disconnect();
           clients.answered(node, operation, reply);

@@ -65,7 +65,7 @@ const systemSchemas = {
     "snapshotLines",
     "assertionPatterns",
   ),
-  ...optional(object, "ports", "membership", "unsupportedFaults", "services"),
+  ...optional(object, "ports", "membership", "unsupportedFaults", "services", "clientRule"),
   ...optional(method, "refuses", "groupOfKey", "setUp", "digest", "decisions", "clientsAt", "wrapDriver"),
   ...optional(method, "deterministic", "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
@@ -86,12 +86,12 @@ const workloadSchemas = {
   problems: method,
   create: method,
   ...optional(text, "description"),
-  ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers", "repeatsValues", "keepsToKeys"),
+  ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers", "repeatsValues", "keepsToKeys", "asksRule"),
   ...optional(text, "needsIsolation"),
   ...optional(list, "reads", "overwrites", "ownOptions", "parts"),
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),
   ...optional(object, "signatures", "native", "prefers", "requirementsBeyond"),
-  ...optional(method, "readsOf", "ownFaults", "requirements", "problemOfOperation"),
+  ...optional(method, "readsOf", "ownFaults", "requirements", "problemOfOperation", "leaseMsOf"),
 } satisfies SchemasOf<Workload>;
 
 /** The objects of a test that a user may have written by hand. */

@@ -3,6 +3,7 @@
 // A test leaves most things open. Its plan has every number, the seed, the drawn faults and the requirements, so that
 // the plan alone decides the run, and can be stored and repeated.
 import { randomInt } from "node:crypto";
+import { parse } from "node:path";
 import { assertChecker } from "../../checker/index.js";
 import {
   atSpeed,
@@ -109,7 +110,8 @@ export async function prepare(test: Test): Promise<PreparedTest> {
 
   const workloadFaults = workload.ownFaults?.(options);
   const nemesis =
-    test.nemesis ?? (test.upgradeTo === undefined ? defaultNemesis(system, nodes, workloadFaults) : faults("upgrade"));
+    test.nemesis ??
+    (test.upgradeTo === undefined ? defaultNemesis({ system, workload }, nodes, workloadFaults) : faults("upgrade"));
   const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
   assertHasFaults(completeTest, nemesis, drawn, () => whyNoFaults(nemesis, seed, limits));
 
@@ -208,6 +210,15 @@ interface Decided {
 /** The limit of the option `name`. The names of several workloads together may be longer. */
 const maxNameLength = 64;
 
+/** The default name of a run. A workload from a module is named by its path, of which only the file's name is kept. */
+function runNameOf({ name }: Workload): string {
+  const parts = name.split(",").map((part) => parse(part).name.toLowerCase());
+  return parts
+    .join("-")
+    .replaceAll(/[^a-z0-9]+/g, "-")
+    .slice(0, maxNameLength);
+}
+
 /** Writes the plan. A field that has its default is left out, and the order of the fields is that of plan files. */
 function planOf(
   test: CompleteTest & { readonly nemesis: Nemesis },
@@ -220,7 +231,7 @@ function planOf(
 
   return {
     version: 2,
-    name: test.name ?? workload.name.replaceAll(",", "-").slice(0, maxNameLength),
+    name: test.name ?? runNameOf(workload),
     system: system.name,
     // A third-party release is identified by its version. The included store and users' modules have a hash of their
     // build.
@@ -348,16 +359,20 @@ function withFaultKindsOfNemesis({ system, nemesis }: CompleteTest): System {
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
 }
 
-/** The nemesis of a test that names none: the workload's own faults, else the system's preset, else that of Minos. */
+/**
+ * The nemesis of a test that names none: the workload's own faults, else the one that the workload prefers, else the
+ * system's preset, else that of Minos. A system whose default is `none` may take no faults, so that default stays.
+ */
 function defaultNemesis(
-  { defaults, electsLeaders }: System,
+  { system: { defaults, electsLeaders }, workload: { prefers } }: Pick<CompleteTest, "system" | "workload">,
   nodes: number,
   workloadFaults: Parameters<typeof schedule>[0] | undefined,
 ): Nemesis {
   // The preset `standard` injects no faults into a group that cannot lose a member, so a single node gets `kill`.
   // A pause would be of no use there, because it would block all clients.
   const fallback = nodes === 1 && electsLeaders === true ? "kill" : "standard";
-  const name = workloadFaults?.length === 0 ? "none" : (defaults?.nemesis ?? fallback);
+  const hasNoFaults = workloadFaults?.length === 0 || defaults?.nemesis === "none";
+  const name = hasNoFaults ? "none" : (prefers?.nemesis ?? defaults?.nemesis ?? fallback);
   return workloadFaults === undefined
     ? orRefusal(() => faults(...name.split(",")))
     : { ...schedule(workloadFaults), name };
@@ -416,8 +431,14 @@ function numbersOf(test: CompleteTest): PlanNumbers {
   };
 }
 
+/** The number of candidates in an election on a single server. */
+const candidatesOfSingleServer = 3;
+
 function defaultConcurrencyOf(test: CompleteTest): number {
   const serverCount = serverCountOf(test);
+  // A client may only pass on what its node believes. Two such clients of one node would look like two leaders.
+  if (test.workload.leaseMsOf !== undefined) return serverCount === 1 ? candidatesOfSingleServer : serverCount;
+
   const ofSingle = test.system.defaults?.concurrency ?? 3 * serverCount;
   const { parts } = test.workload;
   return parts === undefined ? ofSingle : serverCount * defaultThreadsPerNode(parts, Math.ceil(ofSingle / serverCount));
@@ -432,7 +453,8 @@ interface TestToSchedule extends Pick<CompleteTest, "system" | "on">, Partial<Pi
   readonly plan: Pick<
     Plan,
     "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms" | "upgrade_to" | "speed"
-  >;
+  > &
+    Partial<Pick<Plan, "workload">>;
 }
 
 /** What a schedule of faults must respect. This creates a cluster to ask for its abilities, but does not start it. */
@@ -445,6 +467,7 @@ export async function scheduleLimits(test: TestToSchedule): Promise<ScheduleLimi
   return {
     system,
     workload,
+    leaseMs: workload?.leaseMsOf?.(plan.workload?.options ?? {}),
     isVirtual: on.isVirtual,
     kinds: orRefusal(() => kindsWith(system.faults)),
     nodes,

@@ -77,12 +77,20 @@ test("a load is exempt only from the requirements that it names", () => {
     "set: mean_concurrency",
     "counter: mean_concurrency",
     "mutex: mean_concurrency",
+    "election: mean_concurrency",
+    "election: reads_after_fault",
+    "election: exposing_read_share",
+    "election: exposing_reads_near_faults",
     "monotonic: mean_concurrency",
     ...["queue", "log", "log-transactions", "watch", "list-append", "rw-register", "bank"].flatMap((name) =>
       ["mean_concurrency", "exposing_read_share", "exposing_reads_near_faults"].map(
         (requirement) => `${name}: ${requirement}`,
       ),
     ),
+    "effects: mean_concurrency",
+    "effects: reads_after_fault",
+    "effects: exposing_read_share",
+    "effects: exposing_reads_near_faults",
     "deletes: exposing_read_share",
     "deletes: exposing_reads_near_faults",
   ]);

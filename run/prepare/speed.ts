@@ -1,4 +1,5 @@
 // Decides how fast a test may run. cluster/speed.ts explains what speed is, and which systems can have it.
+import { leadsFunction } from "../../checker/index.js";
 import { capabilitiesOf, nodesOn, speedLimitOf, type Plan, type SpeedLimit } from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
 import type { CompleteTest } from "./test.js";
@@ -12,6 +13,14 @@ interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
  * program that fails to get a faster clock, such as one that needs io_uring; the boot of such a run is refused.
  */
 export async function highestSpeed({ system, on, plan }: SizedTest): Promise<SpeedLimit> {
+  if (system.functions.includes(leadsFunction))
+    return {
+      factor: 1,
+      by: "clock",
+      isPromised: true,
+      why: "the candidates of an election count their leases in real time",
+    };
+
   const nodes = nodesOn(on, plan.nodes);
   const { replication } = plan;
   const cluster = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });

@@ -131,6 +131,12 @@ function lease(isAccepted: boolean): readonly Step[] {
   ];
 }
 
+/** Process 1 takes over from process 0, which may then answer once more that it leads. */
+function election(lingers: boolean): readonly Step[] {
+  const leads = (tenure: number, process: number) => write("leads", { lease_ms: 60_000 }, tenure, process);
+  return [leads(1, 0), leads(1, 0), leads(1, 1), ...(lingers ? [leads(1, 0)] : [])];
+}
+
 /** Each element by itself is right, but the two reads disagree about the order of an add and a remove. */
 const hardSet = [
   write("add", 1),
@@ -182,6 +188,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   bank: bank(),
   "bank-with-overdraft": bank(),
   lease: { valid: lease(false), faulty: lease(true) },
+  election: { valid: election(false), faulty: election(true) },
   "native-counter": {
     ...counterOf("counter-add", "counter-get"),
     searches: true,

@@ -57,6 +57,9 @@ export class CommandClient implements Client {
     if (!this.lease.isReady) return { outcome: "fail", error: error ?? "the client was closed", attempts: 0 };
 
     const request = withPrefixedKeys(invocation, prefix);
+    if (outputs.keepsProcess(request)) this.lease.keepProcess();
+    if (invocation.pause !== undefined) this.lease.pause(invocation.pause);
+
     const check = outputs.expect(request);
     const limitMs = timeoutMs + slackMs - (performance.now() - beganMs);
     const line = { f: request.function, key: request.key, input: request.input };

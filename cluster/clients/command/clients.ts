@@ -15,6 +15,7 @@ import type { DescribedClient } from "./describe.js";
 import { Outputs } from "./outputs.js";
 import { Pool, Lease, type Destination } from "./pool.js";
 import type { Request, Trouble } from "./protocol.js";
+import { RuleProcess } from "./rule-process.js";
 import { SetUp } from "./set-up.js";
 import { startHere } from "./start.js";
 import { Statuses, statusOf } from "./status.js";
@@ -39,6 +40,7 @@ const relayOnLoopback: RelayTo = (relay, _node, target) => relay.listen(target);
 
 export class CommandClients implements Clients {
   readonly status: Clients["status"];
+  rule: RuleProcess | undefined;
   readonly #pool: Pool;
   readonly #log: LimitedFile;
   readonly #outputs: Outputs;
@@ -121,6 +123,19 @@ export class CommandClients implements Clients {
     const forRelays = site.prepare?.includes("break-connections") === true ? threads : 0;
     const spare = 1;
     this.#pool.keepWaiting(this.#destinations().length + forStatus + forRelays + spare);
+    if (described.rule !== undefined) this.rule ??= this.#startRule();
+  }
+
+  #startRule(): RuleProcess {
+    const { described, site } = this;
+    return new RuleProcess({
+      // The rule's own failures are reported with the request that has caused them.
+      conversation: this.#startConversation(() => undefined),
+      functions: described.functions,
+      prefix: site.prefix ?? "",
+      startMs: 2 * this.#overdueMs,
+      onFailure: (detail) => site.emit({ type: "error", detail, endsRun: true, cause: "client" }),
+    });
   }
 
   async setUp(signal: AbortSignal): Promise<void> {
@@ -175,7 +190,7 @@ export class CommandClients implements Clients {
   }
 
   async #close(): Promise<void> {
-    await this.#pool.close();
+    await Promise.all([this.#pool.close(), this.rule?.close()]);
     const registry = await this.#registry?.catch(() => null);
     for (const leftBehind of (await registry?.end()) ?? [])
       this.site.emit({ type: "output", line: `left behind by the client: ${leftBehind}` });
@@ -215,12 +230,12 @@ export class CommandClients implements Clients {
     };
   }
 
-  #startConversation(): Conversation {
+  #startConversation(onLost = (trouble: Trouble) => this.#report(trouble)): Conversation {
     const number = ++this.#processCount;
     return new Conversation(this.#startProcess(), {
       overdueMs: this.#overdueMs,
       log: (line) => this.#log.append(Buffer.from(`[${number}] ${line}\n`)),
-      onLost: (trouble) => this.#report(trouble),
+      onLost,
     });
   }
 

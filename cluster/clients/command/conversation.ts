@@ -8,7 +8,7 @@
 //
 // An answer that arrives between the two is dropped, and the process can then serve again.
 import { within, messageOf } from "../../../common/index.js";
-import { type ClientProcess } from "../../index.js";
+import { type ClientPause, type ClientProcess } from "../../index.js";
 import { type JsonValue } from "../../../history/index.js";
 import { exit, mistake, maxLineLength, replyIn, printable, silence } from "./protocol.js";
 import type { Asked, Reply, Request, Trouble } from "./protocol.js";
@@ -113,6 +113,16 @@ export class Conversation {
       this.#pending = pending;
       this.#withProcess(({ input }) => input.write(`${line}\n`));
     });
+  }
+
+  /** Stops the process until the pause is over. It does nothing if the process cannot get signals. */
+  pause({ until, onPaused }: ClientPause): void {
+    const signal = this.#process?.signal;
+    if (signal === undefined || until.aborted) return;
+
+    signal("SIGSTOP");
+    until.addEventListener("abort", () => signal("SIGCONT"), { once: true });
+    onPaused();
   }
 
   /** Tells the process that no further request comes. */

@@ -3,7 +3,13 @@
 // any node runs. A client that does not know `describe` is taken to support only `get` and `put`.
 import * as v from "valibot";
 import { UsageError, within } from "../../../common/index.js";
-import { type AdminAction, type PlanDefaults, type StartClient } from "../../index.js";
+import {
+  settledFunction,
+  type AdminAction,
+  type DescribedRule,
+  type PlanDefaults,
+  type StartClient,
+} from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
 import { seeProtocol, printable, type Reply } from "./protocol.js";
@@ -30,6 +36,8 @@ export interface DescribedClient {
   readonly hasStatus: boolean;
   /** The client answers the request `digest`, by which replicas are compared. */
   readonly hasDigest?: boolean;
+  /** Present if the client answers the request `judge`, and so has a rule of its own. */
+  readonly rule?: DescribedRule | undefined;
   /** The admin actions that the client can perform, by name. */
   readonly admin_actions?: Readonly<Record<string, Pick<AdminAction, "on" | "nodes">>> | undefined;
   /** The client chooses a node by itself. */
@@ -58,6 +66,7 @@ const answerSchema = v.nullable(
   v.strictObject(
     {
       functions: v.nullish(v.array(name), ["get", "put"]),
+      reads: v.nullish(v.array(name), []),
       routes: v.nullish(v.boolean(), false),
       buffered: v.optional(v.array(name)),
       max_value_bytes: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1))),
@@ -86,13 +95,13 @@ const answerSchema = v.nullable(
       ),
       consistency: v.nullish(v.string()),
     },
-    "expected an object with some of functions, routes, buffered, max_value_bytes, admin_actions, settings, workload and consistency",
+    "expected an object with some of functions, reads, routes, buffered, max_value_bytes, admin_actions, settings, workload and consistency",
   ),
   {},
 );
 
 /** Requests that belong to the protocol itself. A client lists them among its functions, but no workload calls them. */
-const protocolFunctions = ["describe", "open", "setup", "status", "digest", "admin"];
+const protocolFunctions = ["describe", "open", "setup", "status", "digest", "admin", "draw", settledFunction, "judge"];
 
 /** The time limit for the answer of the first process. It is long, because the command may first compile the client. */
 const firstStartMs = 180_000;
@@ -139,7 +148,7 @@ export async function describeClient(command: string, options: DescribeOptions =
     if (isUnusable) throw new UsageError(`--client ${printable(command)}: ${reply.error}`, seeProtocol);
 
     const answer = reply.kind === "ok" ? reply.output : {};
-    const { functions, workload, consistency, ...otherFields } = v.parse(answerSchema, answer);
+    const { functions, reads, workload, consistency, ...otherFields } = v.parse(answerSchema, answer);
     return {
       ...otherFields,
       command,
@@ -150,6 +159,9 @@ export async function describeClient(command: string, options: DescribeOptions =
       hasDigest: functions.includes("digest"),
       workload: workload?.name,
       workloadOptions: workload?.options,
+      rule: functions.includes("judge")
+        ? { reads, draws: functions.includes("draw"), settles: functions.includes(settledFunction) }
+        : undefined,
       consistency: consistency ?? undefined,
       note: reply.kind === "ok" && reply.output !== null ? undefined : noteOn(reply),
     };
@@ -202,9 +214,26 @@ async function runsWithoutInput(conversation: Conversation): Promise<boolean> {
 }
 
 function problemOfDescription(output: JsonValue): string | null {
-  const [issue] = v.safeParse(answerSchema, output, { abortEarly: true }).issues ?? [];
-  if (issue === undefined) return null;
+  const parsed = v.safeParse(answerSchema, output, { abortEarly: true });
+  if (parsed.success) return problemOfRule(parsed.output);
+
+  const [issue] = parsed.issues;
   const path = v.getDotPath(issue);
   const problem = path === null ? issue.message : `${path}: ${issue.message}`;
   return `which does not describe it: ${printable(problem, 200)}`;
+}
+
+/** Says what is wrong with the parts of a description that belong to a rule of the client's own, or returns null. */
+function problemOfRule({
+  functions,
+  reads,
+}: Readonly<Record<"functions" | "reads", readonly string[]>>): string | null {
+  const called = functions.filter((functionName) => !protocolFunctions.includes(functionName));
+  const unlisted = reads.find((functionName) => !called.includes(functionName));
+  if (unlisted !== undefined) return `whose "reads" has ${unlisted}, which is none of the client's own functions`;
+
+  if (functions.includes("judge"))
+    return called.length > reads.length ? null : "but a rule needs a function that changes something";
+  const partOfRule = ["draw", settledFunction].find((functionName) => functions.includes(functionName));
+  return partOfRule === undefined ? null : `but ${partOfRule} belongs to a rule of your own, which also needs judge`;
 }

@@ -68,6 +68,11 @@ export class Outputs {
     return typeof reads === "boolean" ? reads : reads(request.input);
   }
 
+  /** Whether the process that gets this request must end with its client. */
+  keepsProcess(request: ClientRequest): boolean {
+    return this.signatures.get(request.function)?.keepsProcess === true;
+  }
+
   /**
    * Records what the request writes, and returns the check for its answer. Call this before the request is sent.
    * Returns undefined if the workload declares no form for the answers of this function (see `Signatures`).

@@ -8,7 +8,7 @@
 //
 // The request `open` tells a process which node to connect to. A process whose `open` fails is waiting again.
 import { messageOf, within } from "../../../common/index.js";
-import { Relay, type NodeName, type RelayedOperation } from "../../index.js";
+import { Relay, type ClientPause, type NodeName, type RelayedOperation } from "../../index.js";
 import { noProcess } from "../../../history/index.js";
 import type { Conversation, OutputCheck } from "./conversation.js";
 import { problemOfOpen } from "./describe.js";
@@ -199,6 +199,8 @@ export class Lease {
   #process: PooledProcess | null = null;
   #isAsking = false;
   #isClosed = false;
+  /** Whether the process ends when the lease gives it up. Otherwise it returns to the pool. */
+  #keepsProcess = false;
 
   constructor(
     private readonly pool: Pool,
@@ -213,6 +215,16 @@ export class Lease {
   carry(operation: RelayedOperation): void {
     if (this.isReady) this.#process?.relay?.carry(operation);
     else operation.problem = this.pool.relayProblem;
+  }
+
+  /** Makes sure that the current process never serves another client. */
+  keepProcess(): void {
+    this.#keepsProcess = true;
+  }
+
+  /** Stops the process for a while. */
+  pause(pause: ClientPause): void {
+    this.#process?.conversation.pause(pause);
   }
 
   /** Whether the lease has a process that can take a request now. */
@@ -258,6 +270,8 @@ export class Lease {
   }
 
   #release(): void {
+    if (this.#keepsProcess) void this.#process?.conversation.close();
+    this.#keepsProcess = false;
     if (this.#process !== null) this.#process.isTaken = false;
     this.#process = null;
   }

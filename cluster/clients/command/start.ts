@@ -35,20 +35,21 @@ export async function startHere(
 
   let hasEnded = false;
   // After the exit, an unrelated process may get the group's id, so no signal is sent any more.
-  const kill = (): void => {
-    if (!hasEnded && child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");
+  const signal = (name: "SIGKILL" | "SIGSTOP" | "SIGCONT"): void => {
+    if (!hasEnded && child.pid !== undefined) sendSignal({ pid: -child.pid }, name);
   };
+  const kill = (): void => signal("SIGKILL");
   const ended = new Promise<number | string>((resolve) =>
-    child.once("exit", (code, signal) => {
+    child.once("exit", (code, exitSignal) => {
       // This kills any children that the command has left behind.
       kill();
       hasEnded = true;
       child.stdio[3]?.destroy();
-      resolve(code ?? String(signal));
+      resolve(code ?? String(exitSignal));
     }),
   );
 
   await once(child, "spawn");
   registry?.holdGroup(child);
-  return { input: child.stdin, output: child.stdout, errors: child.stderr, ended, kill };
+  return { input: child.stdin, output: child.stdout, errors: child.stderr, ended, kill, signal };
 }

@@ -55,6 +55,7 @@ export function withClient(description: SystemDescription, described: DescribedC
   // group. The result always has `defaults`, so the three is written out to keep the size of the groups.
   const { workload, ...defaults }: PlanDefaults = system.defaults ?? { replication: 3 };
   const hasAllFunctions = system.functions.every((name) => functions.includes(name));
+  const keepsWorkload = hasAllFunctions && described.rule === undefined;
   const lackingFunction = system.membership?.functions?.find((name) => !functions.includes(name));
   const whyMembersAreFixed = lackingFunction === undefined ? null : `the client lacks the function ${lackingFunction}`;
   const withoutMemberChanges = (reason: string) => ({
@@ -66,12 +67,13 @@ export function withClient(description: SystemDescription, described: DescribedC
     ...adminActionsOf(described, system.adminActions),
     functions,
     clientCommand: described.command,
+    clientRule: described.rule,
     clientsRoute: routes,
     buffered: described.buffered ?? [],
     maxValueBytes: described.max_value_bytes,
     repeatsRequests: false,
     ...(whyMembersAreFixed === null ? {} : withoutMemberChanges(whyMembersAreFixed)),
-    defaults: { ...defaults, ...defaultsOf(described, hasAllFunctions ? workload : undefined) },
+    defaults: { ...defaults, ...defaultsOf(described, keepsWorkload ? workload : undefined) },
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false }),
   };
 
@@ -99,6 +101,7 @@ export function systemOfClient(name: string, described: DescribedClient): System
     ...adminActionsOf(described),
     electsLeaders: described.hasStatus,
     clientCommand: described.command,
+    clientRule: described.rule,
     clientsRoute: described.routes,
     buffered: described.buffered ?? [],
     maxValueBytes: described.max_value_bytes,

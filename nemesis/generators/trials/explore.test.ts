@@ -11,7 +11,7 @@ import { exploredFamilies } from "./presets.js";
 
 const limits = limitsOf(5, 5, 20_000);
 const ownKind = defineFault({ kind: "freeze", start: () => ({ seenOn: () => true, heal() {}, seenOff: () => true }) });
-/** A test that can take every kind of fault. */
+/** A test that can take every kind of fault, except those of an election. */
 const takingAll: ScheduleLimits = {
   ...limitsOf(4, 4, 120_000),
   groups: [{ group: 0, members: nodeNames(3), spares: nodeNames(4).slice(3) }],
@@ -25,6 +25,7 @@ const takingAll: ScheduleLimits = {
     snapshotLines: { received: /got a snapshot/ },
   }),
 };
+const election: ScheduleLimits = { ...limits, workload: workloads.get("election"), leaseMs: 1_000 };
 const familiesOfTrials = (faults: readonly Fault[]) => [
   ...new Map(faults.map(({ trial, family }) => [trial, family])).values(),
 ];
@@ -35,6 +36,7 @@ const all = (other: ScheduleLimits, seed = 1) =>
 test.for([
   ["one node", limitsOf(1, 1)],
   ["four nodes", limitsOf(4, 4)],
+  ["an election", election],
   ["two groups", limitsOf(6, 3)],
   ["a system without a leader", { ...limits, system: systemWith({ electsLeaders: false }) }],
   ["a cluster without crash points", { ...limits, capabilities: unable("crash-points") }],
@@ -47,7 +49,7 @@ test.for([
 
 test("a family that the test cannot take is refused, with those that it can", () => {
   expect(namesFor(limits)).not.toContain("compactions");
-  expect(namesFor(takingAll)).toEqual(familyNames);
+  expect(namesFor(takingAll)).toEqual(familyNames.filter((name) => name !== "candidates"));
   expect(() => drawn({ ...limitsOf(1, 1), seed: 1, nemesis: "explore,churn" })).toThrow(
     "cannot take churn; it can take crash-points",
   );
@@ -139,13 +141,35 @@ test("the families together draw every kind of fault, also the user's", () => {
     // A run has only one of the kinds that exclude each other or end it, so these families get several short runs.
     const seeds = ["damage", "disk-limits"].includes(name) ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];
     const faults = seeds.flatMap((seed) =>
-      drawn({ ...takingAll, timeLimitMs: 20_000, seed, nemesis: `explore,${name}` }),
+      drawn({
+        ...(name === "candidates" ? election : takingAll),
+        timeLimitMs: 20_000,
+        seed,
+        nemesis: `explore,${name}`,
+      }),
     );
     for (const { kind } of faults) kindsDrawn.add(kind);
   }
 
   const missing = [...takingAll.kinds.keys()].filter((kind) => !kindsDrawn.has(kind));
   expect(missing.toSorted()).toEqual(Object.keys(neverDrawn).toSorted());
+});
+
+test("each run of an election begins with a trial that stalls the leader for two to three leases", () => {
+  const faults = drawn({ ...election, seed: 1, nemesis: "explore,partitions" });
+
+  const stall = faults.findLast(({ trial }) => trial === 1);
+
+  expect(stall).toMatchObject({ family: "candidates", kind: "silent-connections", candidate: "leader" });
+  expect(stall?.droppable).toBeUndefined();
+  expect(stall?.for_ms).toBeGreaterThanOrEqual(2_000);
+  expect(stall?.for_ms).toBeLessThanOrEqual(3_000);
+});
+
+test("an election gets no change of the load, which would not reach the libraries of its candidates", () => {
+  const kinds = all(election).map(({ kind }) => kind);
+
+  expect(kinds.filter((kind) => ["slow-clients", "large-values", "load-pause"].includes(kind))).toEqual([]);
 });
 
 test("the named families have their first trials in that order, and no family has two trials in a row", () => {

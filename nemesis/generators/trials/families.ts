@@ -13,6 +13,7 @@ import {
   stalledLeader,
   wrongClock,
 } from "../paced/sequences.js";
+import { faultsOfCandidates } from "./candidates.js";
 import {
   crashDuringAdminAction,
   crashDuringRecovery,
@@ -122,6 +123,7 @@ export const families: readonly Family[] = [
   { name: "clients", weight: 0.3, draw: faultOfClients },
   { name: "connections", weight: 1, slowsRun: true, drawsPerTrial: 2, draw: brokenConnections },
   { name: "service-connections", weight: 12, drawsPerTrial: 4, draw: brokenServiceConnections },
+  { name: "candidates", weight: 40, opensEachRun: true, draw: faultsOfCandidates },
   { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
   { name: "outside-service", weight: 16, drawsPerTrial: 3, draw: troubleOfOutsideService },
   { name: "own-faults", weight: 3, draw: faultOfUser },

@@ -52,6 +52,8 @@ export interface FaultFamily {
 export interface Family extends FaultFamily {
   /** A trial consists of up to this many draws, which suits quick faults, and races that are often lost. Default: 1. */
   readonly drawsPerTrial?: number;
+  /** A run that can take this family is unknown without it. So each run of `explore` begins with it, unasked. */
+  readonly opensEachRun?: true;
   /**
    * Draws paced faults (`pacedFor`), or the steps of one sequence (`newSequence`). If nothing that the test allows is
    * drawn, the next turn is tried. A family that draws nothing in any turn is not offered for the test.

@@ -56,7 +56,9 @@ function chooseFamilies(names: readonly string[], limits: ScheduleLimits, random
     throw new Error(`--nemesis explore: this test cannot take ${refused}; it can take ${alternatives}`);
   }
 
-  return familiesNamed(names.length > 0 ? names : random.shuffle(possibleNames));
+  const opening = familiesNamed(possibleNames).filter(({ opensEachRun }) => opensEachRun === true);
+  const chosenNames = names.length > 0 ? names : random.shuffle(possibleNames);
+  return familiesNamed([...opening.map(({ name }) => name), ...chosenNames]);
 }
 
 export const deep = {

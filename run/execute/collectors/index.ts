@@ -7,6 +7,7 @@ import { collectFlushes } from "./flushes.js";
 import { collectPowerCuts } from "./power-cuts.js";
 import { collectReplicaDigests } from "./replica-digests.js";
 import { collectServiceCalls } from "./service-calls.js";
+import { collectRuleJudgement } from "./rule-judgement.js";
 import { collectSnapshotCounts } from "./snapshot-counts.js";
 import { collectUsedLinks } from "./used-links.js";
 
@@ -19,6 +20,7 @@ const allCollectors: readonly CreateCollector[] = [
   collectServiceCalls,
   collectDecidedLogs,
   collectReplicaDigests,
+  collectRuleJudgement,
 ];
 
 /** The findings of all collectors of a run. */

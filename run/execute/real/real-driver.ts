@@ -52,7 +52,18 @@ export function createRealDriver(
   }
 
   function invoke(invocation: Invocation, events: InvocationEvents): void {
-    const { thread, node, function: name, key, input, timeoutMs, repeat = null, relayed, sessionToken } = invocation;
+    const {
+      thread,
+      node,
+      function: name,
+      key,
+      input,
+      timeoutMs,
+      repeat = null,
+      relayed,
+      pause,
+      sessionToken,
+    } = invocation;
     if ((relayed !== undefined) !== behindRelay.has(thread)) {
       retire(thread);
       if (!behindRelay.delete(thread)) behindRelay.add(thread);
@@ -67,6 +78,7 @@ export function createRealDriver(
       timeoutMs,
       repeat,
       relayed,
+      pause,
       sessionToken,
     });
   }

@@ -132,8 +132,8 @@ export const optionTable = {
     help: "let the system live so many times as fast, by shorter time-outs or a faster clock; a find that depends on time is then unknown (docs/speed.md)",
   },
   workload: {
-    type: text("names", /^[a-z][a-z0-9,-]{0,511}$/, "the names of workloads, separated by commas"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
-    help: 'what the clients do; several workloads, such as "register,set", run at the same time (docs/workloads.md)',
+    type: text("names", /^(?:[a-z][a-z0-9,-]{0,511}|[^\n]{1,500}\.m?[jt]s(?:,[a-z][a-z0-9-]*)*)$/, "the names of workloads or the paths of their modules, separated by commas"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
+    help: 'what the clients do: a name, or a module such as ./seats.mjs; several workloads, such as "register,set", run at the same time (docs/workloads.md)',
   },
   consistency: {
     type: {

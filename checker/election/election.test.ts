@@ -1,0 +1,121 @@
+// Tests the checker of elections on handmade histories. The lease lasts one second in all of them.
+import { expect, test } from "vitest";
+import type { HistoryEvent } from "../../history/index.js";
+import { answering, faultAt, historyOf, judged, type Answer } from "./testing/answers.js";
+
+const judge = (answers: readonly Answer[], others: readonly HistoryEvent[] = []) => judged(historyOf(answers, others));
+
+/** Process 1 leads from 2 s on. */
+const successor = [...answering(1, null, 0, 2_000), ...answering(1, 1, 2_000, 9_000)];
+/** Process 0 leads until this time. */
+const leadingUntil = (untilMs: number) => [...answering(0, 1, 0, untilMs), ...answering(0, null, untilMs, 9_000)];
+/** Process 0 gives no answer from 1 s to 3 s, and then leads on until this time. */
+const absentAndLeadingUntil = (untilMs: number) =>
+  leadingUntil(untilMs).filter(({ callMs }) => callMs < 1_000 || callMs > 3_000);
+
+test("a leader that steps down before its successor begins is valid", () => {
+  expect(judge([...leadingUntil(1_900), ...successor])).toMatchObject({
+    valid: true,
+    message: "No two candidates led at once, in 2 tenures with 1 handover.",
+    warnings: [],
+  });
+});
+
+test("a leader that goes on beside its successor is a violation, which names the three answers that prove it", () => {
+  const history = historyOf([...leadingUntil(2_500), ...successor]);
+
+  const [violation, ...others] = judged(history).violations;
+
+  expect(others).toEqual([]);
+  expect(violation?.message).toBe(
+    'Process 0 still believed that it was the leader of "k0" when process 1 did too, so both led at once for at least 444 ms. Process 1 answered yes between two yeses of the tenure 1 of process 0. No pause, starvation or wrong clock explains that.',
+  );
+  expect(violation?.operations.map((index) => history.callNs(index) / 1e6)).toEqual([2_000, 2_005, 2_050]);
+});
+
+test("a run in which one candidate leads all the time is unknown", () => {
+  const { unknown } = judge([...answering(0, 1, 0, 3_000), ...answering(1, null, 0, 3_000)]);
+
+  expect(unknown).toMatchObject([{ cause: "no-handover" }]);
+});
+
+test("a client that gives each yes a new number is unknown, because no overlap could show", () => {
+  const counting = [...leadingUntil(2_500), ...successor].map((answer, index) => ({
+    ...answer,
+    tenure: answer.tenure === null ? null : index + 1,
+  }));
+
+  expect(judge(counting).unknown).toMatchObject([{ cause: "no-handover" }]);
+});
+
+test("a run that ends without a leader is unknown", () => {
+  const lastAnswer: Answer = { process: 1, tenure: null, callMs: 9_100, returnMs: 9_101, isFinal: true };
+
+  const { unknown } = judge([...leadingUntil(1_900), ...successor, lastAnswer]);
+
+  expect(unknown).toMatchObject([{ message: "no candidate led after all faults had ended" }]);
+});
+
+test("a restarted candidate that counts from 1 again has two tenures", () => {
+  const restarted = answering(0, 1, 3_000, 4_000).map((answer) => ({ ...answer, session: 3 }));
+
+  const { valid } = judge([...answering(0, 1, 0, 1_000), ...answering(1, 1, 1_500, 2_500), ...restarted]);
+
+  expect(valid).toBe(true);
+});
+
+test.each([0, true, "1"])("the answer %j is no number of a tenure", (tenure) => {
+  expect(judge(answering(0, tenure, 0, 100)).unknown).toMatchObject([{ code: "malformed" }]);
+});
+
+const slowAnswer: Answer = { process: 0, tenure: 1, callMs: 1_000, returnMs: 3_000 };
+const starved: HistoryEvent = {
+  type: "runner",
+  time: 3e9,
+  what: "node-starved",
+  detail: { node: "n1", waited_ms: 1_900, ran_ms: 100 },
+};
+const lag: HistoryEvent = { type: "runner", time: 3e9, what: "lag", detail: { lag_ms: 2_000 } };
+
+const excuses: readonly (readonly [reason: string, answers: readonly Answer[], events: readonly HistoryEvent[]])[] = [
+  ["it stood still", [slowAnswer], []],
+  ["it was paused", [], faultAt("n1", "pause", 1_000, 3_000)],
+  ["its clock was wrong", [], faultAt("n1", "clock-rate", 1_000, 3_000)],
+  ["it was starved", [], [starved]],
+  ["the machine was starved", [], [lag]],
+];
+
+test.each(excuses)("an old leader is excused if %s, and that handover tests nothing", (reason, answers, events) => {
+  const { violations, unknown } = judge([...absentAndLeadingUntil(3_500), ...answers, ...successor], events);
+
+  expect(violations).toEqual([]);
+  expect(unknown).toMatchObject([{ cause: "no-handover", message: expect.stringContaining(reason) as string }]);
+});
+
+test.each(excuses)("the excuse that %s ends after two leases", (_reason, answers, events) => {
+  expect(judge([...absentAndLeadingUntil(5_500), ...answers, ...successor], events).valid).toBe(false);
+});
+
+test("a pause of the node does not excuse a candidate that answers meanwhile", () => {
+  expect(judge([...leadingUntil(2_500), ...successor], faultAt("n1", "pause", 1_000, 3_000)).valid).toBe(false);
+});
+
+test("a wrong clock of the new leader does not excuse the old one", () => {
+  expect(judge([...leadingUntil(2_500), ...successor], faultAt("n2", "clock-rate", 1_000, 3_000)).valid).toBe(false);
+});
+
+test("a candidate that stands still for a lease before its first yes may be the old leader", () => {
+  const lateYeses = [slowAnswer, ...answering(0, 1, 3_050, 3_500)].map((answer, index) =>
+    index === 0 ? { ...answer, callMs: 2_020, returnMs: 3_030 } : answer,
+  );
+
+  expect(judge([...lateYeses, ...successor]).violations).toEqual([]);
+});
+
+test("a check of a growing history reports an overlap only when no excuse can follow any more", () => {
+  const answers = [...leadingUntil(2_500), ...successor];
+  const validAt = (nowMs: number) =>
+    judged(historyOf(answers.filter(({ returnMs }) => returnMs < nowMs)), "checkPrefix").valid;
+
+  expect([validAt(4_000), validAt(6_000)]).toEqual([true, false]);
+});

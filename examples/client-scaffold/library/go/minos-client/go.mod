@@ -1,0 +1,3 @@
+module minos-client
+
+go 1.21

@@ -1,0 +1,112 @@
+// Speaks with Minos in JSON lines, and calls the functions that you give to serve(). It needs no change.
+import { createHash } from "node:crypto";
+import { createInterface } from "node:readline";
+
+/**
+ * Throw this only if the operation certainly did not happen. Any other error means "unknown". If your library retries,
+ * no error is certain: an earlier attempt may have taken effect.
+ */
+export class Refused extends Error {}
+
+/**
+ * Answers the requests of Minos until its input ends. Each of these functions may be async:
+ *
+ * - `connect(server)` returns a connection. `server` has `host`, `hostname` (for TLS), `port`, `hosts` and `timeoutMs`.
+ * - `functions` maps each name to a function `(connection, key, input)`, which returns its output.
+ * - `draw(choice)` returns `{ f, input }`, and perhaps a `key`. `choice` has `random(n)`, which gives a whole number
+ *   below n, and `count`, `key`, `keys` and `completed`.
+ * - `settled(connection)` returns whether the system has finished its work in the background.
+ * - `judge(history, check)` calls `check(holds, kind, message, ...operations)` once for each case.
+ *
+ * Any other field goes into the answer to `describe`, such as `reads: ["bookings"]`.
+ */
+export async function serve({ connect, functions, draw, settled, judge, ...description }) {
+  const rule = Object.entries({ draw, settled, judge }).flatMap(([name, part]) => (part ? [name] : []));
+  const session = new Session(connect);
+
+  function perform(request) {
+    const { f, key, input } = request;
+    if (f === "describe") return { functions: [...Object.keys(functions), ...rule], ...description };
+    if (f === "open") return session.open(request);
+    if (f === "draw") return draw({ ...input, random: randomOf(input.seed) });
+    if (f === "judge") return judgementOf(judge, input);
+    if (f === "settled") return session.call(async (connection) => Boolean(await settled(connection)));
+    return session.call((connection) => functions[f](connection, key, input));
+  }
+
+  // Standard output carries the answers, so whatever your code logs goes to the log instead.
+  console.log = console.error;
+  for await (const line of createInterface({ input: process.stdin })) {
+    const request = JSON.parse(line);
+    let answer;
+    try {
+      answer = { ok: (await perform(request)) ?? null };
+    } catch (error) {
+      if (rule.includes(request.f)) console.error(error);
+      answer = error instanceof Refused ? { fail: error.message } : { unknown: String(error) };
+    }
+    await new Promise((resolve) => process.stdout.write(`${JSON.stringify({ id: request.id, ...answer })}\n`, resolve));
+  }
+
+  // The timers and sockets of a library must not keep the process alive.
+  process.exit(0);
+}
+
+/** Keeps one connection, and replaces it after an error. A late reply must not pass for the next one. */
+class Session {
+  constructor(connect) {
+    this.connect = connect;
+  }
+
+  open({ node, nodes, hostnames = {}, ports, timeout_ms: timeoutMs }) {
+    this.server = {
+      host: nodes[node],
+      hostname: hostnames[node],
+      port: ports[node],
+      hosts: Object.values(nodes),
+      timeoutMs,
+    };
+    this.connection = undefined;
+    return this.call(() => null);
+  }
+
+  async call(use) {
+    try {
+      this.connection ??= await this.connect(this.server);
+    } catch (error) {
+      throw new Refused(`not sent: ${String(error)}`);
+    }
+
+    try {
+      return await use(this.connection);
+    } catch (error) {
+      // Without a host, the library chooses its nodes, and so connects again by itself.
+      if (this.server.host !== undefined) this.connection = undefined;
+      throw error;
+    }
+  }
+}
+
+/** Returns a function that draws whole numbers below its argument. The same seed gives the same numbers. */
+function randomOf(seed) {
+  let count = 0;
+  return (limit) => {
+    count += 1;
+    return createHash("sha256").update(`${seed} ${count}`).digest().readUInt32BE() % limit;
+  };
+}
+
+async function judgementOf(judge, history) {
+  const judgement = { checked: 0, violations: [] };
+  await judge(history, (holds, kind, message, ...operations) => {
+    judgement.checked += 1;
+    if (!holds) judgement.violations.push({ class: kind, message, operations: operations.map(({ index }) => index) });
+  });
+  return judgement;
+}
+
+/** Ends the process with the name of a TODO that is still open. */
+export function fillIn(name) {
+  console.error(`fill in ${name} in minos-client.mjs`);
+  process.exit(1);
+}

@@ -1,0 +1,114 @@
+"""Speaks with Minos in JSON lines, and calls the functions that you give to serve(). It needs no change."""
+import json
+import os
+import random
+import sys
+import traceback
+from types import SimpleNamespace
+
+
+class Refused(Exception):
+    """Raise this only if the operation certainly did not happen. Any other error means "unknown".
+
+    If your library retries, no error is certain: an earlier attempt may have taken effect.
+    """
+
+
+def serve(connect, functions, draw=None, settled=None, judge=None, **description):
+    """Answers the requests of Minos until its input ends.
+
+    connect(server)           returns a connection. server has host, hostname (for TLS), port, hosts and timeout_s.
+    functions                 maps each name to a function(connection, key, input), which returns its output.
+    draw(choice)              returns (name, input) or (name, input, key). choice has random, count, key, keys, completed.
+    settled(connection)       returns whether the system has finished its work in the background.
+    judge(history, check)     calls check(holds, kind, message, *operations) once for each case.
+    description               further fields of the answer to describe, such as reads=["bookings"].
+    """
+    rule = {"draw": draw, "settled": settled, "judge": judge}
+    names = [*functions, *(name for name, function in rule.items() if function is not None)]
+    session = _Session(connect)
+
+    def perform(request):
+        name = request["f"]
+        if name == "describe":
+            return {"functions": names, **description}
+        if name == "open":
+            return session.open(request)
+        if name == "draw":
+            return _drawn(draw, request["input"])
+        if name == "judge":
+            return _judgement(judge, request["input"])
+        if name == "settled":
+            return session.call(lambda connection: bool(settled(connection)))
+        return session.call(lambda connection: functions[name](connection, request.get("key"), request.get("input")))
+
+    # Standard output carries the answers, so whatever your code prints goes to the log instead.
+    answers, sys.stdout = sys.stdout, sys.stderr
+    for line in sys.stdin:
+        request = json.loads(line)
+        try:
+            answer = {"ok": perform(request)}
+        except Refused as error:
+            answer = {"fail": str(error)}
+        except Exception as error:
+            if request["f"] in rule:
+                traceback.print_exc()
+            answer = {"unknown": repr(error)}
+        print(json.dumps({"id": request["id"], **answer}), file=answers, flush=True)
+
+    # The threads of a library must not keep the process alive.
+    os._exit(0)
+
+
+class _Session:
+    """Keeps one connection, and replaces it after an error. A late reply must not pass for the next one."""
+
+    def __init__(self, connect):
+        self.connect = connect
+        self.server = None
+        self.connection = None
+
+    def open(self, request):
+        node, hosts = request["node"], request["nodes"]
+        self.server = SimpleNamespace(
+            host=hosts.get(node),
+            hostname=request.get("hostnames", {}).get(node),
+            port=request["ports"].get(node),
+            hosts=list(hosts.values()),
+            timeout_s=request["timeout_ms"] / 1000,
+        )
+        self.connection = None
+        self.call(lambda connection: None)
+
+    def call(self, function):
+        if self.connection is None:
+            try:
+                self.connection = self.connect(self.server)
+            except Exception as error:
+                raise Refused(f"not sent: {error!r}") from error
+        try:
+            return function(self.connection)
+        except Exception:
+            # Without a host, the library chooses its nodes, and so connects again by itself.
+            if self.server.host is not None:
+                self.connection = None
+            raise
+
+
+def _drawn(draw, prompt):
+    completed = [SimpleNamespace(**operation) for operation in prompt["completed"]]
+    choice = SimpleNamespace(**{**prompt, "completed": completed}, random=random.Random(prompt["seed"]))
+    return dict(zip(("f", "input", "key"), draw(choice)))
+
+
+def _judgement(judge, history):
+    judgement = {"checked": 0, "violations": []}
+
+    def check(holds, kind, message, *operations):
+        judgement["checked"] += 1
+        if not holds:
+            indices = [operation.index for operation in operations]
+            judgement["violations"].append({"class": kind, "message": message, "operations": indices})
+
+    judge([SimpleNamespace(**operation) for operation in history], check)
+    return judgement

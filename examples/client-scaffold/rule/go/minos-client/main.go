@@ -1,0 +1,43 @@
+// A client with a rule of its own, for Minos (docs/own-rule.md). As an example, the rule is that no seat is sold twice.
+package main
+
+import "fmt"
+
+func connect(server Server) error {
+	// TODO: Connect to server.Host, and keep the connection in a variable; close the one before.
+	// Set server.Timeout as its time-out, and turn off retries.
+	fillIn("connect")
+	return nil
+}
+
+func book(key string, input JSON) (any, error) {
+	// TODO: Replace this by the operations of your application. decode[int](input) is the seat.
+	// Return its answer, such as whether the seat was sold. Wrap errRefused only if it certainly did not happen.
+	fillIn("book")
+	return nil, nil
+}
+
+func draw(choice Choice) Drawn {
+	// Operations that follow each other want the same few seats, so that they compete.
+	return Drawn{F: "book", Input: choice.Count/20 + choice.Random.Intn(3)}
+}
+
+func judge(history []Operation, check Check) {
+	// TODO: Replace this by your rule. An operation whose outcome is "unknown" may or may not have happened.
+	firstSales := map[string]Operation{}
+	for _, sale := range history {
+		if sale.F != "book" || sale.Outcome != "ok" || !decode[bool](sale.Output) {
+			continue
+		}
+		seat := fmt.Sprintf("Seat %s of %s", sale.Input, sale.Key)
+		first, wasSold := firstSales[seat]
+		check(!wasSold, "sold twice", seat+" was sold twice.", first, sale)
+		if !wasSold {
+			firstSales[seat] = sale
+		}
+	}
+}
+
+func main() {
+	serve(Client{Connect: connect, Functions: Functions{"book": book}, Draw: draw, Judge: judge})
+}

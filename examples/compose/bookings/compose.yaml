@@ -1,0 +1,37 @@
+# A box office: two application servers that sell seats, and issue a ticket for each sale in the background.
+x-app: &app
+  build:
+    context: app
+    args: { BASE: "${IMAGE_PREFIX:-}python:3.11-slim" }
+  restart: unless-stopped
+  environment:
+    DATABASE_URL: postgresql://app:example@db/app
+    BUG: ${BUG:-}
+  depends_on:
+    db: { condition: service_healthy }
+  healthcheck:
+    test: ["CMD", "python", "-c", "import socket; socket.create_connection(('127.0.0.1', 8000))"]
+    interval: 2s
+    retries: 30
+
+services:
+  app-1: *app
+  app-2: *app
+
+  db:
+    image: ${IMAGE_PREFIX:-}postgres:15
+    restart: unless-stopped
+    environment: { POSTGRES_USER: app, POSTGRES_PASSWORD: example }
+    volumes:
+      - db:/var/lib/postgresql/data
+      - ./schema.sql:/docker-entrypoint-initdb.d/schema.sql:ro
+    healthcheck:
+      test: ["CMD", "pg_isready", "--host", "127.0.0.1", "--username", "app"]
+      interval: 1s
+      retries: 60
+
+volumes:
+  db:
+
+x-minos:
+  serve: [app-1, app-2]

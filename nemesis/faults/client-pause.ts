@@ -1,0 +1,49 @@
+// Pauses one candidate of an election (workloads/election.ts), as a long garbage collection or a frozen virtual machine
+// would. Its lease runs out meanwhile. When it wakes up, it may lead on for a moment, but must then notice.
+import type { NodeName } from "../../cluster/index.js";
+import type { Action } from "./actions.js";
+import type { CandidateRole } from "./client-control.js";
+import { candidateField, counterIncrease } from "./clients.js";
+import { defineKind } from "./definition.js";
+import type { Sample } from "./observe.js";
+import { planOnNodes } from "./planning.js";
+
+function pauseCandidate(nodes: readonly NodeName[], candidate: CandidateRole | undefined): Action {
+  const probes = { clients: nodes };
+  /** Confirms that a counter of the clients has grown since the sample `before`. */
+  const confirmIncrease = (counter: "paused" | "resumed", before: Sample) => ({
+    probes: () => probes,
+    evaluate(sample: Sample) {
+      const count = nodes.reduce((sum, node) => sum + counterIncrease(node, counter, before, sample), 0);
+      return { confirmed: count > 0, evidence: { extra: { [counter]: count } } };
+    },
+  });
+
+  return {
+    begin: async (_, control) => control.clients().trouble(nodes, { how: "pause", candidate }),
+    end: async (_, control) => control.clients().trouble(nodes, null),
+    probesBefore: probes,
+    confirmOn: ({ last }) => confirmIncrease("paused", last),
+    confirmOff({ last }, beforeHeal) {
+      const hasPaused = nodes.some((node) => counterIncrease(node, "paused", last, beforeHeal) > 0);
+      // If no candidate had the role, none was paused, and there is nothing to wait for.
+      if (!hasPaused) return { probes: () => probes, evaluate: () => ({ confirmed: true, evidence: {} }) };
+      return confirmIncrease("resumed", last);
+    },
+  };
+}
+
+export const clientPause = defineKind("client-pause", {
+  fields: candidateField,
+  description:
+    "Stops the process of one candidate of an [election](elections.md#faults) with SIGSTOP, among those that are connected to the target.",
+  confirmedOn: "the candidate has got the signal",
+  confirmedOff: "the question that it got during the pause has ended",
+  layer: "clients",
+  needs: ["pause-clients"],
+  needsOfSystem: "a client command that runs on this machine",
+  onlyByName: true,
+  problems: (_fault, { leaseMs }) => (leaseMs === undefined ? ["only the workload election has candidates"] : []),
+  plan: planOnNodes((nodes, { candidate }) => pauseCandidate(nodes, candidate)),
+  draw: ({ members }) => ({ target: { by: "name" as const, nodes: members } }),
+});

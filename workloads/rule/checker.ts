@@ -1,0 +1,55 @@
+// Turns the answer of a client's own rule into a result. A checker must be pure, and the client has ended by the time of
+// the verdict. So the run asks the client at its end, and records the answer in the history, where this checker reads it.
+import { packedRunOf, unknownReason, validityOf, withCommonestError } from "../../checker/index.js";
+import type { Checker, UnknownReason } from "../../checker/index.js";
+import { settledFunction } from "../../cluster/index.js";
+import { plural } from "../../common/index.js";
+import { runnerEvents, type History, type RuleJudgement } from "../../history/index.js";
+
+export const ruleChecker: Checker = {
+  name: "rule",
+  question: "whether the history keeps the client's own rule",
+  check(run) {
+    const { history } = packedRunOf(run);
+    const judgement = runnerEvents(history.others, "rule-judged").at(-1)?.detail;
+    if (judgement === undefined)
+      return {
+        valid: "unknown",
+        unknown: [unknownReason("cut-short", "the run ended before the rule could judge it")],
+      };
+
+    const { checked, violations } = judgement;
+    const reasons = [whyRuleFailed(judgement), whyUnsettled(history), whyNothingChecked(judgement)];
+    const unknown = reasons.filter((reason) => reason !== null);
+    return {
+      valid: validityOf(violations, unknown),
+      violations,
+      unknown,
+      message: `The client's rule holds in ${plural(checked, "case")}.`,
+      figures: [{ name: "cases checked by the rule", value: checked }],
+    };
+  },
+};
+
+function whyRuleFailed({ error }: RuleJudgement): UnknownReason | null {
+  if (error === undefined) return null;
+  const advice =
+    "correct the rule; client/log.txt in the run's folder has its standard error, and --checker-time is its time limit";
+  return { ...unknownReason("checker-failed", error), advice };
+}
+
+const whyNothingChecked = ({ checked, violations, error }: RuleJudgement): UnknownReason | null =>
+  checked === 0 && violations.length === 0 && error === undefined
+    ? unknownReason("checker-unsatisfied", "the client's rule has checked no case")
+    : null;
+
+/** The system has not settled if the last answer to `settled` through some node is not true. */
+function whyUnsettled(history: History): UnknownReason | null {
+  const questions = [...history.where((index) => history.function(index) === settledFunction)];
+  const lastByNode = new Map(questions.map((question) => [question.node, question]));
+  const unsettled = [...lastByNode.values()].filter(({ output }) => output !== true);
+  if (unsettled.length === 0) return null;
+
+  const message = `the rule's ${settledFunction} did not answer true within the recovery bound${withCommonestError(unsettled)}`;
+  return unknownReason("not-settled", message);
+}
