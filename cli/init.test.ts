@@ -35,8 +35,9 @@ test("where one of its files exists nothing is written, and the file stays", asy
 });
 
 test.each([
-  ["python", ["minos_client.py"], "'python3 minos_client.py'"],
-  ["go", ["minos-client/go.mod", "minos-client/main.go", "minos-client/protocol.go"], "minos-client/client"],
+  ["python", ["minos_client.py", "minos.py"], "'python3 minos_client.py'"],
+  ["go", ["minos-client/main.go", "minos-client/go.mod", "minos-client/protocol.go"], "minos-client/client"],
+  ["javascript", ["minos-client.mjs", "minos.mjs"], "'node minos-client.mjs'"],
 ])(
   "for a compose file and %s, the workflow and the printed steps name the same test",
   async (language, own, client) => {
@@ -56,6 +57,20 @@ test.each([
 );
 
 test.each([
+  ["effects", "applications.md", "submit"],
+  ["election", "elections.md", "leads"],
+  ["rule", "own-rule.md", "judge"],
+])("--test %s writes the matching client, and names its guide", async (subject, guide, clientFunction) => {
+  const { cwd, minos } = folderWith({ "compose.yml": "services: {}" });
+
+  const { out } = await minos("init", "--test", subject);
+
+  expect(readFileSync(join(cwd, "minos_client.py"), "utf8")).toContain(`def ${clientFunction}(`);
+  expect(out).toContain(`guide    ${resolve("docs", guide)}`);
+});
+
+test.each([
+  [["--test", "effects"], "--test needs --compose"],
   [["--client", "true"], "--client needs --compose"],
   [["--language", "go"], "--language needs --compose"],
   [["--compose", "other.yml", "--language", "go"], "there is no file other.yml"],

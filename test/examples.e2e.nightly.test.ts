@@ -16,6 +16,7 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   [".", "npx --no-install minos hunt --system ./examples/primary-backup.mjs --seed 1 --parallel 1", 1, /stale read/],
   ["client-scaffold", `${init} python py && ${ask} python3 py/minos_client.py`, 0, /"functions"/],
   ["client-scaffold", `${init} go go && ${ask} go -C go/minos-client run .`, 0, /"functions"/],
+  ["client-scaffold", `${init} javascript js && ${ask} node js/minos-client.mjs`, 0, /"functions"/],
   ["histories", "npx --no-install minos check examples/histories/write-skew.edn", 1, /write skew/],
   ["library", "node examples/library/seats.mjs", 0, /^Valid.*\n.*\nViolation.*sold twice/],
   [

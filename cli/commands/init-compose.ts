@@ -1,10 +1,11 @@
-// What `minos init` sets up for a compose file, and which commands it tells the user to run next. With --language, it
-// writes a client for the user to fill in, and a workflow for GitHub Actions.
+// What `minos init` sets up for a compose file, and which commands it tells the user to run next. With --test or
+// --language, it writes a client for the user to fill in, and a workflow for GitHub Actions.
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { composeFileIn } from "../../docker/compose/index.js";
 import { packageInfo, UsageError } from "../../common/index.js";
 import { isInstalledFor, quoted, throughNpx } from "../../run/index.js";
+import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
 
 interface Language {
   /** The source file of the client, which has the TODOs. */
@@ -39,13 +40,12 @@ const languages = {
       "# - run: pip install -r requirements.txt",
     ],
   },
-} as const satisfies Record<string, Language>;
+  // The workflow installs Node.js and the project's packages anyway.
+  javascript: { source: "minos-client.mjs", build: [], client: "node minos-client.mjs", setUp: [] },
+} as const satisfies Record<LanguageName, Language>;
 
-export const languageNames = Object.keys(languages);
-
-export interface ComposeFlags {
+export interface ComposeFlags extends ClientChoice {
   readonly compose?: string;
-  readonly language?: keyof typeof languages;
   readonly client?: string;
   readonly profile?: string;
   readonly allow?: string;
@@ -56,9 +56,12 @@ export interface ComposeFlags {
  * is none. Throws UsageError.
  */
 export function composeSetup(flags: ComposeFlags, path: string) {
-  const { language: languageName, compose = composeFileIn(path) } = flags;
+  const { test = "store", compose = composeFileIn(path) } = flags;
+  const languageName = flags.language ?? (flags.test === undefined ? undefined : "python");
   if (compose === undefined) {
-    const stray = (["language", "client", "profile", "allow"] as const).find((flag) => flags[flag] !== undefined);
+    const stray = (["test", "language", "client", "profile", "allow"] as const).find(
+      (flag) => flags[flag] !== undefined,
+    );
     if (stray === undefined) return null;
     throw new UsageError(`--${stray} needs --compose`, "add --compose docker-compose.yml");
   }
@@ -77,7 +80,7 @@ export function composeSetup(flags: ComposeFlags, path: string) {
   const nextOptions = { compose: relativeFiles, profile: flags.profile, allow: flags.allow, client };
   const args: string[] = [];
   for (const [flag, value] of Object.entries(nextOptions)) if (value) args.push(`--${flag} ${quoted(value)}`);
-  const subcommands = client ? ["check-system", "run"] : ["run --dry-run", "init --language python"];
+  const subcommands = client ? ["check-system", "run"] : ["run --dry-run", "init --test effects --language python"];
   const minos = language ? throughNpx : "minos";
   const commands = subcommands.map((subcommand) => [minos, subcommand, ...args].join(" "));
 
@@ -85,8 +88,10 @@ export function composeSetup(flags: ComposeFlags, path: string) {
   if (language) written.set(join(".github", "workflows", "minos.yml"), workflowOf(relativeFiles, language));
 
   return {
-    /** The folder in `examples/` whose files are copied. */
-    templates: languageName && join("client-scaffold", languageName),
+    /** The folders in `examples/` whose files are copied: the part to fill in, and the one that speaks the protocol. */
+    templates: languageName ? [test, "library"].map((part) => join("client-scaffold", part, languageName)) : [],
+    /** The page in `docs/` that explains the next steps. */
+    guide: subjects[test].guide,
     /** The generated files, by their paths. */
     written,
     source: language?.source,
@@ -128,8 +133,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
-      - run: npm ci
-${setUp.map((line) => `      ${line}`).join("\n")}
+${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
       - uses: ./node_modules/minos-suite
         with:
           compose: ${JSON.stringify(file)}

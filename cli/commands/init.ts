@@ -6,14 +6,15 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
-import { writeRoles, type ComposeOptions } from "../../docker/compose/index.js";
+import { composeFileIn, writeRoles, type ComposeOptions } from "../../docker/compose/index.js";
 import { packageInfo, UsageError } from "../../common/index.js";
 import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { flagOf, joinRepeated } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
-import { composeSetup, languageNames, type ComposeFlags } from "./init-compose.js";
+import { composeSetup, type ComposeFlags } from "./init-compose.js";
+import { askForClient, askOnTerminal, languageNames, subjectNames } from "./init-questions.js";
 
 export function registerInit(command: Command, session: Session): void {
   command
@@ -26,11 +27,22 @@ export function registerInit(command: Command, session: Session): void {
       "the compose file, which stays unchanged (default: the one in the directory)",
       joinRepeated,
     )
-    .addOption(new Option("--language <name>", "also write a client in this language").choices(languageNames))
     .addOption(
-      new Option("--client <command>", "your existing client; Minos finds out which services answer it").conflicts(
-        "language",
+      new Option("--test <subject>", "write a client that tests this (default: a terminal asks; else store)").choices(
+        subjectNames,
       ),
+    )
+    .addOption(
+      new Option(
+        "--language <name>",
+        "write a client in this language (default: a terminal asks; else python)",
+      ).choices(languageNames),
+    )
+    .addOption(
+      new Option("--client <command>", "your existing client; Minos finds out which services answer it").conflicts([
+        "test",
+        "language",
+      ]),
     )
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))
@@ -42,9 +54,9 @@ async function performInit(path: string, flags: ComposeFlags, terminal: Terminal
   if (existsSync(directory) && !statSync(directory).isDirectory())
     throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
 
-  const compose = composeSetup(flags, path);
+  const compose = composeSetup(await withAnswers(flags, path, terminal), path);
   const setup = compose ?? moduleSetup(directory);
-  const templates = setup.templates ? readTemplates(setup.templates) : [];
+  const templates = setup.templates.flatMap((folder) => [...readTemplates(folder)]);
   const files = new Map([...templates, ...setup.written]);
   const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
   if (existing.length > 0) {
@@ -70,14 +82,21 @@ async function performInit(path: string, flags: ComposeFlags, terminal: Terminal
     terminal.out(`\ntry it   ${steps.join(" && ")}`);
     terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);
   } else {
-    terminal.out(compose.source ? `\nfill in  the three TODOs of ${join(path, compose.source)}` : "");
+    terminal.out(compose.source ? `\nfill in  the TODOs of ${join(path, compose.source)}` : "");
     for (const [index, step] of steps.entries()) {
       const label = index === 0 ? "then" : "";
       terminal.out(`${label.padEnd(8)} ${step}`);
     }
-    terminal.out(`guide    ${join(docs, "own-system.md")}`);
+    terminal.out(`guide    ${join(docs, compose.guide)}`);
   }
   terminal.document({ directory, files: [...files.keys()], roles, next: steps });
+}
+
+/** On a terminal, asks which client to write for a compose file, unless the user has one. */
+async function withAnswers(flags: ComposeFlags, path: string, terminal: Terminal): Promise<ComposeFlags> {
+  const canAsk = terminal.live && process.stdin.isTTY && !terminal.json;
+  const needsClient = flags.client === undefined && (flags.compose ?? composeFileIn(path)) !== undefined;
+  return canAsk && needsClient ? { ...flags, ...(await askForClient(flags, askOnTerminal)) } : flags;
 }
 
 /**
@@ -101,7 +120,7 @@ function moduleSetup(directory: string) {
   const install = isProject ? `npm install --save-dev ${quoted(packageInfo().root)}` : "npm install";
 
   return {
-    templates: "scaffold",
+    templates: ["scaffold"],
     written: new Map(isInstalled || isProject ? [] : projectFiles(directory)),
     steps: [...(isInstalled ? [] : [install]), `${throughNpx} run --plan plan.yaml`],
   };

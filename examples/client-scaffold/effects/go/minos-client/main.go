@@ -1,0 +1,28 @@
+// A client of an application with effects, for Minos (docs/applications.md). Fill in the two TODOs.
+//
+// Let the application call MINOS_SERVICE_URL in place of its provider. If its effects are rows or messages instead, add
+// a function "effects" below, which returns the ids of a key that have had their effect.
+package main
+
+// TODO: State what the application promises: "exactly-once", "at-least-once" or "at-most-once".
+// Set "resubmit" if it recognises an id that it already has, and "ordered" if the effects of a key keep their order.
+var options = map[string]any{"promise": "exactly-once", "resubmit": false, "ordered": false}
+
+var server Server
+
+func submit(key string, id int) error {
+	// TODO: Hand the id to the application at server.Host, within server.Timeout, and without retries.
+	// Return once it is accepted. Wrap errRefused only if it certainly was not, as after a refused connection.
+	fillIn("submit")
+	return nil
+}
+
+func main() {
+	serve(Client{
+		Connect: func(opened Server) error { server = opened; return nil },
+		Functions: Functions{
+			"submit": func(key string, id JSON) (any, error) { return nil, submit(key, decode[int](id)) },
+		},
+		Description: map[string]any{"workload": map[string]any{"name": "effects", "options": options}},
+	})
+}

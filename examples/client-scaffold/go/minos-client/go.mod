@@ -1,3 +1,0 @@
-module minos-client
-
-go 1.21

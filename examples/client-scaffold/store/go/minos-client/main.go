@@ -1,0 +1,41 @@
+// A client of a store, for Minos (docs/own-system.md). Fill in the three TODOs.
+package main
+
+func connect(server Server) error {
+	// TODO: Connect to server.Host, and keep the connection in a variable; close the one before.
+	// Set server.Timeout as the time-out, and turn off retries.
+	// If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
+	fillIn("connect")
+	return nil
+}
+
+func get(key string) ([]byte, error) {
+	// TODO: Return the bytes that are stored under key, or nil.
+	fillIn("get")
+	return nil, nil
+}
+
+func put(key string, value []byte) error {
+	// TODO: Store value under key. Wrap errRefused only if that certainly did not happen.
+	fillIn("put")
+	return nil
+}
+
+func main() {
+	serve(Client{
+		Connect: connect,
+		Functions: Functions{
+			"get": func(key string, _ JSON) (any, error) {
+				value, err := get(key)
+				return JSON(value), err
+			},
+			"put": func(key string, value JSON) (any, error) { return nil, put(key, value) },
+		},
+		Description: map[string]any{
+			// Set this if your library chooses a node by itself, and connect to server.Hosts.
+			"routes": false,
+			// The variables of the environment that `--set NAME=VALUE` may set, such as "READS".
+			"settings": []string{},
+		},
+	})
+}

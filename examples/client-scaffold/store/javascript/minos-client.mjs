@@ -1,0 +1,30 @@
+// A client of a store, for Minos (docs/own-system.md). Fill in the three TODOs.
+import { fillIn, serve } from "./minos.mjs";
+
+async function connect(_server) {
+  // TODO: Return a connection to server.host. Set server.timeoutMs as the time-out, and turn off retries.
+  // If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
+  fillIn("connect()");
+}
+
+async function get(_db, _key) {
+  // TODO: Return the text that is stored under key, or null.
+  fillIn("get()");
+}
+
+async function put(_db, _key, _text) {
+  // TODO: Store text under key. Throw the `Refused` of minos.mjs only if that certainly did not happen.
+  fillIn("put()");
+}
+
+await serve({
+  connect,
+  functions: {
+    get: async (db, key) => JSON.parse((await get(db, key)) ?? "null"),
+    put: async (db, key, value) => void (await put(db, key, JSON.stringify(value))),
+  },
+  // Set this if your library chooses a node by itself, and connect to server.hosts.
+  routes: false,
+  // The variables of the environment that `--set NAME=VALUE` may set, such as "READS".
+  settings: [],
+});

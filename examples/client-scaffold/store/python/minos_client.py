@@ -1,0 +1,34 @@
+"""A client of a store, for Minos (docs/own-system.md). Fill in the three TODOs."""
+import json
+import sys
+
+import minos
+
+
+def connect(server):
+    # TODO: Return a connection to server.host. Set server.timeout_s as the time-out, and turn off retries.
+    # If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
+    sys.exit("fill in connect() in minos_client.py")
+
+
+def get(db, key):
+    # TODO: Return the text that is stored under key, or None.
+    sys.exit("fill in get() in minos_client.py")
+
+
+def put(db, key, text):
+    # TODO: Store text under key. Raise minos.Refused only if that certainly did not happen.
+    sys.exit("fill in put() in minos_client.py")
+
+
+minos.serve(
+    connect=connect,
+    functions={
+        "get": lambda db, key, _: json.loads(get(db, key) or "null"),
+        "put": lambda db, key, value: put(db, key, json.dumps(value)),
+    },
+    # Set this if your library chooses a node by itself, and connect to server.hosts.
+    routes=False,
+    # The variables of the environment that `--set NAME=VALUE` may set, such as "READS".
+    settings=[],
+)
