@@ -21,7 +21,9 @@ await serve({
   connect,
   functions: {
     get: async (db, key) => JSON.parse((await get(db, key)) ?? "null"),
-    put: async (db, key, value) => void (await put(db, key, JSON.stringify(value))),
+    put: async (db, key, value) => {
+      await put(db, key, JSON.stringify(value));
+    },
   },
   // Set this if your library chooses a node by itself, and connect to server.hosts.
   routes: false,
