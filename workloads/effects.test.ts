@@ -17,9 +17,9 @@ test("each function of each workload says what counts as its effect", () => {
   expect(silent).toEqual([]);
 });
 
-test("only polls and events may be answered while a node is down", () => {
+test("only polls, events and the beliefs of candidates may be answered while a node is down", () => {
   const buffered = all.flatMap((one) => one.functions.filter((name) => signaturesOf(one).get(name)?.buffered));
-  expect([...new Set(buffered)].sort()).toEqual(["dequeue", "events", "poll", "watch"]);
+  expect([...new Set(buffered)].sort()).toEqual(["dequeue", "events", "leads", "poll", "watch"]);
 });
 
 type Step = readonly [name: string, input: JsonValue, output: JsonValue, outcome?: "fail"];

@@ -63,11 +63,17 @@ test("a caught canary counts even if its run is interrupted later", () => {
 
 test("a workload without cas has no cas canary, and canaries go round the campaign's plans", () => {
   expect(whyNotApplicable("forked-cas", ["get", "put"])).toBe("there is no cas");
-  const functions: Readonly<Record<string, readonly string[]>> = { a: ["get", "put", "cas"], b: ["get", "put"] };
+  const functions: Readonly<Record<string, readonly string[]>> = {
+    a: ["get", "put", "cas", "leads"],
+    b: ["get", "put"],
+  };
   const planned = planCanary(["a", "b"], (cell) => functions[cell] ?? []);
-  expect(planned.runs.map(({ cell }) => cell).join("")).toBe("abaaaba");
+  expect(planned.runs.map(({ cell }) => cell).join("")).toBe("abaaabaa");
   expect(planned.notApplicable).toEqual([]);
   const without = planCanary(["b"], (cell) => functions[cell] ?? []);
   expect(without.runs).toHaveLength(6);
-  expect(without.notApplicable).toEqual([{ canary: "forked-cas", why: "there is no cas" }]);
+  expect(without.notApplicable).toEqual([
+    { canary: "forked-cas", why: "there is no cas" },
+    { canary: "lingering-leader", why: "there is no leads" },
+  ]);
 });

@@ -279,12 +279,14 @@ describe("a drawn schedule", () => {
     const limits = { ...defaults, groups: defaults.groups.map((one) => (one.group === 0 ? { ...one, spares } : one)) };
     const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "fill-disk", "slow-disk", "upgrade-node"];
     for (const kind of builtInKinds.keys()) {
-      const ask = () => drawn({ ...limits, seed: 3, nemesis: kind });
+      // Only an election has candidates that could be paused.
+      const fitting = kind === "client-pause" ? { ...limits, leaseMs: 1_000 } : limits;
+      const ask = () => drawn({ ...fitting, seed: 3, nemesis: kind });
       if (inPlansOnly.includes(kind)) {
         expect(ask).toThrow(`${kind}: this kind is never drawn; list it under faults in a plan file`);
         continue;
       }
-      expect(problemsOf(ask(), limits)).toEqual([]);
+      expect(problemsOf(ask(), fitting)).toEqual([]);
       expect(new Set(ask().map((fault) => fault.kind))).toEqual(new Set([kind]));
     }
     expect(() => draw(1, { nemesis: "kill,pause", capabilities: unable("pause") })).toThrow(

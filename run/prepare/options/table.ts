@@ -133,7 +133,7 @@ export const optionTable = {
   },
   workload: {
     type: text("names", /^(?:[a-z][a-z0-9,-]{0,511}|[^\n]{1,500}\.m?[jt]s(?:,[a-z][a-z0-9-]*)*)$/, "the names of workloads or the paths of their modules, separated by commas"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
-    help: 'what the clients do: a name, or a module such as ./seats.mjs; several workloads, such as "register,set", run at the same time (docs/workloads.md)',
+    help: 'what the clients do: a name, or a module of yours; several workloads, such as "register,set", run at the same time (docs/workloads.md)',
   },
   consistency: {
     type: {
