@@ -75,7 +75,7 @@ export const causes = {
     meaning:
       "after a power cut, a node may have read a boot id, a boot time or shared memory that Minos could not reset",
     advice:
-      "let Minos reset that state (docs/durability.md#what-the-node-sees-of-the-reboot); if the violation needs no " +
+      "let Minos reset that state (docs/reboots.md#what-the-node-sees-of-the-reboot); if the violation needs no " +
       "power cut, `--nemesis kill` shows it too",
   },
   "network-not-reset": {
@@ -83,7 +83,7 @@ export const causes = {
     code: "infrastructure",
     meaning: "a node failed after a restart, and Minos had not been able to reset its sockets or its network settings",
     advice:
-      "if the message names a socket, let the node set SO_REUSEADDR; docs/durability.md#what-a-restart-resets says " +
+      "if the message names a socket, let the node set SO_REUSEADDR; docs/reboots.md#what-a-restart-resets says " +
       "what Minos needs for a reset",
   },
   "not-simulated": {
