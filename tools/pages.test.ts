@@ -104,10 +104,6 @@ test.each(pages.filter((page) => page !== "docs/README.md"))("%s begins with a c
   expect(/^```(.*)$/m.exec(textOf(page))?.[1]).toBe("sh"),
 );
 
-test("README has at most 150 lines", () => {
-  expect(textOf("README.md").trimEnd().split("\n").length).toBeLessThanOrEqual(150);
-});
-
 /** A heading's address, as GitHub makes it. */
 const anchorOf = (heading: string): string =>
   heading

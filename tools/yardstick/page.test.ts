@@ -60,15 +60,18 @@ test("README shows the last measurement of each bug, and counts as found only th
   const on = (day: number, row: string): Result => ({ ...violated, row, again: "1", date: `2026-12-${day}` });
   const readme = readmeWithFinds(
     [
-      { ...on(10, "etcd-18089"), isTheBug: true },
-      on(11, "etcd-18089"),
+      { ...on(10, "patroni-2689"), isTheBug: true },
+      on(11, "patroni-2689"),
       { ...on(12, "etcd-13766"), valid: true },
       { ...on(12, "etcd-13766"), isTheBug: true },
     ],
     [...hunts, { ...huntOf("etcd-20418", [run]), date: "2026-12-12" }],
   );
-  expect(readme).toContain("faults for 2 of them. In the last measurement (2026-12-11), `minos run` found 1,");
-  expect(readme).toMatch(/Of 2 other bugs, `minos hunt` has found 1 .* repeated 1 of these hunts, and 0 found/);
-  expect(readme).toContain("13766) | missed | found after 9 s |");
-  expect(readme).toContain("18089) | another bug (lost write) | – |");
+  expect(readme).toContain(
+    "measured on or after 2026-12-11. Hunts of five minutes, which get no hint, found 0 of 1 bugs.",
+  );
+  expect(readme).toContain("faults for 2 other bugs, and runs with these faults found 1 of them");
+  expect(readme).toContain("20418) | a hunt | found in 0 of 1 hunt |");
+  expect(readme).toContain("13766) | faults designed for it | missed, then found after 9 s |");
+  expect(readme).toContain("2689) | faults designed for it | another bug (lost write) |");
 });

@@ -1,9 +1,11 @@
 // The text of bench/YARDSTICK.md, and README's rows of it.
 import { groupBy } from "../../checker/index.js";
+import { plural } from "../../common/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
 import { huntedBugs, huntSections, markOf } from "./hunt-page.js";
-import { readHunts } from "./hunts.js";
+import { huntRows } from "./hunt-rows.js";
+import { readHunts, type HuntResult } from "./hunts.js";
 import { isFind, readResults, type Result } from "./results.js";
 import { controlOf, optionsOf, rows, type Row } from "./rows.js";
 
@@ -38,35 +40,54 @@ function lastCheckOf(row: Row, results: readonly Result[]): string {
 
 /** The bugs that README shows. */
 const headlines: Readonly<Record<string, string>> = {
+  "etcd-20418": "a read misses an acknowledged write",
+  "etcd-17529": "a slow watcher misses events",
   "etcd-13766": "members hold different data after a kill",
-  "etcd-18089": "a watcher misses a delete",
   "zookeeper-4643": "committed writes are lost if a follower is killed while it catches up",
   "patroni-2689": "a replaced primary takes the lead back",
-  "nats-7549": "damaged files on a minority lose acknowledged records",
 };
+
+/** README's rows about hunts, which get no hint. */
+function huntedHeadlines(hunts: readonly HuntResult[]): readonly (readonly string[])[] {
+  return huntRows.flatMap(({ name, options, bug }) => {
+    const own = hunts.filter(({ row }) => row === name);
+    if (!(name in headlines) || own.length === 0) return [];
+
+    const times = own.flatMap((hunt) => (hunt.foundAfterS === null ? [] : `${hunt.foundAfterS} s${markOf(hunt)}`));
+    const count = `found in ${times.length} of ${plural(own.length, "hunt")}`;
+    const result = times.length === 0 ? count : `${count}, after ${times.join(", ")}`;
+    const release = options.replaceAll(/--\S+ /g, "");
+    return [[release, `[${headlines[name]}](${bug?.report})`, "a hunt", result]];
+  });
+}
 
 /** README describes the current build, so it shows the last measurement of each bug, and the date of the oldest of these. */
 export function readmeWithFinds(results = readResults(), hunts = readHunts()): string {
   const bugs = rows.map((row) => ({ row, runs: lastChecksOf(row, results) })).filter(({ runs }) => runs.length > 0);
   const [since = ""] = bugs.flatMap(({ runs }) => runs.map(({ date }) => date)).toSorted();
-  const shown = bugs
-    .filter(({ row }) => row.name in headlines)
-    .map(({ row, runs }) => {
-      const [first = "", ...later] = runs.map((one) => describeRun(row, one));
-      const bug = `[${headlines[row.name]}](${row.bug?.report})`;
-      return [`${row.system} ${row.version}`, bug, first, later.join(", then ") || "–"];
-    });
-  const found = bugs.filter(({ row, runs }) => runs.some((one) => isFind(row, one))).length;
-  const ever = huntedBugs(hunts);
-  const lately = huntedBugs(hunts.filter(({ date }) => date >= since));
+  const found = bugs.filter(({ row, runs }) => runs.some((run) => isFind(row, run))).length;
+
+  const recentHunts = hunts.filter(({ date }) => date >= since);
+  const hunted = huntedBugs(recentHunts);
   const sentences = [
-    "[The yardstick](docs/yardstick.md) tries published bugs in unmodified releases.",
-    `We designed faults for ${bugs.length} of them. In the last measurement (${since}), \`minos run\` found ${found}, with a second run after a miss.`,
-    `Of ${ever.tried} other bugs, \`minos hunt\` has found ${ever.found} without a hint.`,
-    `The last measurement repeated ${lately.tried} of these hunts, and ${lately.found} found their bug.`,
-    "These are some results of `minos run`:",
+    `[The yardstick](docs/yardstick.md) tries published bugs in unmodified releases. These figures were measured on or after ${since}.`,
+    `Hunts of five minutes, which get no hint, found ${hunted.found} of ${hunted.tried} bugs.`,
+    `We designed faults for ${bugs.length} other bugs, and runs with these faults found ${found} of them in at most two tries.`,
+    "Here are some of the results:",
   ];
-  const rowsOfBugs = table(["system", "bug", "first run", "second run"], shown);
+
+  const aimedHeadlines = bugs
+    .filter(({ row }) => row.name in headlines)
+    .map(({ row, runs }) => [
+      `${row.system} ${row.version}`,
+      `[${headlines[row.name]}](${row.bug?.report})`,
+      "faults designed for it",
+      runs.map((run) => describeRun(row, run)).join(", then "),
+    ]);
+  const rowsOfBugs = table(
+    ["system", "bug", "searched with", "result"],
+    [...huntedHeadlines(recentHunts), ...aimedHeadlines],
+  );
   return filled("README.md", { yardstick: `${sentences.join(" ")}\n\n${rowsOfBugs}` });
 }
 
