@@ -1,5 +1,5 @@
 // Helpers that distinguish the operations which write from those which only read.
-import { isRefusedCas, keysWritten } from "../checker/index.js";
+import { isRefusedCas, keysWritten, type WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
 import { transactionFunction, type Operation } from "../history/index.js";
 import { builtInSignatures } from "./registry.js";
@@ -7,6 +7,16 @@ import type { Workload } from "./workload.js";
 
 /** The fields of a workload that describe its functions. */
 export type Functions = Pick<Workload, "functions" | "reads" | "overwrites" | "signatures">;
+
+/**
+ * The functions of a workload, without the reads that this run never calls. For example, `effects` reads only if the
+ * client can list effects. Without any read, the acknowledged writes are what a checker judges.
+ */
+export function functionsOfRun(workload: Functions, setup: WorkloadSetup | undefined): Functions {
+  const called = setup?.declared?.functions;
+  if (called === undefined || workload.reads === undefined) return workload;
+  return { ...workload, reads: workload.reads.filter((name) => called.includes(name)) };
+}
 
 /** The keys that an acknowledged operation has changed. */
 export const keysChanged = (

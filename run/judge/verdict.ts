@@ -7,7 +7,7 @@ import { answersOfDownNodes, hasSessions, judge, showsWhomClientsReach } from ".
 import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict, WorkloadFacts } from "../../checker/index.js";
 import { runnerEvents, workloadHistories, type History } from "../../history/index.js";
 import { damageChecker, timingOf } from "../../nemesis/index.js";
-import { partsOf, signaturesOf } from "../../workloads/index.js";
+import { functionsOfRun, partsOf, signaturesOf } from "../../workloads/index.js";
 import { judgedStatuses } from "../judged-statuses.js";
 import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
 import { requirementsOfWhole, requirementsOfWorkload } from "../prepare/requirements.js";
@@ -122,7 +122,7 @@ function listTested(record: RunRecord, test: PreparedTest, history: History, fau
   const input: ListInput = {
     history,
     system: test.system,
-    workload: test.workload,
+    workload: functionsOfRun(test.workload, record.workload?.setup),
     consistency: test.plan.consistency,
     groups: record.groups,
     faults: hasDownNodeAnswered ? [] : faults,
@@ -140,7 +140,8 @@ function listTested(record: RunRecord, test: PreparedTest, history: History, fau
   };
 
   const ofWorkloads = workloadHistories(history).map((ofWorkload, index) => {
-    const workload = partsOf(test.workload)[index] ?? test.workload;
+    const part = partsOf(test.workload)[index] ?? test.workload;
+    const workload = functionsOfRun(part, record.workload?.parts?.[index]?.setup);
     const { consistency } = ofWorkload.workload;
     return { ...testedIn({ ...input, history: ofWorkload, workload, consistency }), history: ofWorkload };
   });

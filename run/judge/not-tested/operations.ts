@@ -1,7 +1,14 @@
 // Searches a history for the acknowledged writes before a fault, and for the reads after it. A history may have
 // millions of operations, so the searches read single fields by index, and make an object only where they need one.
 import { canonical, isRefusedCas, isTransaction, keysRead, keysWritten } from "../../../checker/index.js";
-import { some, type History, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
+import {
+  runnerEvents,
+  some,
+  type History,
+  type JsonValue,
+  type Operation,
+  type TimeNs,
+} from "../../../history/index.js";
 import { keysChanged, type Functions } from "../../../workloads/index.js";
 
 /**
@@ -26,6 +33,8 @@ export interface PossibleLoss {
 export class Operations {
   /** How many operations all searches for a loss have passed. */
   #searchedCount = 0;
+  /** The result of `#firstEffectsNs`, once it was needed. */
+  #effectTimes: Map<JsonValue, TimeNs> | undefined;
 
   constructor(
     private readonly history: History,
@@ -104,7 +113,7 @@ export class Operations {
         const value = canonical(write?.input ?? null);
         const overwrites = overwritesByKey.get(canonical(key));
         const isNotReplaced = overwrites === undefined || (canonical(read.output) === value && !overwrites.has(value));
-        if (write !== undefined && isNotReplaced && canBeLost(key) && !this.#isDequeued(write, healNs)) {
+        if (write !== undefined && isNotReplaced && canBeLost(key) && !this.#isConsumed(write, healNs)) {
           return { write, read };
         }
         ruledOutKeys.add(canonical(key));
@@ -183,11 +192,27 @@ export class Operations {
     };
   }
 
-  /** Whether the write is an enqueue whose message has left its queue by then, so that it can no longer be lost. */
-  #isDequeued(write: Operation, untilNs: TimeNs): boolean {
+  /**
+   * Whether the write has served its purpose by then, so that nothing would show its loss. That holds for a message that
+   * has left its queue, and for a submitted id that has reached the outside service.
+   */
+  #isConsumed(write: Operation, untilNs: TimeNs): boolean {
+    if (write.function === "submit") return (this.#firstEffectsNs().get(write.input) ?? Infinity) <= untilNs;
+
     const takesMessage = ({ function: name, output }: Operation): boolean =>
       name === "dequeue" && output === write.input;
     return write.function === "enqueue" && some(this.#successful(write.callNs, untilNs), takesMessage);
+  }
+
+  /** When the outside service first carried out a call for each id. */
+  #firstEffectsNs(): ReadonlyMap<JsonValue, TimeNs> {
+    if (this.#effectTimes !== undefined) return this.#effectTimes;
+
+    this.#effectTimes = new Map();
+    for (const { time, detail } of runnerEvents(this.history.others, "service-call").toReversed()) {
+      if (detail.result === "carried-out") for (const id of detail.ids) this.#effectTimes.set(id, time);
+    }
+    return this.#effectTimes;
   }
 
   /** The operations with the outcome `ok` that were called between these times, both included. */
