@@ -107,7 +107,9 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const due = queue
     .filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family))
     .filter(({ family, place }) => !isSlow(family, rotation) || place < head.place + 1);
-  const forLargeGroup = choice.nodes >= minLargeGroup ? untriedInLargeGroup(familiesIn(due), rotation) : [];
+  // If all clusters are large, as with a compose file of many services, every run has room for these families.
+  const isRareSize = choice.nodes >= minLargeGroup && rotation.choices.some(({ nodes }) => nodes < minLargeGroup);
+  const forLargeGroup = isRareSize ? untriedInLargeGroup(familiesIn(due), rotation) : [];
   const families = distinct([...forLargeGroup, ...familiesOfRun(due, rotation)]);
   return { choice, nodes: choice.nodes, workloads, families };
 }

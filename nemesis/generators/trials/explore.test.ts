@@ -11,7 +11,7 @@ import { exploredFamilies } from "./presets.js";
 
 const limits = limitsOf(5, 5, 20_000);
 const ownKind = defineFault({ kind: "freeze", start: () => ({ seenOn: () => true, heal() {}, seenOff: () => true }) });
-/** A test that can take every kind of fault, except those of an election. */
+/** A test that can take every kind of fault, except those of an election and of the outside service. */
 const takingAll: ScheduleLimits = {
   ...limitsOf(4, 4, 120_000),
   groups: [{ group: 0, members: nodeNames(3), spares: nodeNames(4).slice(3) }],
@@ -26,6 +26,9 @@ const takingAll: ScheduleLimits = {
   }),
 };
 const election: ScheduleLimits = { ...limits, workload: workloads.get("election"), leaseMs: 1_000 };
+const application: ScheduleLimits = { ...takingAll, workload: workloads.get("effects") };
+/** The tests that take the families which belong to one workload. */
+const ownTests: Readonly<Record<string, ScheduleLimits>> = { candidates: election, "outside-service": application };
 const familiesOfTrials = (faults: readonly Fault[]) => [
   ...new Map(faults.map(({ trial, family }) => [trial, family])).values(),
 ];
@@ -49,7 +52,7 @@ test.for([
 
 test("a family that the test cannot take is refused, with those that it can", () => {
   expect(namesFor(limits)).not.toContain("compactions");
-  expect(namesFor(takingAll)).toEqual(familyNames.filter((name) => name !== "candidates"));
+  expect(namesFor(takingAll)).toEqual(familyNames.filter((name) => !(name in ownTests)));
   expect(() => drawn({ ...limitsOf(1, 1), seed: 1, nemesis: "explore,churn" })).toThrow(
     "cannot take churn; it can take crash-points",
   );
@@ -142,7 +145,7 @@ test("the families together draw every kind of fault, also the user's", () => {
     const seeds = ["damage", "disk-limits"].includes(name) ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];
     const faults = seeds.flatMap((seed) =>
       drawn({
-        ...(name === "candidates" ? election : takingAll),
+        ...(ownTests[name] ?? takingAll),
         timeLimitMs: 20_000,
         seed,
         nemesis: `explore,${name}`,
@@ -164,6 +167,15 @@ test("each run of an election begins with a trial that stalls the leader for two
   expect(stall?.droppable).toBeUndefined();
   expect(stall?.for_ms).toBeGreaterThanOrEqual(2_000);
   expect(stall?.for_ms).toBeLessThanOrEqual(3_000);
+});
+
+test("each run of an application begins with a trial that disturbs the outside service in all three ways", () => {
+  const faults = drawn({ ...application, seed: 1, nemesis: "explore,partitions" });
+
+  const opening = faults.filter(({ trial, background }) => trial === 1 && background !== true);
+
+  const ways = opening.map((fault) => ("how" in fault ? fault.how : fault.kind));
+  expect(ways.toSorted()).toEqual(["hold", "lose-answer", "refuse"]);
 });
 
 test("an election gets no change of the load, which would not reach the libraries of its candidates", () => {

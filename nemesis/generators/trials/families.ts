@@ -125,7 +125,7 @@ export const families: readonly Family[] = [
   { name: "service-connections", weight: 12, drawsPerTrial: 4, draw: brokenServiceConnections },
   { name: "candidates", weight: 40, opensEachRun: true, draw: faultsOfCandidates },
   { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
-  { name: "outside-service", weight: 16, drawsPerTrial: 3, draw: troubleOfOutsideService },
+  { name: "outside-service", weight: 16, drawsPerTrial: 3, opensEachRun: true, draw: troubleOfOutsideService },
   { name: "own-faults", weight: 3, draw: faultOfUser },
   { name: "damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
 ];

@@ -52,7 +52,10 @@ export interface FaultFamily {
 export interface Family extends FaultFamily {
   /** A trial consists of up to this many draws, which suits quick faults, and races that are often lost. Default: 1. */
   readonly drawsPerTrial?: number;
-  /** A run that can take this family is unknown without it. So each run of `explore` begins with it, unasked. */
+  /**
+   * Only one workload can take the family, and it aims at the very promise of that workload. A run without it would say
+   * little, so each run of `explore` begins with it, unasked.
+   */
   readonly opensEachRun?: true;
   /**
    * Draws paced faults (`pacedFor`), or the steps of one sequence (`newSequence`). If nothing that the test allows is

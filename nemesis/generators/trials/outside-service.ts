@@ -14,7 +14,8 @@ const heldLeases = 1.5;
 export function troubleOfOutsideService(context: TrialContext): readonly Fault[] {
   const { limits, random } = context;
   const how = inTurn(serviceTroubles, context);
-  if (how === undefined) return [];
+  const submitsIds = limits.workload?.functions.includes("submit") === true;
+  if (how === undefined || !submitsIds) return [];
 
   const drawnMs = logUniform(random, lengthsMs.min, lengthsMs.max);
   const heldMs = Math.max(lengthsMs.max, heldLeases * (limits.system.timing.leaseMs ?? 0));
