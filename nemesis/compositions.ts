@@ -157,7 +157,7 @@ function looped({ faults, times: passCount, every_ms: everyMs }: Loop, where: st
 export const compositions: readonly Composition[] = [
   defineComposition("flapping", {
     fields: { fault: nestedFault, ...repeatFields },
-    description: "Repeats one fault, always at the same targets.",
+    description: "Repeats one fault, always at the same nodes. Here the same leader is cut off five times.",
     example: {
       composition: "flapping",
       fault: { kind: "partition", shape: "isolate-leader", mode: "drop", group: 0, scope: "group" },
@@ -170,7 +170,8 @@ export const compositions: readonly Composition[] = [
   }),
   defineComposition("interval", {
     fields: { fault: nestedFault, ...repeatFields },
-    description: "Repeats one fault and resolves its target each time, so that it follows the leader.",
+    description:
+      "Repeats one fault, and looks its target up anew each time. Here each pause hits the node that leads by then.",
     example: {
       composition: "interval",
       fault: { kind: "pause", target: { by: "leader", group: 0 } },
@@ -194,7 +195,7 @@ export const compositions: readonly Composition[] = [
   }),
   defineComposition("crash-loop", {
     fields: { target, ...repeatFields },
-    description: "Kills the same nodes repeatedly, each time soon after they restart.",
+    description: "Kills the same nodes again and again, each time soon after they have restarted.",
     example: {
       composition: "crash-loop",
       target: { by: "leader", group: 0 },
@@ -213,7 +214,7 @@ export const compositions: readonly Composition[] = [
       on_ms: durationField,
       off_ms: durationField,
     },
-    description: "Stops (`kill` or `terminate`) and restarts the nodes one by one, in the given order.",
+    description: "Stops and restarts the nodes one by one, in the given order. `kind` is `kill` or `terminate`.",
     example: {
       composition: "rolling-restart",
       kind: "terminate",
@@ -226,7 +227,8 @@ export const compositions: readonly Composition[] = [
   }),
   defineComposition("black-hole", {
     fields: { from: name, to: name, at_ms: startField, for_ms: durationField },
-    description: "Drops what `from` sends to `to`. Connections stay open, and the other direction works.",
+    description:
+      "Drops all that the node `from` sends to the node `to`. Connections stay open, and the other direction works.",
     example: { composition: "black-hole", from: "n1", to: "n2", at_ms: 3000, for_ms: 2000 },
     expand: ({ from, to, at_ms, for_ms }) => [
       { kind: "partition", shape: "custom", mode: "drop", links: [`${from}>${to}`], at_ms, for_ms },
@@ -235,7 +237,7 @@ export const compositions: readonly Composition[] = [
   defineComposition("swizzle", {
     fields: swizzleFields,
     description:
-      "Cuts `nodes` off from the others in `among`, one every `step_ms`. Then reconnects them at the same pace, in the order of `release`.",
+      "Cuts the `nodes` off from the others in `among`, one node every `step_ms`. After `hold_ms`, it reconnects them at the same pace, in the order of `release`.",
     example: {
       composition: "swizzle",
       mode: "stall",

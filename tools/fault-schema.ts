@@ -28,7 +28,7 @@ export const faultSchemaText = (): string =>
   schemaText(
     "fault.schema.json",
     "Fault",
-    "One fault of a plan's schedule. Times are milliseconds since load began; docs/faults.md says how each kind is confirmed.",
+    "One fault of a plan's schedule. Times are milliseconds since load began; docs/fault-kinds.md says how each kind is confirmed.",
     [...builtInKinds.values()],
     { group, target },
   );

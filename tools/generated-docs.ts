@@ -13,8 +13,7 @@ import { campaignSchemaText, planSchemaText } from "./campaign-schema.js";
 import { commandsDocument } from "./commands-document.js";
 import { conformanceDocument } from "./conformance-document.js";
 import { compositionSchemaText, faultSchemaText } from "./fault-schema.js";
-import { faultTableSection } from "./fault-table.js";
-import { faultsDocument } from "./faults-document.js";
+import { faultKindsDocument, faultsDocument } from "./faults-document.js";
 import { filled } from "./filled.js";
 import { realRateCells, realRatesFile, realRatesHead, type RealRates } from "./real-rates.js";
 import { cellsOf, describeConditions, scoreboardFile, tableHead, type Scoreboard } from "./scoreboard.js";
@@ -81,13 +80,20 @@ ${table(realRatesHead, realRateCells(rates))}`;
 }
 
 function mutantsDocument(): string {
-  const rows = [...mutants.values()].map(({ id, kind, title }) => [
-    `\`${id}\``,
-    kind,
-    title,
-    kind === "control" ? "no bug" : expectedOf(id).realCluster.shows,
-  ]);
-  return filled("docs/mutants.md", { mutants: table(["id", "kind", "bug", "real machines"], rows) });
+  const headings = {
+    must: "Bugs that a hunt must find",
+    should: "Bugs that a hunt may miss",
+    control: "Changes that only look like bugs, and that no check may report",
+  };
+  const sections = Object.entries(headings).map(([wantedKind, heading]) => {
+    const ofKind = [...mutants.values()].filter(({ kind }) => kind === wantedKind);
+    const entries = ofKind.map(({ id, kind, title, description }) => {
+      const onRealMachines = kind === "control" ? "" : ` *On real machines: ${expectedOf(id).realCluster.shows}.*`;
+      return `- **\`${id}\`: ${title}.** ${description}${onRealMachines}`;
+    });
+    return `## ${heading}\n\n${entries.join("\n")}`;
+  });
+  return filled("docs/mutants.md", { mutants: sections.join("\n\n") });
 }
 
 function mutantsReadme(): string {
@@ -111,7 +117,8 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/schemas/verdict.schema.json": verdictSchemaText,
   "docs/api.md": apiDocument,
   "docs/mutants.md": mutantsDocument,
-  "docs/faults.md": () => faultsDocument(faultTableSection(), readFileSync("examples/library/own-fault.mjs", "utf8")),
+  "docs/faults.md": faultsDocument,
+  "docs/fault-kinds.md": faultKindsDocument,
   "docs/schemas/campaign.schema.json": campaignSchemaText,
   "docs/schemas/plan.schema.json": planSchemaText,
   "docs/schemas/fault.schema.json": faultSchemaText,

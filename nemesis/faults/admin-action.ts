@@ -19,13 +19,14 @@ export const adminAction = defineKind("operation", {
   fields: { name },
   description:
     "Asks the target once for an admin action of the system, such as `compact` or `move-leader` ([all admin actions](deep.md#admin-actions)).",
-  confirmedOn: "the system's description returns its evidence; after a transfer, the new leader names itself",
-  confirmedOff: "at once, because there is nothing to undo",
+  confirmedOn:
+    "the admin action has returned its evidence. After a transfer of leadership, the new leader must also name itself",
+  confirmedOff: "Minos has seen it begin, because there is nothing to undo",
   title: (fault) => fault.name,
   begins: (fault, targets) => `The admin action ${fault.name} on ${targets.join(", ")}`,
   countsAs: (fault) => ["operation", `operation ${fault.name}`],
   needs: ["admin-actions"],
-  needsOfSystem: "`adminActions`",
+  needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
   onlyByName: true,
   problems: (fault, limits) => problemsOfAdminAction(fault.name, fault.target, limits),
   plan: planOnNodes((nodes, fault) => performAdminAction(fault.name, nodes)),

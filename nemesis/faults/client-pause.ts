@@ -36,9 +36,9 @@ function pauseCandidate(nodes: readonly NodeName[], candidate: CandidateRole | u
 export const clientPause = defineKind("client-pause", {
   fields: candidateField,
   description:
-    "Stops the process of one candidate of an [election](elections.md#faults) with SIGSTOP, among those that are connected to the target.",
+    "Pauses the process of one candidate in an [election](elections.md#faults) with SIGSTOP. Minos chooses among the candidates that are connected to the target.",
   confirmedOn: "the candidate has got the signal",
-  confirmedOff: "the question that it got during the pause has ended",
+  confirmedOff: "the request that Minos sent to the candidate during the pause has ended",
   layer: "clients",
   needs: ["pause-clients"],
   needsOfSystem: "a client command that runs on this machine",

@@ -22,8 +22,8 @@ const maxRetries = 200;
 
 /** The parts of the definition that `duplicate-requests` and `retry-storm` have in common. */
 const sharedByRepeats = {
-  confirmedOn: "the clients of each target sent copies, and the system answered a request again",
-  confirmedOff: "for a while operations were called, and no copy was sent",
+  confirmedOn: "the clients of each target have sent copies, and the system has answered a request a second time",
+  confirmedOff: "the clients have made operations for a while without sending a copy",
   layer: "clients",
   needs: ["repeat-requests"],
   needsOfSystem: "`repeatsRequests`",
@@ -46,9 +46,9 @@ export const clientFaults = [
       ),
     },
     description:
-      "Each client that is connected to the target dies once, soon after it sent a request. With `within_ms`, they die one after another, each at a drawn moment of a write. A new client takes its place, and the outcome of the request is unknown. If the clients route, or the target gets none, all clients count as connected to it.",
-    confirmedOn: "at least one client of each target died during an operation",
-    confirmedOff: "each new client has got an answer; with `within_ms`, at once",
+      "Lets each client of the target die once, soon after it has sent a request. The outcome of that request is unknown, and a new client takes the dead one's place. With `within_ms`, the clients die one after another, each at a random moment of a write. If the clients choose their nodes themselves, or if the target has no clients, the fault hits all clients.",
+    confirmedOn: "at least one client of each target has died during an operation",
+    confirmedOff: "each new client has got an answer. With `within_ms`, Minos does not wait for that",
     layer: "clients",
     needs: ["client-death"],
     plan: planOnNodes((nodes, { within_ms }) => troubleClients(nodes, { how: "die", withinMs: within_ms })),
@@ -58,7 +58,7 @@ export const clientFaults = [
     fields: { copies: whole(1, maxCopies), every_ms: whole(1) },
     ...sharedByRepeats,
     description:
-      "The clients that are connected to the target send several identical copies of each request, some of them after its answer.",
+      "Makes the clients of the target send several identical copies of each request. Some copies leave after the request has been answered.",
     plan: planOnNodes((nodes, { copies, every_ms }) =>
       troubleClients(nodes, { how: "repeat", repeat: { copies, everyMs: every_ms, untilAnswered: false } }),
     ),
@@ -73,8 +73,7 @@ export const clientFaults = [
   defineKind("retry-storm", {
     fields: { every_ms: whole(1) },
     ...sharedByRepeats,
-    description:
-      "The clients that are connected to the target repeat each request until it is answered, without backing off.",
+    description: "Makes the clients of the target repeat each request until it is answered, without backing off.",
     plan: planOnNodes((nodes, { every_ms }) =>
       troubleClients(nodes, {
         how: "repeat",

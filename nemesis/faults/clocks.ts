@@ -83,7 +83,8 @@ function jumpMsAt(percent: number): number {
 const sharedByClockFaults = {
   layer: "clocks",
   needs: ["clock"],
-  needsOfSystem: "nothing, but `varied` and hunts draw it only within `clockTolerance`",
+  needsOfSystem:
+    "to [state how wrong its clocks may be](faults.md#faults-of-clocks) if hunts and the preset `varied` are to use this fault",
   confirmedOff: "the node is ready, and its time of day is right to within 20 ms",
   tests: ["clock-skew"],
 } as const;
@@ -92,8 +93,9 @@ export const clockFaults = [
   defineKind("clock-jump", {
     fields: { offset_ms: signedInteger(minOffsetMs, longestOffsetMs) },
     ...sharedByClockFaults,
-    description: "Moves the target's time of day by `offset_ms`, and back afterwards. Its monotonic clock stays right.",
-    confirmedOn: "in a reading of the node, its time of day was ahead by the offset, to within 20 ms",
+    description:
+      "Moves the target's time of day by `offset_ms`, and moves it back when the fault ends. Its monotonic clock stays right.",
+    confirmedOn: "the node has read a time of day that was wrong by the offset, to within 20 ms",
     plan: planOnNodes((nodes, { offset_ms }) => setClock(nodes, { how: "jump", offsetMs: offset_ms })),
     draw: ({ target, random, between, clockTolerance }) => ({
       target: target(),
@@ -106,7 +108,7 @@ export const clockFaults = [
     description:
       "Lets the target's time of day gain or lose `ms_per_s` milliseconds a second, in steps 50 ms apart. Its monotonic clock stays right.",
     confirmedOn:
-      "in the node's readings, its time of day moved at this rate for at least 500 ms, to within a quarter and 5 ms",
+      "the times that the node has read have drifted at this rate for at least 500 ms, to within a quarter of the drift plus 5 ms",
     plan: planOnNodes((nodes, { ms_per_s }) => setClock(nodes, { how: "drift", msPerS: ms_per_s })),
     draw: ({ target, random, between }) => ({
       target: target(),
@@ -118,7 +120,7 @@ export const clockFaults = [
     ...sharedByClockFaults,
     description: "Moves the target's time of day forward and back, once every period. Its monotonic clock stays right.",
     confirmedOn:
-      "in the node's readings, its time of day was ahead by the offset, then right, then ahead again, to within 20 ms",
+      "the node has read a time of day that was ahead by the offset, then a right one, and then one that was ahead again, each to within 20 ms",
     plan: planOnNodes((nodes, { offset_ms, period_ms }) =>
       setClock(nodes, { how: "strobe", offsetMs: offset_ms, periodMs: period_ms }),
     ),
@@ -134,7 +136,7 @@ export const clockFaults = [
     needs: ["clock", "clock-rate"],
     description:
       "Lets the target's monotonic clock and all its timers run at `rate` times their speed. That clock never goes back, so it keeps what it has gained or lost. The time of day stays right.",
-    confirmedOn: "in the node's readings, its monotonic clock ran at this rate for at least 200 ms",
+    confirmedOn: "the node's readings show that its monotonic clock has run at this rate for at least 200 ms",
     confirmedOff: "the node is ready, and its monotonic clock runs as fast as the machine's",
     problems: ({ rate }) =>
       Math.abs(rate - 1) < minDrift - 1e-9 ? ["a rate of 1 is no fault: give one such as 0.9 or 1.1"] : [],

@@ -84,9 +84,9 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
       ...candidateField,
     },
     description,
-    confirmedOn: `${confirmedOn}; with \`of: services\`, a relay has broken a connection in this way`,
+    confirmedOn: `${confirmedOn}. With \`of: services\`, a relay between two services must have broken a connection in this way`,
     confirmedOff:
-      "for a while operations were called, and no connection was broken; with `of: services`, the relays are gone",
+      "the clients have made operations for a while without a broken connection. With `of: services`, the relays must be gone",
     title: ({ of }) => (of === "services" ? `${kind} between services` : kind),
     tests: ["broken-connections"],
     layer: "clients",
@@ -97,7 +97,7 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
       if (candidate !== undefined && !hitsCandidate) return ['only the clients of an election take "candidate"'];
       return of === "services" ? uncalledTargets(target, limits) : [];
     },
-    needsOfSystem: "a client that dials the addresses that it is given, over TCP",
+    needsOfSystem: "a client that connects over TCP to the addresses that Minos gives it",
     onlyByName: true,
     plan({ of, candidate }, nodes, view, random) {
       const action =
@@ -110,22 +110,22 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
 export const faultsOfConnections = [
   defineConnectionFault(
     "lost-answers",
-    "The server gets a request and answers. Minos drops the answer and closes the connection. A client that retries gets through. This and the next three are [faults of the client's connection](client-libraries.md#the-faults).",
-    "a target sent bytes after a request, and the operation had not got them when its connection ended",
+    "Lets a request reach the server, but drops the answer and closes the connection. A client that retries gets through, so the server may see the request twice. See [faults of the client's connection](client-libraries.md#the-faults).",
+    "a target has answered a request, and the client's connection has ended without that answer",
   ),
   defineConnectionFault(
     "closed-connections",
-    "Minos closes the connections of the target's clients: between two requests of one operation, in place of a request, and while they are idle.",
-    "a connection of a client that used it was closed",
+    "Closes the connections of the target's clients. That happens between two requests of one operation, at the moment of a request, or while a connection is idle.",
+    "Minos has closed a connection that a client was using",
   ),
   defineConnectionFault(
     "late-requests",
-    "Minos holds a request back, and closes the client's side of the connection. The client goes on over a new one. The server gets the old request after that client's next write, or between two requests of that write.",
-    "a target answered such a request, or had closed its connection",
+    "Holds a request back, and closes the client's side of the connection. The client goes on over a new connection. The server gets the old request after that client's next write, or between two requests of that write.",
+    "a target has answered a late request, or had closed that connection before",
   ),
   defineConnectionFault(
     "silent-connections",
-    "All connections of a client go silent during an operation, and none is closed. When the operation has given up, everything arrives late.",
-    "a request or an answer was withheld until its operation had ended",
+    "Makes all connections of a client go silent during an operation, without closing them. After the client has given the operation up, everything that was held back arrives.",
+    "a request or an answer has been held back until its operation had ended",
   ),
 ] as const;

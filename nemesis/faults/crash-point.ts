@@ -75,9 +75,9 @@ export const crashPoint = defineKind("crash-point", {
   fields,
   ...endsWithRestart,
   description:
-    "Holds or fails a call with which the target changes a file or writes a log line, and then kills it or cuts its power. Afterwards it starts again. See [crash points](deep.md#crash-points).",
+    "Crashes the target at the moment when it changes a file or writes a log line. Minos holds that system call or makes it fail, and then kills the node or cuts its power. When the fault ends, the node starts again. See [crash points](deep.md#crash-points).",
   confirmedOn:
-    "the old process has exited; if the fault names one point, the interceptor has reported that call before it had an effect",
+    "the old process has exited. If the fault names one point, Minos must also have caught that call before it had an effect",
   title: (spec) => `crash-point: ${describeMoment(spec)}`,
   begins(spec, [node, ...others]) {
     const fate = spec.power_cut === true ? "loses power" : "is killed";

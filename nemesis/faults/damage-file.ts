@@ -60,9 +60,9 @@ export const damageFile = defineKind("damage-file", {
   ...endsWithRestart,
   tests: ["damaged-disks"],
   description:
-    "Stops the target, damages or removes one of its files, and starts it again. It may refuse to serve from then on. See [damaged files](durability.md#damaged-files).",
+    "Stops the target, damages or removes one of its files, and starts it again. The node may refuse to serve from then on. See [damaged files](durability.md#damaged-files).",
   confirmedOn: "the process has exited, and the changed bytes were read back from the file",
-  confirmedOff: "a new process is ready, has ended, or has had its time",
+  confirmedOff: "a new process is ready, has exited, or has used up its time to start",
   title: (spec) => `damage-file: ${describeDamage(spec)}`,
   begins: (spec, targets) => `Stopped and damaged (${describeDamage(spec)}): ${listTargets(targets)}`,
   countsAs: ({ stop = "kill" }) => ["damage-file", stop],

@@ -5,7 +5,7 @@
 //   action       injects, confirms and heals the fault at concrete nodes or links (`actions.ts`)
 //
 // The definition is the only place that knows a kind. The fault's type, parser and JSON Schema, its entry in
-// docs/faults.md, its random draws and its title in the report all follow from it. `packet-loss.ts` is a short example,
+// docs/fault-kinds.md, its random draws and its title in the report all follow from it. `packet-loss.ts` is a short example,
 // and `index.ts` lists all kinds. A *group* is a set of nodes that hold copies of the same keys.
 import * as v from "valibot";
 import type { CapabilityName, ClockTolerance, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
@@ -108,11 +108,14 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly kind: F["kind"];
   /** Parses a fault of this kind. */
   readonly schema: v.GenericSchema<unknown, F>;
-  /** What the fault does, for docs/faults.md. */
+  /**
+   * What the fault does, for docs/fault-kinds.md. A bug report quotes this text too, but leaves out each later sentence
+   * that names a field, and a closing "See …" (`reports/issue.ts`). So the other sentences must make sense alone.
+   */
   readonly description: string;
-  /** What confirms its start, for docs/faults.md. */
+  /** What confirms its start. It completes "It has begun when" in docs/fault-kinds.md. */
   readonly confirmedOn: string;
-  /** What confirms its end, for docs/faults.md. */
+  /** What confirms its end. It completes "It has ended when" in docs/fault-kinds.md. */
   readonly confirmedOff: string;
   /** The fault's title in the report. Default: its kind. */
   title?(fault: F): string;
@@ -139,7 +142,7 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
 
   /** All capabilities that a fault of this kind may need. */
   readonly needs: readonly CapabilityName[];
-  /** For docs/faults.md: which fields a `System` object must have to get this fault, in Markdown. */
+  /** What a `System` must have to get this fault. It completes "The system needs" in docs/fault-kinds.md. */
   readonly needsOfSystem?: string;
   /** The capabilities that one fault needs, if they depend on its fields. */
   needsOf?(fault: F): readonly CapabilityName[];

@@ -23,20 +23,19 @@ export const damageKinds: ReadonlySet<string> = new Set<DiskDamage>(["damage-fil
 export const diskDamageFaults = [
   defineKind("latent-error", {
     tests: ["damaged-disks"],
-    description:
-      "Makes a sector of the target's log unreadable, while the target is killed. The node refuses to start, for good.",
+    description: "Kills the target, and makes a sector of its log unreadable. From then on, the node refuses to start.",
     confirmedOn: "the old process has exited, and the sector cannot be read",
-    confirmedOff: "the node was started again and refused",
+    confirmedOff: "Minos has tried to start the node, and the node has refused",
     needs: ["latent-error"],
     plan: planOnNodes((nodes) => damageDisks(nodes, "latent-error")),
   }),
   defineKind("wipe-disk", {
     description:
-      "Kills the target and starts it again on an empty disk. If the system does not allow this, the node refuses to start, for good.",
+      "Kills the target and starts it again on an empty disk. If the system does not let a node rejoin without its data, the node refuses to start from then on.",
     confirmedOn: "the old process has exited, and its disk is empty or its container is new",
-    confirmedOff: "a new process runs on the empty disk, or has refused",
+    confirmedOff: "a new process runs on the empty disk, or has refused to start",
     needs: ["wipe-disk"],
-    needsOfSystem: "`wipedNodeMayRejoin`, or `rejectsWipedNodes` as the store has",
+    needsOfSystem: "either `wipedNodeMayRejoin` or `rejectsWipedNodes`",
     plan: planOnNodes((nodes) => damageDisks(nodes, "wipe-disk")),
   }),
 ] as const;

@@ -15,7 +15,7 @@ import { whole } from "./fields.js";
 export const diskLimitFaults = [
   defineKind("disk-full", {
     description:
-      "Fills the target's disk. Nodes that end because of this start again afterwards, when the disk has room.",
+      "Fills the target's disk. If the node exits because of that, Minos starts it again once the disk has room.",
     confirmedOn: "the file system of the node's data has less than one free page",
     confirmedOff: "the file system has room, and the node runs and reports that it is ready",
     tests: ["full-disks"],
@@ -34,8 +34,8 @@ export const diskLimitFaults = [
     fields: { rate_kb_per_s: whole(1) },
     description: "Limits how fast the target writes to its disk, so that an fsync takes long.",
     confirmedOn:
-      "a test write in the node's container takes at least half as long as the rate implies, and took less before",
-    confirmedOff: "the same write takes less than that",
+      "a test write in the node's container, which was faster before, takes at least half as long as the limit implies",
+    confirmedOff: "the test write is fast again",
     needs: ["disk-slow"],
     onlySlows: true,
     plan: planOnNodes((nodes, { rate_kb_per_s }) => slowDisk(nodes, rate_kb_per_s * 1_000)),

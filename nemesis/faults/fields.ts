@@ -44,7 +44,7 @@ export const name = v.pipe(v.string("expected a name"), v.nonEmpty("expected a n
 
 export const flag = v.boolean("expected true or false");
 
-/** A field that may be left out, with its text for docs/faults.md. */
+/** A field that may be left out, with its text for the JSON Schema. */
 export const optional = <S extends v.GenericSchema>(schema: S, description: string) =>
   v.exactOptional(v.pipe(schema, v.description(description)));
 
@@ -84,12 +84,12 @@ export function object<E extends v.ObjectEntries>(entries: E): v.StrictObjectSch
 /** The targets within a group of replicas, each with a description of the nodes that it means. */
 export const groupTargets = {
   leader: "the leader, if more than half of the members agree on it",
-  follower: "one of the others",
-  followers: "all the others",
-  "ring-neighbours": "two neighbours in the order of the group; the last member is next to the first",
+  follower: "one member that is not the leader",
+  followers: "all members but the leader",
+  "ring-neighbours": "two members that are next to each other, if the group's members stand in a ring",
   minority: "as many members as the group can lose",
   majority: "a smallest majority",
-  spare: "a node that began outside of the group and may join it",
+  spare: "a node that began outside of the group, and may join it",
 } as const;
 export const groupTargetNames = Object.keys(groupTargets) as (keyof typeof groupTargets)[];
 

@@ -27,13 +27,13 @@ export const killAfter = defineKind("kill-after", {
   fields: { operation: name },
   ...endsWithRestart,
   description:
-    "Asks the target's leader for an admin action of the system, and kills the target as soon as that has ended. Without a leader, it asks the target. The load writes nothing meanwhile. Afterwards the target starts again.",
+    "Kills the target just after an admin action, such as a compaction. Minos asks the leader of the target's group for the action, or the target itself if there is no leader. The clients write nothing in the meantime. When the fault ends, the node starts again.",
   confirmedOn: "the admin action has succeeded, and the old process has exited",
   title: ({ operation }) => `kill after ${operation}`,
   begins: ({ operation }, targets) => `Killed just after the admin action ${operation}: ${listTargets(targets)}`,
   countsAs: ({ operation }) => ["kill-after", "kill", `operation ${operation}`],
   needs: ["admin-actions", "kill"],
-  needsOfSystem: "`adminActions`",
+  needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
   onlyByName: true,
   problems: ({ operation }, limits) => problemsOfAdminAction(operation, { by: "leader", group: 0 }, limits),
   plan({ operation }, nodes, view) {

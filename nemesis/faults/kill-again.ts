@@ -29,7 +29,7 @@ export const killAgain = defineKind("kill-again", {
   },
   ...endsWithRestart,
   description:
-    "Kills the target, starts it, and kills it again while it recovers. With all nodes as the target and `up_ms` below an election, no leader is elected in between. Afterwards it starts again.",
+    "Kills the target, starts it, and kills it again while it recovers. The node runs for at most `up_ms` in between, and `times` says how many kills follow the first. If the target is a whole group and `up_ms` is shorter than an election, no leader is elected between the kills. When the fault ends, the node starts again.",
   confirmedOn: "each process exited before the next start, and the last one has exited",
   begins: ({ times }, targets) => `Killed ${times + 1} times in a row: ${listTargets(targets)}`,
   countsAs: () => ["kill-again", "kill"],

@@ -29,16 +29,16 @@ const travelMs = 25;
 
 export const lateAnswers = defineKind("late-answers", {
   description:
-    "Holds all that is on its way to the target, which must lead. The target's own messages leave until it has got a read, and are then held too. The others elect a new leader and write. After `for_ms` the old leader gets a further read, and then the held answers.",
+    "Lets the followers' answers reach a leader only after it has been replaced. Minos holds back all messages to the target, which must be the leader. Once the leader has got a read and has asked its followers whether it still leads, Minos holds back its own messages too. The other members elect a new leader, and accept writes. At the end, the old leader gets a second read, and then the held answers. If it takes those old answers as a confirmation of the new read, it returns a stale value.",
   confirmedOn:
-    "bytes for the old leader were held and none arrived, a majority named another leader, and then a write was acknowledged",
+    "bytes for the old leader have been held back, a majority names another leader, and a write has been acknowledged since then",
   confirmedOff: "each link delivers bytes again",
   begins: (_, [link = ""]) => `the answers to the leader ${link.split(">")[0]} are held back`,
   ends: () => "The old leader gets the held answers",
   countsAs: () => ["late-answers", "partition"],
   layer: "links",
   needs: ["cut-stall", "replace-leader"],
-  needsOfSystem: "`leader` in its status",
+  needsOfSystem: "the field `leader` in its status",
   onlyByName: true,
   unseatsLeader: () => true,
   problems: ({ target }) => (target.by === "leader" ? [] : ['it needs the target { by: "leader" }']),

@@ -41,10 +41,11 @@ interface Delay {
 export const latency = defineKind("latency", {
   fields: { latency_ms: whole(1), jitter_ms: whole(0), sent_limit_bytes: v.exactOptional(whole(1)) },
   description:
-    "Delays every byte between the target and the other members of its group, both ways. With `sent_limit_bytes`, each connection also ends after the target has sent that many bytes.",
+    "Delays every byte between the target and the other members of its group, in both directions. The delay is `latency_ms`, and varies by up to `jitter_ms`. With `sent_limit_bytes`, each connection also ends after the target has sent that many bytes.",
   confirmedOn:
-    "on each link, byte counts at two moments prove that some bytes needed at least half of the shortest delay; with `sent_limit_bytes` also as for `limit-data`",
-  confirmedOff: "within the time of the delay, bytes entered and left each link, and none proved to be late",
+    "the byte counts of each link prove that some bytes have needed at least half of the shortest delay. With `sent_limit_bytes`, Minos also needs the evidence of `limit-data`",
+  confirmedOff:
+    "bytes have entered and left each link within the time of the delay, and none of them was seen to be late",
   layer: "links",
   onlySlows: true,
   needs: ["shape-latency"],
@@ -79,8 +80,9 @@ const linkLatencySchema = object({
 export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof linkLatencySchema>>> = {
   kind: "link-latency",
   schema: linkLatencySchema,
-  description: "Delays every byte on the listed `links`, in their direction only.",
-  confirmedOn: "as `latency`",
+  description:
+    "Delays every byte on the listed links, in one direction only. For example, `n1>n2` in `links` delays what n1 sends to n2 by `latency_ms`.",
+  confirmedOn: "the byte counts of each link prove the delay, as for `latency`",
   confirmedOff: "each link delivers bytes again",
   layer: "links",
   onlySlows: true,

@@ -29,9 +29,9 @@ export const leftBehind = defineKind("left-behind", {
     ),
   },
   description:
-    "Cuts the target off while the rest of its group writes. The others are then killed and start again, so that they may have to send it a snapshot. The target keeps running, and keeps its clients.",
+    "Cuts the target off while the rest of its group goes on writing. Minos then kills and restarts the other members, so that they may have to send the target a snapshot. The target keeps running, and keeps its clients. The field `writes` says how many writes it misses.",
   confirmedOn:
-    "the others acknowledged a write and were restarted, and no byte has reached the target since before that write",
+    "the other members have acknowledged a write and have been restarted, and no byte has reached the target since before that write",
   confirmedOff: "each link delivers bytes again",
   begins: (_, [link = ""]) => `${link.split(">")[0]} is cut off, and the others write and restart`,
   ends: () => "The node that was left behind is reachable again",

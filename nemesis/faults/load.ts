@@ -84,14 +84,14 @@ const problemsOfWorkload = ({ leaseMs }: ScheduleLimits): readonly string[] =>
 const slowClients = defineKind("slow-clients", {
   fields: { bytes_per_s: whole(minBytesPerS) },
   description:
-    "Every second client of the target reads only `bytes_per_s` from each connection, and waits longer for its answers. Watchers stay open, and transactions read a key twice. This and the next two are [changes of the load](#changes-of-the-load).",
-  confirmedOn: "a slow client has had an answer through its relay",
+    "Makes every second client of the target read its answers slowly, and wait longer for them. Such a client reads only `bytes_per_s` from each connection. Meanwhile watchers stay open, and transactions read a key twice. See [slow clients](faults.md#slow-clients).",
+  confirmedOn: "a slow client has received an answer",
   confirmedOff: "the clients have read at full speed for a while, and no slow operation is open",
   begins: ({ bytes_per_s }) => `Half of the clients read only ${bytes_per_s} bytes a second`,
   ends: () => "All clients read at full speed again",
   layer: "clients",
   needs: ["break-connections"],
-  needsOfSystem: "a client that dials the addresses that it is given, over TCP",
+  needsOfSystem: "a client that connects over TCP to the addresses that Minos gives it",
   onlyByName: true,
   problems: (_fault, limits) => problemsOfWorkload(limits),
   plan: ({ bytes_per_s }, nodes) =>
@@ -121,9 +121,9 @@ export const largestValueBytes = ({ system }: Pick<ScheduleLimits, "system">): n
 const largeValues = defineKind("large-values", {
   fields: { bytes: whole(minLargeValueBytes, maxLargeValueBytes) },
   description:
-    "The workloads write texts of many sizes up to `bytes`, in place of their unique numbers. The history has only a short label for each.",
-  confirmedOn: "the load has chosen such a value",
-  confirmedOff: "the load chooses no more of them",
+    "Makes the clients write large texts in place of small numbers. The texts have many sizes, up to `bytes`. The history has only a short label for each. See [large values](faults.md#large-values).",
+  confirmedOn: "the workload has chosen a large value",
+  confirmedOff: "the workload chooses only small values again",
   begins: ({ bytes }) => `Values have up to ${bytes} bytes`,
   ends: () => "New values are small again",
   layer: "clients",
@@ -153,9 +153,9 @@ const largeValues = defineKind("large-values", {
 const loadPause = defineKind("load-pause", {
   fields: { of: oneOf(["writes", "all"]) },
   description:
-    "With `of: writes`, the clients only read. With `of: all`, they send nothing, and keep their connections open.",
-  confirmedOn: "the load has held such operations back for a while",
-  confirmedOff: "an operation was called",
+    "Holds back the clients' writes, or all their operations. With `of: writes`, the clients only read. With `of: all`, they send nothing, but keep their connections open.",
+  confirmedOn: "such operations have been held back for a while",
+  confirmedOff: "a client has begun an operation again",
   title: ({ of }) => (of === "writes" ? "only reads" : "idle"),
   begins: ({ of }) => (of === "writes" ? "The clients stop writing" : "The clients stop sending"),
   ends: () => "The load goes on",

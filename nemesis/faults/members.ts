@@ -2,7 +2,7 @@
 // with an empty node, or shrink the group to a single node.
 //
 // Operators do this to a system under load. The faults find bugs in reconfiguration, such as a removed node that still
-// serves, or two majorities that do not overlap. A spare is a node that began outside of the group and may join it.
+// serves, or two majorities that do not overlap. A spare is a node that began outside of the group, and may join it.
 //
 // This file defines the kinds, and refuses a change that could cost the group its majority. `member-changes.ts` carries
 // a change out, and confirms it by the nodes' lists of members. `during-member-change.ts` adds a second fault
@@ -109,9 +109,9 @@ const problemsOfRemoval = (fault: AmidFields, limits: ScheduleLimits): readonly 
   ...problemsUnlessThreeMembers(limits, "two members must stay"),
 ];
 
-// What confirms that the target has left or has joined its group, for docs/faults.md.
-const listedWithoutTarget = "a majority of the remaining members list the same members, without the target";
-const listedWithTarget = "a majority of the members, and the target among them, list the same members, with the target";
+// What confirms that the target has left or has joined its group, for docs/fault-kinds.md.
+const listedWithoutTarget = "a majority of the remaining members agree on a list of members without the target";
+const listedWithTarget = "a majority of the members, including the target, agree on a list of members with the target";
 
 const sharedByRemovals = {
   ...sharedByMemberFaults,
@@ -125,12 +125,13 @@ export const memberFaults = [
   defineKind("member-add", {
     fields: { ...amidFields, ...lastingFields },
     ...sharedByMemberFaults,
-    description: "Adds a spare node to its group, and removes it at the end. The target is `spare`, or a spare's name.",
+    description:
+      "Adds a spare node to its group, and removes it when the fault ends. The target is `spare`, or the name of a spare.",
     confirmedOn: listedWithTarget,
     confirmedOff: listedWithoutTarget,
     ends: (_, targets) => `A spare again: ${targets.join(", ")}`,
     ...withNestedFault("member-add", "change-members", "spare-nodes"),
-    needsOfSystem: "`membership` with a spare; for the store, `--set spares=1` and one more node",
+    needsOfSystem: "`membership` and a spare node. Give the included store `--set spares=1` and one more node",
     problems: ({ target, ...amid }) =>
       target.by === "spare" || target.by === "name"
         ? problemsOfAmid(amid)
@@ -142,7 +143,7 @@ export const memberFaults = [
     fields: { ...amidFields, ...lastingFields },
     ...sharedByRemovals,
     description:
-      "Removes the target from its group, and adds it again at the end. It keeps its disk, if the system allows that.",
+      "Removes the target from its group, and adds it again when the fault ends. The node keeps its disk, if the system allows that.",
     confirmedOn: listedWithoutTarget,
     ...withNestedFault("member-remove", "change-members"),
     problems: problemsOfRemoval,
@@ -152,9 +153,9 @@ export const memberFaults = [
     fields: { ...amidFields, ...lastingFields },
     ...sharedByRemovals,
     description:
-      "Removes the target from its group. Once that is confirmed, kills it. At the end, adds it as a new member with an empty disk.",
+      "Removes the target from its group, and then kills it. When the fault ends, the node joins as a new member with an empty disk.",
     confirmedOn: listedWithoutTarget,
-    confirmedOff: `${listedWithTarget}; a new process runs`,
+    confirmedOff: `${listedWithTarget}, and a new process runs`,
     ...withNestedFault("member-replace", "change-members", "replace-member"),
     problems: problemsOfRemoval,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "replace" }, ...rest),
@@ -163,9 +164,9 @@ export const memberFaults = [
     fields: lastingFields,
     ...sharedByRemovals,
     description:
-      "Removes all other members of the target's group, so that the target serves alone. At the end, adds them again.",
-    confirmedOn: "as `member-remove`, for each other member",
-    confirmedOff: "as `member-remove`, for each other member",
+      "Removes all other members of the target's group, so that the target serves alone. When the fault ends, they join again.",
+    confirmedOn: "each other member has left, with the same evidence as for `member-remove`",
+    confirmedOff: "each other member has joined again, with the same evidence as for `member-remove`",
     needs: ["change-members", "lone-member"],
     plan(_, [kept, ...more], view, random) {
       const group = view.groups.find(({ members }) => members.some((member) => member === kept));

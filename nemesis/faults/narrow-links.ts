@@ -22,7 +22,7 @@ import { whole } from "./fields.js";
 import { latestWindow, LinkReadings, shaping, waitingBefore } from "./shaping.js";
 
 const sharedByThrottles = {
-  confirmedOff: "for a while each link delivered bytes, and as many as went in",
+  confirmedOff: "each link has delivered as many bytes as went into it, for a while",
   layer: "links",
 } as const;
 
@@ -31,9 +31,8 @@ export const narrowLinkFaults = [
     fields: { rate_kb_per_s: whole(1) },
     ...sharedByThrottles,
     description:
-      "Limits how many kilobytes a second each connection between the target and the other members of its group carries, each way.",
-    confirmedOn:
-      "on at least one link bytes waited all the time while no more came out than the rate allows, and no link delivered more",
+      "Limits the bandwidth between the target and the other members of its group. Each connection carries at most `rate_kb_per_s` kilobytes a second in each direction.",
+    confirmedOn: "bytes have been queueing on at least one link, and no link has delivered more than the rate allows",
     needs: ["shape-bandwidth"],
     title: ({ rate_kb_per_s }) => `at most ${rate_kb_per_s} kB/s`,
     onlySlows: true,
@@ -47,9 +46,9 @@ export const narrowLinkFaults = [
     fields: { piece_bytes: whole(1), pause_ms: whole(1) },
     ...sharedByThrottles,
     description:
-      "Cuts the bytes between the target and the other members of its group into small pieces, with a pause after each.",
+      "Cuts the bytes between the target and the other members of its group into small pieces, with a pause after each. This finds code that expects a whole message in one read.",
     confirmedOn:
-      "on at least one link bytes waited all the time while no more came out than such pieces can carry, and no link delivered more",
+      "bytes have been queueing on at least one link, and no link has delivered more than such pieces can carry",
     needs: ["shape-slicing"],
     title: ({ piece_bytes }) => `pieces of ${piece_bytes} B`,
     onlySlows: true,

@@ -13,8 +13,9 @@ import { number } from "./fields.js";
 export const packetLoss = defineKind("packet-loss", {
   fields: { percent: number(0.01, 100) },
   description:
-    "Drops this percentage of the packets that the target sends to the other members of its group, acknowledgements included. TCP sends them again.",
-  confirmedOn: "the kernel counted dropped packets on each link, and below 100 percent also others that passed",
+    "Drops a percentage of the packets that the target sends to the other members of its group, including acknowledgements. TCP sends the lost packets again.",
+  confirmedOn:
+    "the kernel has counted dropped packets on each link. Below 100 percent, it must also have counted packets that passed",
   confirmedOff: "the rule that drops packets is gone, and each link delivers bytes",
   layer: "links",
   needs: ["packet-loss"],

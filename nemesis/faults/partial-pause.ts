@@ -28,7 +28,7 @@ export const partialPauseFaults = [
       program: optional(whole(0), "Which one, in the order of their names; the count wraps around. Default: 0."),
     },
     description:
-      "Pauses one program of the target with SIGSTOP, such as an agent but not its database. Shells do not count.",
+      "Pauses only one of the target's programs with SIGSTOP. For example, it pauses the agent that manages a database, while the database goes on. Shells do not count as programs.",
     confirmedOn: "a process of that program is stopped",
     confirmedOff: "none of its processes is stopped",
     needs: ["pause-program"],
@@ -45,9 +45,10 @@ export const partialPauseFaults = [
       point: optional(point, "Default: `sync *`."),
       latency_ms: optional(whole(1), "Each call goes on after this time. Default: all wait for the end of the fault."),
     },
-    description: "Holds the target's calls at a [crash point](deep.md#crash-points), and then lets them succeed.",
-    confirmedOn: "the interceptor has reported a held call",
-    confirmedOff: "the interceptor has let it go on",
+    description:
+      "Holds the target's system calls at a [crash point](deep.md#crash-points), as a stalled disk would, and then lets them succeed. Without a `point`, it holds all syncs. Each call waits for `latency_ms`, or else until the fault ends.",
+    confirmedOn: "Minos is holding such a call",
+    confirmedOff: "Minos has let the held calls go on",
     title: (spec) => `slow-call: ${spec.point ?? "sync *"}`,
     needs: ["crash-points"],
     onlyByName: true,

@@ -89,7 +89,7 @@ const shapes = {
     links: ({ members, random }) => linksAround(random.pick(members), members),
   },
   "isolate-leader": {
-    description: "The leader is cut off from all others. It does not know that it is deposed.",
+    description: "The leader is cut off from all others, and so does not learn that it is replaced.",
     fromLeader: (leader, { members }) => linksAround(leader, members),
   },
   halves: {
@@ -119,26 +119,26 @@ const shapes = {
   },
   "majorities-ring": {
     description:
-      "In a random ring each node hears itself and its nearest neighbours. These are a majority, and no two nodes hear the same one.",
+      "The nodes form a ring. Each hears a majority, made of itself and its nearest neighbours, but no two hear the same majority.",
     minMembers: 3,
     links: majoritiesRing,
   },
   "one-way-in": {
-    description: "One node hears no other, but all hear it. Half of the time it is the leader.",
+    description: "One node can send, but receives nothing. In half of the cases, it is the leader.",
     links: (context) =>
       linksFrom(leaderOrAnyNode(context), context.members).map(({ from, to }) => ({ from: to, to: from })),
   },
   "one-way-out": {
-    description: "One node hears all others, but they do not hear it. Half of the time it is the leader.",
+    description: "One node receives everything, but cannot send. In half of the cases, it is the leader.",
     links: (context) => linksFrom(leaderOrAnyNode(context), context.members),
   },
   "quorum-loss": {
-    description: "All nodes reach only one random follower. With five nodes, only this follower reaches a majority.",
+    description: "Only the links of one random follower remain. With five nodes, no other node reaches a majority.",
     minMembers: 3,
     fromLeader: (leader, { members, random }) => starAround(random.pick(without(leader, members)), members),
   },
   "constrained-election": {
-    description: "The leader is cut off from all others, and these reach only one random node among them.",
+    description: "The leader is cut off. Among the other nodes, only the links of one random node remain.",
     minMembers: 3,
     fromLeader: (leader, { members, random }) => {
       const rest = without(leader, members);

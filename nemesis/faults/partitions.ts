@@ -27,9 +27,15 @@ import { hasCarried, readLink, type LinkReading } from "./shaping.js";
  * report describes the faults around a violation.
  */
 export const modes = {
-  reset: { bytes: "connections end, and new ones are refused", description: "which ends connections" },
-  drop: { bytes: "bytes are discarded; the connection ends with the fault", description: "which discards messages" },
-  stall: { bytes: "bytes are kept, and delivered late when the fault ends", description: "which holds messages back" },
+  reset: { bytes: "Open connections end, and new ones are refused.", description: "which ends connections" },
+  drop: {
+    bytes: "Bytes vanish without an error. The connection ends when the fault ends.",
+    description: "which discards messages",
+  },
+  stall: {
+    bytes: "Bytes are held back, and arrive late when the fault ends.",
+    description: "which holds messages back",
+  },
 } as const satisfies Readonly<Record<CutMode, unknown>>;
 export const cutModes = Object.keys(modes) as readonly CutMode[];
 
@@ -88,9 +94,10 @@ function planShaped(fault: ShapedPartition, view: ClusterView, random: Random): 
 export const partition: FaultDefinition<Partition> = {
   kind: "partition",
   schema,
-  description: "Cuts links between nodes. `shape` says which ones, and `mode` what happens to their bytes.",
+  description:
+    "Cuts links between nodes. The field `shape` says which links, and `mode` says what happens to their bytes. See [shapes of partitions](faults.md#shapes-of-partitions).",
   confirmedOn:
-    "`drop` and `stall`: bytes went into each cut link for a while, and none came out; `reset`: the old connections of each cut link ended, and a new one was refused",
+    "bytes have gone into each cut link for a while, and none have come out. In the mode `reset`, the old connections of each cut link must have ended, and a new one must have been refused",
   confirmedOff: "each cut link delivers bytes again",
   tests: ["partitions"],
   begins({ shape, mode }, targets) {

@@ -41,9 +41,9 @@ export const powerCut = defineKind("power-cut", {
   },
   ...endsWithRestart,
   description:
-    "Kills the target and drops all that it has not synced to its disk. Afterwards it starts again. See [power cuts](durability.md#power-cuts).",
+    "Kills the target, and drops all that it has not synced to its disk. When the fault ends, the node starts again. See [power cuts](durability.md#power-cuts).",
   confirmedOn:
-    "the old process has exited, and a file that was written and not synced has lost its content (with `flush`: has kept it)",
+    "the old process has exited, and a file that was written and not synced has lost its content. With `flush`, that file must have kept its content",
   title: ({ flush }) => (flush === true ? "power-cut (control)" : "power-cut"),
   begins: ({ behind_ms, flush }, targets) => {
     const event = flush === true ? "Power cut after a flush" : "Power cut";
@@ -76,7 +76,7 @@ export const unsyncedNames = defineKind("unsynced-names", {
   },
   ...endsWithRestart,
   description:
-    "A power cut after which new names vanish or go back, unless their folder was synced. POSIX allows that, and ext4 mostly hides it. See [unsynced names](durability.md#unsynced-names).",
+    "Cuts the target's power, and also undoes recent changes in each folder that the node has not synced. A new file vanishes, and a renamed file gets its old name back. POSIX allows that, although ext4 mostly hides it. See [unsynced names](durability.md#unsynced-names).",
   confirmedOn: "the old process has exited, and a file that was written and not synced has lost its content",
   begins: (_, targets) => `Power cut that undoes unsynced names: ${listTargets(targets)}`,
   countsAs: () => ["unsynced-names", "power-cut"],

@@ -44,21 +44,23 @@ export const processFaults = [
   defineKind("kill", {
     ...sharedByStops,
     ...sharedByOutages,
-    description: "Kills the target with SIGKILL. Afterwards it starts again on the same disk.",
+    description: "Kills the target with SIGKILL. When the fault ends, the node starts again on the same disk.",
     needs: ["kill"],
     plan: planOnNodes((nodes) => stop(nodes, "kill")),
   }),
   defineKind("terminate", {
     ...sharedByStops,
     ...sharedByOutages,
-    description: "Stops the target with the system's own stop signal. Afterwards it starts again on the same disk.",
+    description:
+      "Stops the target in an orderly way, with the system's own stop signal. When the fault ends, the node starts again on the same disk.",
     needs: ["terminate"],
     plan: planOnNodes((nodes) => stop(nodes, "terminate")),
   }),
   defineKind("restart", {
     fields: { how: v.pipe(oneOf(stopModes), v.description("SIGKILL, or the system's own stop signal.")) },
     ...sharedByStops,
-    description: "Stops the target (`how`: `kill` or `terminate`) and starts it again at once, on the same disk.",
+    description:
+      "Stops the target, and starts it again at once on the same disk. The field `how` is `kill` or `terminate`.",
     confirmedOn: "the old process exited before the start, and a new one runs",
     needs: ["kill", "terminate"],
     needsOf: ({ how }) => [how],
@@ -73,7 +75,8 @@ export const processFaults = [
   }),
   defineKind("pause", {
     ...sharedByOutages,
-    description: "Pauses the target with SIGSTOP, or with the freezer of the container engine.",
+    description:
+      "Pauses the target with SIGSTOP, or with the freezer of the container engine. When the fault ends, the node goes on where it was, as after a long garbage collection.",
     confirmedOn: "all processes of the node are stopped, and their CPU time does not grow",
     confirmedOff: "no process of the node is stopped, and the node reports that it is ready",
     ends: (_, targets) => `Resumed: ${listTargets(targets)}`,

@@ -24,7 +24,7 @@ export const resourceFaults = [
   defineKind("memory-limit", {
     ...endsWithRestart,
     description:
-      "Lowers the target's memory limit until the kernel kills its process. Afterwards the node starts again on the same disk, without the limit.",
+      "Lowers the target's memory limit until the kernel kills its process. When the fault ends, the node starts again on the same disk, without the limit.",
     confirmedOn: "the old process has exited, and the kernel reported that it ran out of memory",
     needs: ["memory-limit"],
     plan: planOnNodes((nodes) => ({
@@ -45,11 +45,11 @@ export const resourceFaults = [
   }),
   defineKind("cpu-quota", {
     fields: { cores: number(0.01) },
-    description: "Limits how much CPU time the target's processes get together, in cores.",
+    description:
+      "Limits how much processor time the target's processes get together. The field `cores` gives the limit, and may be a fraction.",
     confirmedOn:
-      "the kernel held the processes back for a while (throttled time grew), and they used no more CPU time than the limit allows",
-    confirmedOff:
-      "the same process used CPU time for a while and was not held back, and the node reports that it is ready",
+      "the kernel has throttled the processes for a while, and they have used no more processor time than the limit allows",
+    confirmedOff: "the same process has run for a while without being throttled, and the node reports that it is ready",
     needs: ["cpu-quota"],
     onlySlows: true,
     plan: planOnNodes((nodes, { cores }) => ({

@@ -21,10 +21,10 @@ export const shortConnectionFaults = [
   defineKind("limit-data", {
     fields: { limit_bytes: whole(1) },
     description:
-      "Ends each connection between the target and the other members of its group after `limit_bytes` bytes in one direction.",
+      "Ends each connection between the target and the other members of its group after it has carried some bytes. The limit is `limit_bytes` in one direction.",
     confirmedOn:
-      "new connections were opened again and again, and each link delivered no more than the limit for each of them",
-    confirmedOff: "the connections stay open, and each link delivers more than the limit for each of them",
+      "the nodes keep opening new connections, and no link has delivered more than the limit for each connection",
+    confirmedOff: "the connections stay open, and each link delivers more than the limit for each connection",
     layer: "links",
     needs: ["shape-limit-data"],
     title: ({ limit_bytes }) => `${limit_bytes} B a connection`,
@@ -35,8 +35,8 @@ export const shortConnectionFaults = [
   defineKind("reset", {
     fields: { after_ms: whole(0, longestResetMs) },
     description:
-      "Resets each connection between the target and the other members of its group (RST) soon after data arrives on it. New connections are accepted.",
-    confirmedOn: "new connections were opened again and again, and no link delivered anything",
+      "Resets each connection between the target and the other members of its group, with a TCP RST, soon after data arrives on it. New connections are accepted, and then reset too.",
+    confirmedOn: "the nodes keep opening new connections, and no link has delivered anything",
     confirmedOff: "the connections stay open, and each link delivers bytes",
     layer: "links",
     needs: ["shape-reset"],

@@ -13,7 +13,7 @@ const defineDiskFault = <const K extends DiskFault>(kind: K, description: string
   defineKind(kind, {
     description,
     confirmedOn: "the simulated disk has the fault",
-    confirmedOff: "the disk no longer has it, and the node runs",
+    confirmedOff: "the disk no longer has the fault, and the node runs",
     tests: kind === "fill-disk" ? ["full-disks"] : [],
     needs: ["simulated-disk"],
     plan: planOnNodes((nodes) => setFault(nodes, kind)),

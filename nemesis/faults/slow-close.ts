@@ -24,9 +24,9 @@ const longestDelayMs = 5_000;
 export const slowClose = defineKind("slow-close", {
   fields: { delay_ms: whole(shortestDelayMs, longestDelayMs) },
   description:
-    "Delays the end of each connection between the target and the other members of its group. A node that is gone still looks connected.",
-  confirmedOn: "on each link a test connection that Minos had closed was still open after half the delay",
-  confirmedOff: "on each link such a connection ended before half the delay had passed",
+    "Delays the closing of each connection between the target and the other members of its group. A node that is gone therefore still looks connected for a while.",
+  confirmedOn: "Minos has closed a test connection on each link, and its other end was still open after half the delay",
+  confirmedOff: "such a test connection has closed on each link before half the delay had passed",
   layer: "links",
   needs: ["shape-slow-close"],
   title: ({ delay_ms }) => `ends ${delay_ms} ms late`,

@@ -17,9 +17,10 @@ import { confirmRecovered, confirmStopped } from "./processes.js";
 export const upgradeNode = defineKind("upgrade-node", {
   fields: { to: name },
   description:
-    "Stops the target with the system's own stop signal. Afterwards it starts on the same disk in the version `to`, a step of [`--upgrade-to`](upgrades.md).",
+    "Stops the target in an orderly way, and starts another version of the system on the same disk. The field `to` names one of the versions in `--upgrade-to`. See [rolling upgrades](upgrades.md).",
   confirmedOn: "the old process has exited",
-  confirmedOff: "a new process is ready and names that version; after the last node, the system has completed the step",
+  confirmedOff:
+    "a new process is ready and reports that version. After the last node, the system must also have completed the upgrade",
   title: ({ to }) => `upgrade to ${to}`,
   begins: ({ to }, targets) => `Stopped for the upgrade to ${to}: ${targets.join(", ")}`,
   ends: ({ to }, targets) => `Started in ${to}: ${targets.join(", ")}`,

@@ -53,7 +53,7 @@ function interleave(rounds: readonly (readonly Disturbance[])[]): readonly Distu
 export const clocks = {
   name: "clocks",
   description:
-    "Makes the [clocks](#faults-of-clocks) of nodes wrong, alone and while the leader is cut off. It stays within `clockTolerance`. Without that, it changes only the time of day.",
+    "Makes the clocks of nodes wrong, both on a healthy cluster and while the leader is cut off. It stays within what the system tolerates. See [faults of clocks](#faults-of-clocks).",
   requirementsBeyond: { ...waivedForPacedFaults, cut_links_proved: "a short run may cut no link" },
   draw(seed, limits: ScheduleLimits) {
     const kinds = toleratedKinds(limits.system.clockTolerance ?? { offsetMs: Infinity });

@@ -52,7 +52,7 @@ export const calledAmong = (nodes: GroupLayout["members"], { capabilities, calle
 export const connections = {
   name: "connections",
   description:
-    "Breaks the connections of the clients in each way, and in a compose file also those between its services, and nothing else. It tests a [client library](client-libraries.md), and how a system treats requests that come twice or late.",
+    "Breaks only the connections of the clients and, in a compose file, those between the services. Use it to test a [client library](client-libraries.md), or to see how a system treats requests that arrive twice or late.",
   maxKeys: 8,
   requirementsBeyond: { ...waivedForPacedFaults, cut_links_proved: "no link is cut" },
   draw(seed, limits: ScheduleLimits) {

@@ -33,7 +33,7 @@ interface DamagedGroup extends GroupLayout {
 export const damage = {
   name: "damage",
   description:
-    "Flips, zeroes, truncates and swaps pieces of the files of one minority, and removes files. Restarts of the others then let a damaged node lead. See [damaged files](durability.md#damaged-files).",
+    "Corrupts or removes files on a minority of the nodes. It then restarts the other nodes, so that a damaged node can become the leader. See [damaged files](durability.md#damaged-files).",
   timeLimitMs: 120_000,
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),

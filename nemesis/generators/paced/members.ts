@@ -31,7 +31,7 @@ const maxQuietMs = 5_000;
 export const members = {
   name: "members",
   description:
-    "Members are removed, replaced and added: also the leader, and down to one. Kills and partitions come between and during the changes. See [membership changes](#membership-changes).",
+    "Removes, replaces and adds members, including the leader, and shrinks the group to a single member. Kills and partitions come between and during the changes. See [membership changes](#membership-changes).",
   timeLimitMs: 120_000,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
   requirementsBeyond: {

@@ -147,7 +147,8 @@ const mayKeepLeaders = waiveLeaderChanges("a seed may draw no fault that deposes
 /** Named mixes of faults, gentlest first. */
 export const presets = {
   none: {
-    description: "No faults, for control runs.",
+    description:
+      "No faults. Use it to check that your set-up works, or to learn whether a violation needs a fault at all.",
     mix: [],
     requirementsBeyond: {
       exposing_reads_near_faults: nothingIsBroken,
@@ -158,7 +159,7 @@ export const presets = {
     },
   },
   gentle: {
-    description: "One follower at a time is killed, stopped, paused or slow. A group should hardly notice.",
+    description: "Kills, stops, pauses or slows one follower at a time. A healthy group should hardly notice.",
     mix: gentle,
     suitsSmallGroups: true,
     requirementsBeyond: { ...waiveLeaderChanges("only followers are disturbed"), ...noLinkIsCut },
@@ -170,20 +171,21 @@ export const presets = {
     requirementsBeyond: {},
   },
   crashes: {
-    description: "Only the kills and pauses of `standard`, and the system's own stop signal.",
+    description:
+      "Only the kills and pauses of `standard`, together with orderly stops by the system's own stop signal.",
     mix: crashes,
     suitsSmallGroups: true,
     requirementsBeyond: { sent_to_deposed: "a killed leader cannot receive requests", ...noLinkIsCut },
   },
   links: {
     description:
-      "Faults of links only: slow, narrow and broken links of a leader, nodes that hear no other or are not heard, and nodes that are cut off one by one.",
+      "Harms only the network. The links of a leader become slow or narrow, or keep breaking. Nodes are cut off in one direction, or one after another.",
     mix: linkFaults,
     requirementsBeyond: {},
   },
   standard: {
     description:
-      "Kills, pauses, partitions and latency. Long runs contain sequences around elections, such as a leader that misses two. A group loses its majority only for moments.",
+      "Kills, pauses, partitions and latency. A long run also has sequences of faults, such as a leader that stays away for two elections. A group loses its majority only for moments.",
     mix: [...partitions, ...killsAndPauses, ...standardSequences],
     mustDeposeLeader: true,
     suitsSmallGroups: true,
@@ -191,25 +193,25 @@ export const presets = {
   },
   varied: {
     description:
-      "Each seed chooses a few kinds, modes, shapes and targets, and how severe they are. Many seeds together cover combinations that no fixed preset has (swarm testing).",
+      "Each seed makes a mix of its own from a few kinds of faults, and chooses how severe they are. Run it with many seeds, to cover combinations that no fixed preset has. This is known as swarm testing.",
     mix: (random, kinds) => variedTemplates(drawEnabled(random, kinds)),
     requirementsBeyond: waiveLeaderChanges("a seed may disable all faults that depose leaders"),
   },
   elections: {
     description:
-      "Sequences around elections: for example, a leader dies during writes and comes back without the nodes that know them, or a node restarts after a promise.",
+      "Sequences of faults around elections. For example, a leader dies during writes and comes back while the nodes that have those writes are away. Or a node restarts just after it has voted.",
     mix: elections,
     requirementsBeyond: {},
   },
   brutal: {
     description:
-      "Flapping links, crash loops, lost majorities, partial connectivity, very slow or breaking connections, and clients that die or repeat requests.",
+      "The harshest mix. Links keep going down and up, nodes crash again and again, and groups lose their majority or are only partly connected. Connections crawl or break, and clients die or repeat their requests.",
     mix: brutal,
     requirementsBeyond: {},
   },
   all: {
     description:
-      "The faults of all presets except `varied`, `members`, `upgrade`, `damage` and `deep`, and [power cuts](durability.md#power-cuts). It suits long runs.",
+      "The faults of `standard`, `gentle`, `crashes`, `links`, `elections` and `brutal`, together with [power cuts](durability.md#power-cuts). It suits long runs.",
     mix: [
       ...partitions,
       ...crashes,

@@ -14,7 +14,7 @@ import { faultCountToFillRun, waivedForPacedFaults } from "../paced/common.js";
 import { backgrounds } from "./backgrounds.js";
 import { crashesDuringAdminAction, crashUnderWatchers } from "./crashes.js";
 import { canTake, drawTrials, minMsPerDisturbance } from "./draw.js";
-import { families, familyNames } from "./families.js";
+import { families } from "./families.js";
 import type { Family, FaultFamily } from "./family.js";
 import { cannotLoseMember } from "./fit.js";
 
@@ -25,15 +25,14 @@ export const exploredFamilies = (limits: ScheduleLimits): readonly FaultFamily[]
 const familiesNamed = (names: readonly string[]): readonly Family[] =>
   [...new Set(names)].flatMap((name) => families.filter((family) => family.name === name));
 
-const familyListInMarkdown = familyNames.map((name) => `\`${name}\``).join(", ");
-
 /** A hunt has many families to try, so a trial that repeats its faults does that only for about this long. */
 const enoughTrialMs = 15_000;
 
 /** The nemesis that takes the families with these `names`, in this order. Without names, it takes all. */
 export const explore = (...names: readonly string[]): Nemesis => ({
   name: ["explore", ...names].join(","),
-  description: `The trials of a [hunt](hunt.md), from the families ${familyListInMarkdown}. \`explore,churn,recovery\` takes only these two, beginning with the first.`,
+  description:
+    "The faults of a hunt, in a single run. It goes through all [families of faults](hunt.md#families-of-faults), or through those that you name. For example, `explore,churn,recovery` begins with `churn`, and has only these two families.",
   timeLimitMs: 60_000,
   drawsGroups: true,
   drawsThresholds: true,
@@ -64,7 +63,7 @@ function chooseFamilies(names: readonly string[], limits: ScheduleLimits, random
 export const deep = {
   name: "deep",
   description:
-    "Injects faults at crash points, during the system's own admin actions and during recovery, with small thresholds, late answers and broken connections of clients. Each fault begins as soon as the system has served again. See [deep](deep.md).",
+    "Crashes nodes at exact moments, such as just before they change a file, in the middle of a compaction, or while they recover. See [faults at exact moments](deep.md).",
   timeLimitMs: 180_000,
   drawsThresholds: true,
   requirementsBeyond: waivedForPacedFaults,
