@@ -2,7 +2,7 @@
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { causes, requirementNames, requirementTable, measureIds } from "../checker/index.js";
+import { requirementNames, requirementTable, measureIds } from "../checker/index.js";
 import { runOptions } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { catalogue } from "../system/index.js";
@@ -10,11 +10,13 @@ import { expectedOf } from "../system/store/mutants/testing/expected.js";
 import { workloads } from "../workloads/index.js";
 import { apiDocument } from "./api-document.js";
 import { campaignSchemaText, planSchemaText } from "./campaign-schema.js";
+import { causesDocument } from "./causes-document.js";
 import { commandsDocument } from "./commands-document.js";
 import { conformanceDocument } from "./conformance-document.js";
 import { compositionSchemaText, faultSchemaText } from "./fault-schema.js";
 import { faultKindsDocument, faultsDocument } from "./faults-document.js";
 import { filled } from "./filled.js";
+import { capitalized, wrapped } from "./prose.js";
 import { realRateCells, realRatesFile, realRatesHead, type RealRates } from "./real-rates.js";
 import { cellsOf, describeConditions, scoreboardFile, tableHead, type Scoreboard } from "./scoreboard.js";
 import { faultsJson } from "./systems/faults.js";
@@ -28,23 +30,23 @@ function plansDocument(): string {
   return filled("docs/plans.md", { fields: table(["field", "option", "allowed"], rows) });
 }
 
-function verdictDocument(): string {
-  const rows = Object.entries(causes).map(([cause, { owner, meaning, advice }]) => [
-    `\`${cause}\``,
-    owner,
-    meaning,
-    advice,
-  ]);
-  return filled("docs/verdict.md", { causes: table(["cause", "owner", "meaning", "what to do"], rows) });
-}
-
 function strengthDocument(): string {
-  const rows = requirementNames.map((key) => {
+  const items = requirementNames.map((key) => {
     const { description, default: given, isOfPresets = false } = requirementTable[key];
-    const value = typeof given === "number" ? String(given) : "depends on the test";
-    return [`\`${key}\``, `${description[1]}: ${description[2]}`, `${value}${isOfPresets ? " (presets)" : ""}`];
+    const [, name, meaning] = description;
+
+    // Verdicts call a measure by its name, so the page gives the name wherever the key does not already spell it.
+    const isNameNew = name !== key.replaceAll("_", " ");
+    const title = isNameNew ? `- **\`${key}\`**: ${name}.` : `- **\`${key}\`**.`;
+
+    const sentences = [title, ...meaning.split("; ").map((clause) => `${capitalized(clause)}.`)];
+    if (typeof given === "number") sentences.push(`Default: ${given}.`);
+    return { isOfPresets, text: wrapped(sentences.join(" "), "  ") };
   });
-  return filled("docs/test-strength.md", { requirements: table(["requirement", "measure", "default"], rows) });
+
+  const listOf = (ofPresets: boolean): string =>
+    items.flatMap(({ isOfPresets, text }) => (isOfPresets === ofPresets ? [text] : [])).join("\n");
+  return filled("docs/test-strength.md", { requirements: listOf(false), "requirements of presets": listOf(true) });
 }
 
 /** The rest of this schema is written by hand. */
@@ -111,7 +113,7 @@ function mutantsReadme(): string {
 export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/commands.md": commandsDocument,
   "docs/plans.md": plansDocument,
-  "docs/verdict.md": verdictDocument,
+  "docs/causes.md": causesDocument,
   "test/conformance/README.md": conformanceDocument,
   "docs/test-strength.md": strengthDocument,
   "docs/schemas/verdict.schema.json": verdictSchemaText,

@@ -49,7 +49,9 @@ function check(run: Recorded): CheckerResult {
 export const counter: Workload = objectWorkload({
   name: "counter",
   description:
-    "Each key holds a total. To add or subtract, a client reads it and replaces it by cas. The same totals return often, so a cas that runs twice finds the value that it expects.",
+    "Each key holds a total. To add or subtract, a client reads the total, and writes the new one with `cas`. " +
+    "The same totals come back often, so a `cas` that runs twice is likely to succeed twice, which makes the " +
+    "total wrong.",
   native: nativeCounter,
   readShare: 0.35,
   options: [

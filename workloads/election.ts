@@ -18,7 +18,12 @@ import { declareFunctions } from "./signatures.js";
 import type { Workload } from "./workload.js";
 
 const ownOptions = [
-  wholeNumber("lease_ms", defaultLeaseMs, [100, 600_000], "the lease of the library; faults last up to three of them"),
+  wholeNumber(
+    "lease_ms",
+    defaultLeaseMs,
+    [100, 600_000],
+    "length of your library's lease; a fault lasts up to three leases",
+  ),
 ];
 
 // To the rest of Minos, `leads` is no read: the first call makes its client a candidate, which then writes by itself.
@@ -40,7 +45,10 @@ export const election: Workload = generatedWorkload(
   {
     name: "election",
     description:
-      "Each client is a candidate, whose library takes part in a leader election or renews a lock. Minos asks each whether it believes that it leads. Two leaders at once are a violation, unless the old one was paused or starved, or had a wrong clock. [Test an election](elections.md) shows how to write such a client.",
+      "Each client is a candidate, whose library takes part in a leader election or renews a lock. Minos keeps " +
+      "asking each candidate whether it believes that it leads. Two leaders at once are a violation, unless the " +
+      "old leader was paused, lacked a processor, or had a wrong clock. [Test an election](elections.md) shows " +
+      "how to write such a client.",
     checker: oneLeader,
     problemOfOperation: validateElectionOperation,
     ...declared,

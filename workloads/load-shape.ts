@@ -29,18 +29,23 @@ export const shapeOptions = [
   oneOf(
     "loop",
     ["open", "closed"],
-    "open: the seed decides when operations start, even if the system is slow; closed: each client waits for its answer, then pauses",
+    "With `open`, the seed decides when operations start, even if the system is slow. With `closed`, each " +
+      "client waits for its answer, pauses, and then sends its next request.",
   ),
   oneOf(
     "key_distribution",
     ["uniform", "zipf", "hot"],
-    "how often keys are used. uniform: all equally; zipf: the second key half as often as the first, the third a third as often; hot: four of five operations use the first tenth of the keys",
+    "With `uniform`, all keys are used equally often. With `zipf`, the second key is used half as often as the " +
+      "first, the third a third as often, and so on. With `hot`, four of five operations go to the first tenth of " +
+      "the keys.",
   ),
   {
     name: "phases",
     default: [],
     meaning:
-      "a list of `{for_ms, rate}` that repeats during the load; rate is a factor of the plan's rate, and 0 is a pause",
+      "This list of phases varies the rate, and repeats during the load. Each `rate` is a factor of the plan's " +
+      "rate. For example, `[{for_ms: 2000, rate: 3}, {for_ms: 1000, rate: 0}]` triples the rate for two seconds, " +
+      "and then pauses for one.",
     problem: phasesProblem,
   },
 ] as const satisfies readonly OptionDeclaration[];
@@ -53,7 +58,8 @@ export const burstOption = wholeNumber(
   "burst",
   1,
   [1, maxInBurst],
-  "number of operations that start at the same time on one key, from different clients (only with an open loop); the rate stays the same",
+  "This many operations start at the same moment on one key, from different clients. The rate stays the same. " +
+    "Bursts need an open loop.",
 );
 
 /**

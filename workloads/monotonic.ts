@@ -68,9 +68,13 @@ function judgeChains(chains: readonly (readonly string[])[], run: Recorded): Che
 export const monotonic: Workload = objectWorkload({
   name: "monotonic",
   description:
-    "Each key holds a version, and keys form chains across the groups. A writer raises the first key of a chain by cas, and each further key when the one before is acknowledged. Readers read a chain in the opposite direction.",
+    "This workload checks that clients see writes to different keys in the right order. Each key holds a " +
+    "version number, and several keys from different groups form a chain.\n\n" +
+    "A writer raises the first key of a chain with `cas`, and raises each further key once the one before is " +
+    "acknowledged. Readers go through the chain backwards. A reader that sees version 5 in a later key must " +
+    "therefore see at least 5 in the earlier keys.",
   readShare: 0.45,
-  options: [wholeNumber("chain_keys", 4, [1, 100], "keys of one chain")],
+  options: [wholeNumber("chain_keys", 4, [1, 100], "number of keys in a chain")],
   keysOfObject: (numberOption) => numberOption("chain_keys"),
   initialContent: () => "0",
   checker: {

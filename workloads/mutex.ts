@@ -227,7 +227,11 @@ function* underLock(lockKey: string, guardedKey: string | null, owner: string, i
 export const mutex: Workload = objectWorkload({
   name: "mutex",
   description:
-    "Clients take locks by cas, with fencing tokens. Each lock guards a second key. A client takes the lock with the next token, reads it back, writes the guarded key under this token, and releases the lock. If a lock seems held for too long, other clients break it. The old token then prevents late writes.",
+    "Clients take locks with `cas`, and each lock guards a second key. Each holder gets a fencing token, a " +
+    "number that is greater than that of the holder before.\n\n" +
+    "A client takes the lock with the next token, reads the lock back, writes the guarded key under its token, " +
+    "and releases the lock. If a lock seems to be held for too long, another client breaks it. A late write of " +
+    "the old holder must then fail, because its token is too old.",
   native: nativeMutex,
   readShare: 0.35,
   options: [

@@ -54,7 +54,7 @@ const whyTasksMayNotOverlap = "whether tasks overlap on a key depends on the spe
 export function objectWorkload(specification: Specification): Workload {
   const { name, description, checker, prefers, native } = specification;
   const table = [
-    share("read_share", specification.readShare, "share of tasks that only read"),
+    share("read_share", specification.readShare, "share of the clients' turns in which they only read"),
     ...specification.options,
     ...(native === undefined ? [] : [formOption]),
     ...shapeOptions,

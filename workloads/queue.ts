@@ -34,7 +34,10 @@ export const queue: Workload = generatedWorkload(
   {
     name: "queue",
     description:
-      "Each key is a queue. Clients enqueue unique numbers and dequeue them. In the end they drain the queue, until it is empty through every node. A lost acknowledged message is a violation, and a redelivered one is counted. [The model](models.md#queues-that-deliver-at-least-once) says what a client must answer.",
+      "Each key is a queue. Clients enqueue unique numbers, and dequeue them. At the end they drain the queue, " +
+      "until every node reports it empty. An acknowledged message that never arrives is a violation. A message " +
+      "that arrives twice is only counted. [The model](models.md#queues-that-deliver-at-least-once) says what a " +
+      "client must answer.",
     checker: atLeastOnceQueue,
     problemOfOperation: validateDeliveryOperation,
     functions,
@@ -47,7 +50,11 @@ export const queue: Workload = generatedWorkload(
     },
   },
   [
-    share("dequeue_share", 0.4, "share of dequeues; below a half, the queue holds messages that a fault can destroy"),
+    share(
+      "dequeue_share",
+      0.4,
+      "share of dequeues; keep it below 0.5, so that the queue holds messages that a fault can destroy",
+    ),
     ...shapeOptions,
   ],
   (loadContext) => {

@@ -42,10 +42,16 @@ const traitsWithDeletes = {
 function registerWorkload(specification: RegisterSpecification): Workload {
   const { name, description, prefers, roam, retire, casShare } = specification;
   const table: readonly OptionDeclaration[] = [
-    share("read_share", specification.readShare, "share of gets among the operations"),
-    ...(casShare === null ? [] : [share("cas_share", casShare, "share of cas; what remains is put")]),
-    share("small_domain_share", specification.smallDomainShare, "share of keys whose values come from a small domain"),
-    share("follow_up_share", 0.5, "share of gets that read a key just written, through another node"),
+    share("read_share", specification.readShare, "share of the operations that are a `get`"),
+    ...(casShare === null
+      ? []
+      : [share("cas_share", casShare, "share of the operations that are a `cas`; the rest are a `put`")]),
+    share(
+      "small_domain_share",
+      specification.smallDomainShare,
+      "share of the keys that reuse a few values, such as A, B and C",
+    ),
+    share("follow_up_share", 0.5, "share of the reads that go to a key that was just written, through another node"),
     ...(roam === undefined ? [] : [roam]),
     ...(retire === undefined ? [] : [retire]),
     ...shapeOptions,
@@ -92,14 +98,23 @@ const standardMix = { readShare: 0.45, casShare: 0.3, smallDomainShare: 0.5, dom
 export const register = registerWorkload({
   name: "register",
   description:
-    "Clients read, write and compare-and-set several keys, spread evenly over the groups. On some keys no value is written twice, so each read shows which write it saw. On the others cas cycles through A, B and C, so a cas that runs twice breaks the cycle. Reads often follow a write through another node, and one client of each node only reads.",
+    "Clients read, write and compare-and-set several keys, which are spread evenly over the groups. This is the " +
+    "default workload, and it looks for stale reads, lost writes and requests that run twice.\n\n" +
+    "On some keys, no value is written twice, so each read shows which write it saw. On the other keys, `cas` " +
+    "cycles through the values A, B and C, so a `cas` that runs twice breaks the cycle. To catch a replica that " +
+    "is behind, a read often follows a write at once through another node. One client of each node only reads, " +
+    "so that the node is still asked while writes hang there.",
   ...standardMix,
 });
 
 export const readWrite = registerWorkload({
   name: "read-write",
   description:
-    "Like `register`, for a system without cas. No value is written twice, so each read shows which write it saw. Under a model that allows stale reads, each operation is followed at once by a second one, which [looks for anomalies between keys](models.md#the-load), and the operations of a burst draw their own keys.",
+    "This is `register` for a system without `cas`. No value is written twice, so each read shows which write " +
+    "it saw.\n\n" +
+    "Under a consistency model that allows stale reads, a second operation follows each operation at once, to " +
+    "[provoke anomalies between keys](models.md#the-load). The operations of a `burst` then each draw their own " +
+    "key.",
   ...standardMix,
   readShare: 0.6,
   casShare: null,
@@ -109,7 +124,9 @@ export const readWrite = registerWorkload({
 export const registerSmall = registerWorkload({
   name: "register-small",
   description:
-    "Each key has only two values: cas switches between A and B, and puts write either. Almost every request would also succeed a second time. So a request that runs twice or late usually takes effect, and the history can show it.",
+    "This variant of `register` looks for requests that run twice or late. Each key has only two values: `cas` " +
+    "switches between A and B, and `put` writes either. Almost every request would also succeed a second time, " +
+    "so a repeated request usually takes effect, and shows in the history.",
   prefers: { keys: 4 },
   readShare: 0.4,
   casShare: 0.5,
@@ -121,7 +138,9 @@ export const registerSmall = registerWorkload({
 export const casContention = registerWorkload({
   name: "cas-contention",
   description:
-    "Many clients compete for a few keys, almost only with cas. Each expects the value that it saw last, and writes a new one. If several expect the same value, only one may succeed.",
+    "Many clients compete for a few keys, almost only with `cas`. Each client expects the value that it saw " +
+    "last, and tries to write a new one. If several clients expect the same value, only one of them may " +
+    "succeed.",
   prefers: { keys: 2 },
   readShare: 0.15,
   casShare: 0.8,
@@ -133,7 +152,9 @@ export const casContention = registerWorkload({
 export const failover = registerWorkload({
   name: "failover",
   description:
-    "Like `register`, but clients change nodes: after a missing answer, and sometimes without a reason. Real clients with a list of nodes do the same. Their sessions continue across elections. To find stale reads, use `register`, where clients stay on one node.",
+    "This is `register` with clients that change their node, as real clients with a list of nodes do. They move " +
+    "on after a missing answer, and sometimes without a reason, so their sessions continue across elections. To " +
+    "find stale reads, use `register` instead, whose clients stay with a node that is cut off.",
   ...standardMix,
   roam: share("roam_share", 0.05, "share of operations before which a client changes the node without a reason"),
 });
@@ -141,7 +162,9 @@ export const failover = registerWorkload({
 export const mixed = registerWorkload({
   name: "mixed",
   description:
-    "Like `register`, but keys come and go. After a number of operations, a new key of the same group replaces an old one, also during faults. Clients still read old keys now and then, and at the end through every node.",
+    "This is `register` with keys that come and go. After a number of operations, a new key of the same group " +
+    "replaces an old one, also during faults. Clients still read the old keys now and then, and at the end they " +
+    "read them through every node.",
   ...standardMix,
   retire: wholeNumber("retire_after", 150, [1, 1_000_000], "number of operations after which a new key replaces a key"),
 });
@@ -149,7 +172,9 @@ export const mixed = registerWorkload({
 export const deletes = registerWorkload({
   name: "deletes",
   description:
-    "Like `register`, but clients also delete keys, and create them again. A `delete` has no input, and answers null whether or not the key existed. No value is written twice, so a read shows a deleted value that has come back, as after a restart or a catch-up.",
+    "This is `register` with clients that also delete keys, and create them again. No value is written twice, " +
+    "so a read reveals a deleted value that has come back, for example after a restart or a catch-up.\n\n" +
+    "A `delete` has no input. It answers `null`, whether or not the key existed.",
   ...standardMix,
   casShare: 0.15,
   smallDomainShare: 0,

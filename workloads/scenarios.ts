@@ -116,14 +116,18 @@ function scenarioWorkload(scenario: Scenario): Workload {
 
 export const scenario1 = scenarioWorkload({
   name: "scenario-1",
-  description: "Keys 0 to 10 start with the value key + 10, and a get returns it.",
+  description:
+    "This is a fixed script. The keys 0 to 10 start with their own number plus 10, and a `get` must return that " +
+    "value.",
   chains: range(0, 10).map((key) => [put(key, key + 10), get(key)]),
 });
 
 export const scenario2 = scenarioWorkload({
   name: "scenario-2",
   description:
-    "Keys 20 to 30 start with their own number. A cas to ten times the number succeeds for odd keys and fails for even ones. Gets show the results.",
+    "This is a fixed script. The keys 20 to 30 start with their own number. A `cas` to ten times that number " +
+    "must succeed for the odd keys. For the even keys, the `cas` expects a wrong value, and must fail. A `get` " +
+    "then checks each result.",
   chains: range(20, 30).map((key) => {
     const swap = key % 2 === 1 ? casOf(`${key}`, key, 10 * key) : casOf(`${key}`, 10 * key, key);
     return [put(key, key), swap, get(key)];
@@ -174,7 +178,8 @@ function judgeScenario3(run: Recorded): CheckerResult {
 export const scenario3 = scenarioWorkload({
   name: "scenario-3",
   description:
-    "Minos kills the leader of one group. Keys 30 to 40 must still work, because a majority is alive. The run also checks that the node died.",
+    "This is a fixed script in which Minos kills the leader of one group. The keys 30 to 40 must still work, " +
+    "because a majority is alive. The run also checks that the node really died.",
   chains: [...scenario3Chains, ...earlyChains],
   startMsOf: (chain) => (chain < scenario3Chains.length ? operationsFromMs : 0),
   check: judgeScenario3,

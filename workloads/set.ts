@@ -56,7 +56,8 @@ function check(run: Recorded) {
 export const set: Workload = objectWorkload({
   name: "set",
   description:
-    "Each key holds a set that only grows, stored as text. To add an element, a client reads the set and replaces it by cas.",
+    "Each key holds a set that only grows, stored as text. To add an element, a client reads the set, and " +
+    "writes the larger set with `cas`. A lost write shows as a missing element.",
   native: nativeSet,
   readShare: 0.4,
   options: [

@@ -28,10 +28,10 @@ const updateShare = 0.4;
 
 /** The options that decide what the transactions look like. */
 export const stepOptions = [
-  wholeNumber("min_steps", 1, [1, maxSteps], "fewest reads and writes in a transaction"),
-  wholeNumber("max_steps", 4, [1, maxSteps], "most reads and writes in a transaction"),
+  wholeNumber("min_steps", 1, [1, maxSteps], "smallest number of reads and writes in a transaction"),
+  wholeNumber("max_steps", 4, [1, maxSteps], "largest number of reads and writes in a transaction"),
   share("read_only_share", 0.2, "share of transactions that only read"),
-  share("read_share", 0.5, "share of reads among the steps of the others; each of these has at least one write"),
+  share("read_share", 0.5, "share of reads among the steps of the other transactions, which each write at least once"),
   wholeNumber("retire_after", 32, [1, 1000], "number of acknowledged writes after which a new key replaces a key"),
 ];
 
@@ -241,11 +241,17 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
 export const listAppend = transactionWorkload(
   "list-append",
   "append",
-  "Each key is a list. A transaction reads lists of one group, and appends integers that are unique for the key. A read shows the order of all appends before it. `--consistency` names the level that must hold. At every level, the final reads of each node must show each acknowledged append. If only some nodes lack one and the level allows stale reads, the verdict is unknown and names them.",
+  "This workload tests the isolation of [transactions](transactions.md). Each key is a list. A transaction " +
+    "reads some lists of one group, and appends integers that are unique for their key. Each read thus shows " +
+    "the order of all earlier appends. `--consistency` names the isolation level that must hold.\n\n" +
+    "At every level, the final reads through each node must show each acknowledged append. If only some nodes " +
+    "lack an append, and the level allows stale reads, the verdict is unknown and names these nodes.",
 );
 
 export const rwRegister = transactionWorkload(
   "rw-register",
   "w",
-  "Like `list-append`, but a write replaces the value of its key. A read shows only the last write, so it reveals less, and the checker must search for an order. A lost write may pass at levels that ignore real time. Prefer `list-append` if your system can append.",
+  "This is `list-append` for a system that cannot append: a write replaces the value of its key. A read then " +
+    "shows only the last write, so the checker must search for the order of the writes. At isolation levels " +
+    "that ignore real time, a lost write may go unnoticed. Prefer `list-append` if your system can append.",
 );

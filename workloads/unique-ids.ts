@@ -57,7 +57,8 @@ function grantedTwice(granted: readonly Id[]): { readonly violations: readonly V
 export const uniqueIds: Workload = objectWorkload({
   name: "unique-ids",
   description:
-    "Each key holds the last id of a sequence. A client that raises it by one with cas owns the new id. Clients that lose try again at once, so almost all operations are cas on contended keys.",
+    "Each key holds the last id of a sequence. A client gets a new id by raising that number by one with `cas`. " +
+    "A client that loses the race tries again at once, so almost all operations compete for a key.",
   native: nativeIds,
   readShare: 0.15,
   options: [],

@@ -58,7 +58,7 @@ export interface WorkloadRequirements {
 /**
  * The bugs that a workload cannot find: for each id, such as `stale-reads`, a sentence that says why. Every run lists
  * them as not tested. A workload that misses `lost-writes` cannot test recovery, fsyncs or disks either, whatever its
- * faults. docs/verdict.md#what-a-run-has-tested lists the other ids that Minos knows, and you may add your own.
+ * faults. docs/not-tested.md lists the other ids that Minos knows, and you may add your own.
  */
 export type MissedBugs = Readonly<Record<string, string>>;
 

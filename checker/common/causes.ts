@@ -1,7 +1,7 @@
 // The closed list of what can make a verdict unknown, with who must act on each cause, and how.
 //
 // A reason for an unknown verdict has a precise `cause`, such as "no-contention", and a coarse `code`, such as "weak".
-// Code decides by values like these, and never by the wording of a message. docs/verdict.md lists the table for users.
+// Code decides by values like these, and never by the wording of a message. docs/causes.md lists the table for users.
 import type { UnknownReason } from "./verdict.js";
 
 /**
@@ -18,7 +18,9 @@ interface CauseRow {
   readonly owner: Owner;
   /** A reason with this cause gets this code, unless it is given another one. */
   readonly code: UnknownReason["code"];
+  /** What happened, in full sentences for docs/causes.md. */
   readonly meaning: string;
+  /** What a verdict prints after `advice`. Semicolons separate its steps, and the page makes a sentence of each. */
   readonly advice: string;
 }
 
@@ -33,47 +35,55 @@ export const causes = {
   "needs-normal-speed": {
     owner: "setup",
     code: "infrastructure",
-    meaning: "the system ran faster than normal, which alone may explain what looks like a bug",
-    advice: "repeat the run with --speed 1: if the system fails there too, that counts",
+    meaning: "The system ran faster than normal, and that alone may explain what looks like a bug.",
+    advice: "repeat the run with --speed 1: if the system fails there too, the failure is real",
   },
   "test-failed": {
     owner: "machine",
     code: "infrastructure",
-    meaning: "a part of the test itself failed, such as a proxy",
-    advice: "minos doctor shows which part of the test does not work on this machine; then run it again",
+    meaning: "A part of the test itself failed, such as a proxy.",
+    advice:
+      "minos doctor shows which part of the test does not work on this machine; repair it, and run the test again",
   },
   "disk-full": {
     owner: "machine",
     code: "infrastructure",
-    meaning: "a disk of a node lacked space or inodes, although no fault had filled it",
-    advice: "make room on that disk: df -h and df -i show what it lacks, and docker system df what the engine keeps",
+    meaning: "A node's disk ran out of space or inodes, although no fault had filled it.",
+    advice:
+      "make room on that disk; df -h and df -i show whether it lacks space or inodes, and docker system df shows " +
+      "what Docker keeps",
   },
   "out-of-memory": {
     owner: "machine",
     code: "infrastructure",
-    meaning: "a node ended for lack of memory",
+    meaning: "A node ended for lack of memory.",
     advice:
       "raise the node's memory limit, or free memory on this machine; if the node needs more and more, it has a leak",
   },
   "killed-from-outside": {
     owner: "machine",
     code: "infrastructure",
-    meaning: "a node ended by a signal that Minos did not send",
+    meaning: "A node was ended by a signal that Minos did not send.",
     advice:
-      "find out who sent the signal: dmesg shows the kernel's OOM killer, and docker events another client of the engine",
+      "find out who sent the signal; dmesg shows whether it was the kernel's OOM killer, and docker events shows " +
+      "whether it was another user of Docker",
   },
   "call-interrupted": {
     owner: "setup",
     code: "infrastructure",
-    meaning: "a node ended after a signal had interrupted a call behind the interceptor, which no local disk does",
+    meaning:
+      "To reach crash points, Minos holds back a node's system calls. A signal interrupted such a call, which never " +
+      "happens on a local disk, and then the node ended.",
     advice:
-      "give the node's signal handlers SA_RESTART, or test it without crash points, as `--nemesis kill,power-cut` does",
+      "install the node's signal handlers with SA_RESTART, or use faults without crash points, such as `--nemesis " +
+      "kill,power-cut`",
   },
   "boot-not-reset": {
     owner: "setup",
     code: "infrastructure",
     meaning:
-      "after a power cut, a node may have read a boot id, a boot time or shared memory that Minos could not reset",
+      "A real power cut changes the boot id and the boot time, and empties shared memory. Minos could not reset one " +
+      "of these, and a node may have read the old state.",
     advice:
       "let Minos reset that state (docs/reboots.md#what-the-node-sees-of-the-reboot); if the violation needs no " +
       "power cut, `--nemesis kill` shows it too",
@@ -81,7 +91,7 @@ export const causes = {
   "network-not-reset": {
     owner: "setup",
     code: "infrastructure",
-    meaning: "a node failed after a restart, and Minos had not been able to reset its sockets or its network settings",
+    meaning: "A node failed after a restart, and Minos had not been able to reset its sockets or its network settings.",
     advice:
       "if the message names a socket, let the node set SO_REUSEADDR; docs/reboots.md#what-a-restart-resets says " +
       "what Minos needs for a reset",
@@ -89,100 +99,114 @@ export const causes = {
   "not-simulated": {
     owner: "setup",
     code: "not-applicable",
-    meaning: "a program needs something that virtual time does not simulate, or it never waits",
+    meaning:
+      "A program needs something that the simulation does not offer, or it never waits, so that virtual time cannot " +
+      "advance.",
     advice: "test it in real time: minos maelstrom --program FILE",
   },
   "cut-short": {
     owner: "machine",
     code: "interrupted",
-    meaning: "a signal or an error ended the run early",
+    meaning: "A signal, such as Ctrl-C, or an error ended the run early.",
     advice: "remove what cut the run short, and let it run to its end",
   },
   "may-be-a-job": {
     owner: "setup",
     code: "node-ended",
-    meaning: "a node that was never seen to listen on a port ended with code 0",
+    meaning:
+      "A node ended with code 0, and was never seen to listen on a port. It may be a job, such as a migration, that " +
+      "has done its work.",
     advice: "if it is a job, list it in `x-minos.exclude`; if it is a server, minos logs shows why it ended",
   },
   "may-be-caught": {
     owner: "system",
     code: "node-ended",
-    meaning: "a node logged a panic, and one of its processes ended that may have been a helper",
+    meaning:
+      "A node logged a panic, and one of its processes ended. That process may only have been a helper, so this " +
+      "need not be a crash.",
     advice: "read the node's log at that time; if the line means a crash, list it in the system's crash patterns",
   },
   "may-exit-by-design": {
     owner: "system",
     code: "node-ended",
-    meaning: "a node with a restart policy ended with a code during a fault",
+    meaning:
+      "A node with a restart policy ended with an exit code during a fault. It may have crashed, or it may end by " +
+      "design and rely on that policy.",
     advice:
-      "if it ends by design and relies on its restart policy, list it in `x-minos.may_exit`; else remove the policy, and the exit counts as a crash",
+      "if the node ends by design and relies on its restart policy, list it in `x-minos.may_exit`; otherwise remove " +
+      "the policy, and the exit counts as a crash",
   },
   "recovery-not-promised": {
     owner: "setup",
     code: "not-settled",
-    meaning: "the system did not recover from a fault after which it may need an operator or a restart",
+    meaning:
+      "The system did not recover from a fault, but it does not promise to: after such a fault, it may need an " +
+      "operator or a restart.",
     advice: "leave that fault out of --nemesis, or let a restart of the node follow it",
   },
   "node-not-back": {
     owner: "system",
     code: "not-settled",
-    meaning: "a node was started again or logged a panic, and never served afterwards",
+    meaning: "A node was restarted or logged a panic, and never served clients afterwards.",
     advice: "minos logs shows why that node did not come back; if it only needs more time, raise --recovery-bound",
   },
   "stopped-working": {
     owner: "system",
     code: "not-settled",
-    meaning: "a function or a node worked at first, and failed at the end although no fault was active",
+    meaning: "A function or a node worked at first, but failed at the end of the run, when no fault was active.",
     advice:
       "minos logs --errors shows why the system no longer serves; if it only needs more time, raise --recovery-bound",
   },
   "client-broke-contract": {
     owner: "setup",
     code: "malformed",
-    meaning: "the client throws, gives no answer, or answers something else than an outcome",
+    meaning: "The client threw an exception, gave no answer, or answered with something that is not an outcome.",
     advice:
-      "correct the client: it must answer each operation with an outcome, within its time-out (a command: " +
-      "docs/clients.md; a module: docs/system-module.md); minos check-system tests that",
+      "correct the client: it must answer each operation with an outcome, within its time-out; see docs/clients.md " +
+      "for a command, or docs/system-module.md for a module; minos check-system tests the client",
   },
   "answered-while-down": {
     owner: "setup",
     code: "infrastructure",
-    meaning: "the clients got answers from a node that was down, so they talk to something else",
+    meaning: "The clients got answers from a node that was down, so they must be talking to something else.",
     advice:
-      "let the client dial the address that Minos gives it for its node, and not localhost, another node or a store of " +
-      'its own; if its library fails over by itself, declare that with `"routes": true` in its answer to describe, or ' +
-      "`clientsRoute` in a module; list the functions that it answers from a cache under `buffered`",
+      "let the client dial the address that Minos gives it for its node, and not localhost, another node or a store " +
+      'of its own; if its library fails over by itself, declare that with `"routes": true` in its answer to ' +
+      "describe, or with `clientsRoute` in a module; if it answers some functions from a cache, list them under " +
+      "`buffered`",
   },
   "checker-failed": {
     owner: "setup",
     code: "checker-threw",
-    meaning: "a checker threw, or returned no result",
-    advice: "correct the checker, if it is yours; else keep the run's folder and report this as a bug of Minos",
+    meaning: "A checker threw an exception, or returned no result.",
+    advice: "correct the checker, if it is yours; otherwise keep the run's folder, and report this as a bug of Minos",
   },
   "answers-malformed": {
     owner: "setup",
     code: "malformed",
-    meaning: "operations or answers do not have the form that the model needs",
+    meaning: "Some operations or answers do not have the form that the model needs.",
     advice:
-      "let the client and the workload use the forms of the model (docs/models.md), if they are yours; " +
-      "else report a bug of Minos",
+      "if the client or the workload is yours, let it use the forms of the model (docs/models.md); otherwise report " +
+      "a bug of Minos",
   },
   "model-does-not-fit": {
     owner: "setup",
     code: "not-applicable",
-    meaning: "the model cannot decide such a history",
+    meaning:
+      "The model cannot decide this kind of history. For example, it needs unique values, and one value was written " +
+      "twice.",
     advice: "choose a workload whose model fits the system",
   },
   "runner-starved": {
     owner: "machine",
     code: "starved",
-    meaning: "Minos itself waited too long for a processor",
+    meaning: "Minos itself waited too long for a processor.",
     advice: "give Minos a free processor: end what else keeps this machine busy, or lower --rate",
   },
   "nodes-starved": {
     owner: "machine",
     code: "starved",
-    meaning: "nodes waited so long for a processor that their delays prove nothing",
+    meaning: "The nodes waited so long for a processor that their delays say nothing about the system.",
     advice:
       "give the nodes more processor time: end what else keeps this machine busy, raise their quota or their " +
       "priority, or run fewer nodes",
@@ -190,27 +214,27 @@ export const causes = {
   "runner-busy": {
     owner: "setup",
     code: "weak",
-    meaning: "Minos itself could not keep up with the rate, so many operations were never sent",
-    advice: "use --rate max, which sends as much as Minos and the system can; or lower --rate",
+    meaning: "Minos itself could not keep up with the rate, so many operations were never sent.",
+    advice: "lower --rate, or use --rate max, which sends as many operations as Minos and the system can handle",
   },
   "no-quorum": {
     owner: "setup",
     code: "weak",
-    meaning: "the faults left the clients without a quorum for nearly the whole run",
+    meaning: "For nearly the whole run, the faults left no majority of nodes that could have answered.",
     advice: "give the system time to serve between the faults: use fewer or shorter ones, or raise --time-limit",
   },
   "operations-time-out": {
     owner: "setup",
     code: "weak",
-    meaning: "most operations timed out",
+    meaning: "Most operations timed out.",
     advice:
-      "if the system is only slow, raise --operation-timeout or lower --rate; else minos logs --errors shows " +
+      "if the system is only slow, raise --operation-timeout or lower --rate; otherwise minos logs --errors shows " +
       "why operations time out",
   },
   "operations-fail": {
     owner: "setup",
     code: "weak",
-    meaning: "most operations ended with an error",
+    meaning: "Most operations ended with an error. The line `why` quotes it.",
     advice:
       "remove the cause of that error, in the client or in the system's set-up; minos logs --errors shows " +
       "what the nodes say",
@@ -218,7 +242,8 @@ export const causes = {
   "no-write": {
     owner: "setup",
     code: "vacuous",
-    meaning: "the faults waited for the first acknowledged write, and none came",
+    meaning:
+      "The faults wait for the first acknowledged write, but no write succeeded. The line `why` quotes the error.",
     advice:
       "remove the cause of that error, in the client or in the system's set-up; if the system only needs more time " +
       "before it takes writes, raise --recovery-bound",
@@ -226,32 +251,34 @@ export const causes = {
   "relay-bypassed": {
     owner: "setup",
     code: "vacuous",
-    meaning: "the clients did not talk through the relays of the faults",
+    meaning:
+      "To break a client's connection, Minos puts a relay between the client and its node. The clients did not use " +
+      "these relays.",
     advice:
-      "let the client dial only the addresses that it is given, with its library's discovery of other nodes turned off " +
-      "(docs/client-libraries.md#the-faults); or use other faults",
+      "let the client dial only the addresses that it is given, and turn off its library's discovery of other nodes " +
+      "(docs/client-libraries.md#the-faults); if that is not possible, use other faults",
   },
   "links-unused": {
     owner: "setup",
     code: "vacuous",
-    meaning: "the nodes sent nothing over the links that the faults targeted",
+    meaning: "The nodes sent nothing over the links that the faults cut or slowed.",
     advice:
-      "the nodes of a module seem to bypass the proxies of Minos: let each dial the `peers` that `launch` is given, and no " +
-      "address that another node tells it (docs/system-module.md#addresses-and-ports); if they do not talk to " +
-      "each other, use --nemesis kill,pause",
+      "the nodes of a module seem to bypass the proxies of Minos; let each node dial the `peers` that `launch` is " +
+      "given, and no address that another node tells it (docs/system-module.md#addresses-and-ports); if the nodes " +
+      "do not talk to each other at all, use --nemesis kill,pause",
   },
   "no-leader-known": {
     owner: "setup",
     code: "vacuous",
-    meaning: "a fault aimed at a leader, and the nodes agreed on none",
+    meaning: "A fault was aimed at the leader, but the nodes did not agree on one.",
     advice:
-      "let `status` name the same leader on all members of a group; if the system has none, set " +
+      "let `status` name the same leader on all members of a group; if the system has no leader, set " +
       "`electsLeaders: false` in its module, or take `status` out of the functions of a client command",
   },
   "old-version": {
     owner: "setup",
     code: "vacuous",
-    meaning: "a node did not name the new version after its upgrade",
+    meaning: "After its upgrade, a node did not report the new version.",
     advice:
       "let the `launch` of `upgradeTo` start the new program, and `runningVersion` return the same version " +
       "(docs/upgrades.md); minos logs shows whether the node came back",
@@ -260,7 +287,8 @@ export const causes = {
     owner: "system",
     code: "vacuous",
     meaning:
-      "a node was not ready after a fault, or the system did not complete a change of its members or its version",
+      "A node did not get ready after a fault, or the system did not complete a change of its members or of its " +
+      "version.",
     advice:
       "minos logs shows why a node did not come back; if it only needs more time, raise `x-minos.boot_timeout` " +
       "in a compose file, or `timing.bootTimeoutMs` in a module",
@@ -268,50 +296,53 @@ export const causes = {
   "not-settled": {
     owner: "system",
     code: "not-settled",
-    meaning: "the system had not recovered when the run ended",
+    meaning: "The system had not recovered yet when the run ended.",
     advice: "give the system more time to recover: --recovery-bound 1m; minos logs --errors shows what delayed it",
   },
   "fault-unconfirmed": {
     owner: "setup",
     code: "vacuous",
-    meaning: "a fault, or the heal of a fault, showed no effect at its target",
+    meaning: "Minos began or ended a fault, but could not see that this had an effect.",
     advice:
-      "the report shows what Minos saw in place of the fault's effect; minos check-system tests which faults " +
-      "work on a system; leave the others out of --nemesis",
+      "the report shows what Minos saw instead of the fault's effect; minos check-system tests which faults work on " +
+      "your system; leave the others out of --nemesis",
   },
   "fault-not-begun": {
     owner: "setup",
     code: "vacuous",
-    meaning: "a fault found no target, or did not begin",
-    advice: "aim the fault at nodes or links that exist and are up at its time, or leave it out of the schedule",
+    meaning: "A fault found no target, or did not begin.",
+    advice: "aim the fault at nodes or links that exist and are up when it begins, or leave it out of the schedule",
   },
   "function-fails": {
     owner: "setup",
     code: "vacuous",
-    meaning: "one function of the workload never succeeded, or never had an effect",
+    meaning: "One function of the workload, such as `cas`, never succeeded or never had an effect.",
     advice: "correct that function in the client or in the system, or choose a workload without it",
   },
   "faults-tested-nothing": {
     owner: "setup",
     code: "vacuous",
     meaning:
-      "each fault came before the first write or after the last read, or hit a node, link or disk that did no work",
+      "No fault could have shown a bug. Each came before the first write, came after the last read, or hit a node, " +
+      "link or disk that did no work.",
     advice:
-      "let the node keep its data in its volume or data directory, and aim the faults at nodes that do the work, " +
-      "between a write and a read; list sidecars and jobs in `x-minos.exclude` (docs/verdict.md#what-a-run-has-tested)",
+      "aim the faults at nodes that do the work, between a write and a read; let each node keep its data in its " +
+      "volume or data directory; list sidecars and jobs in `x-minos.exclude` (docs/not-tested.md)",
   },
   "node-serves-little": {
     owner: "setup",
     code: "weak",
-    meaning: "one node completed too few operations",
+    meaning: "One node completed too few operations, so it was hardly tested.",
     advice:
-      "minos logs --errors shows why that node serves so little; if only leaders serve, let the client route, " +
-      "or set `onlyLeaderServes` in a module; if it takes no clients, leave it out of `x-minos.serve`",
+      "minos logs --errors shows why that node serves so little; if only leaders serve, let the client choose its " +
+      "node, or set `onlyLeaderServes` in a module; if the node takes no clients, leave it out of `x-minos.serve`",
   },
   "unknown-outcomes": {
     owner: "setup",
     code: "weak",
-    meaning: "too many operations are indeterminate",
+    meaning:
+      "Too many operations are indeterminate. Each of them may or may not have happened, so together they can " +
+      "explain almost any answer.",
     advice:
       "let the client answer `fail` where nothing can have happened, as for a read or a refused connection; " +
       "if the system is only slow, raise --operation-timeout",
@@ -319,7 +350,7 @@ export const causes = {
   "final-reads-missing": {
     owner: "setup",
     code: "vacuous",
-    meaning: "a node did not answer the reads at the end",
+    meaning: "At the end of a run, Minos reads every key through every node. One node did not answer these reads.",
     advice:
       "minos logs --errors shows why a node does not answer the final reads; if it is only slow, raise " +
       "--recovery-bound",
@@ -327,67 +358,68 @@ export const causes = {
   "clients-busy": {
     owner: "setup",
     code: "weak",
-    meaning: "the system answered too slowly for the rate, so many operations were never sent",
+    meaning:
+      "The system answered too slowly for the rate. All clients were waiting for answers, so many operations were " +
+      "never sent.",
     advice: "the clients could not keep up with the rate: lower --rate, or raise --concurrency",
   },
   "keys-untouched": {
     owner: "setup",
     code: "vacuous",
-    meaning: "the load was too small to write and read every key",
+    meaning: "The load was too small to write and read every key.",
     advice: "give each key more operations: lower --keys, or raise --rate or --time-limit",
   },
   "no-observation": {
     owner: "setup",
     code: "nothing-to-judge",
-    meaning: "no answer could have contradicted the model",
+    meaning: "No answer could have contradicted the model, as in a history that has only writes.",
     advice: "let the workload read what it writes, and raise --rate or --time-limit until some reads succeed",
   },
   "no-handover": {
     owner: "setup",
     code: "vacuous",
-    meaning: "the lead of an election never passed from one candidate to another",
+    meaning: "In a test of an election, the lead never passed from one candidate to another.",
     advice:
-      "use faults that depose the leader, such as `--nemesis explore,candidates`, and give the workload's option " +
-      "`lease_ms` the lease that the library really has",
+      "use faults that depose the leader, such as `--nemesis explore,candidates`; set the workload's option " +
+      "`lease_ms` to the lease that your library really uses",
   },
   "leader-kept": {
     owner: "setup",
     code: "weak",
-    meaning: "too few faults made a leader lose its place",
+    meaning: "Too few faults made the system replace its leader, so elections were hardly tested.",
     advice:
-      "let faults last longer than an election: raise `x-minos.election_timeout` or " +
-      "`timing.electionTimeoutMs` to what the system needs to " +
-      "replace a leader; if it never does, leave out `electsLeaders`",
+      "let faults last longer than an election: raise `x-minos.election_timeout` or `timing.electionTimeoutMs` to " +
+      "the time that the system needs to replace a leader; if it never replaces one, leave out `electsLeaders`",
   },
   "faults-met-no-load": {
     owner: "setup",
     code: "weak",
-    meaning: "too few operations were under way during a fault",
-    advice: "put more load on each fault: raise --rate, and --concurrency if all clients hang during a fault",
+    meaning: "Too few operations were under way during a fault, so the fault had little to disturb.",
+    advice: "put more load on each fault: raise --rate; if all clients hang during a fault, raise --concurrency too",
   },
   "no-contention": {
     owner: "setup",
     code: "weak",
-    meaning: "too few operations met on a key",
+    meaning: "Too few operations used the same key at the same time, so a race could hardly have shown.",
     advice: "let more operations meet on a key: use fewer keys, or raise --rate and --concurrency",
   },
   "reads-show-little": {
     owner: "setup",
     code: "weak",
-    meaning: "too few reads could have detected a stale value",
+    meaning: "Too few reads could have detected a stale value.",
     advice: "let more reads follow a write: raise --rate, or use few --keys, but at least two",
   },
   "too-short": {
     owner: "setup",
     code: "weak",
-    meaning: "the run made fewer operations or faults than it needs",
+    meaning: "The run made fewer operations or faults than its requirements ask for.",
     advice:
       "the run is too short for what it must show: raise --time-limit, or lower that minimum under `requirements` in the plan",
   },
   "checker-limit": {
     owner: "setup",
     code: "budget",
-    meaning: "the checker reached its limit of time or memory",
+    meaning: "The checker reached its limit of time or memory before it could decide.",
     advice:
       "raise the checker's limits: --checker-time 10m, --checker-memory 4096; or give it less to do on each " +
       "key, with more --keys or a lower --concurrency",
@@ -395,7 +427,7 @@ export const causes = {
   "checker-unsatisfied": {
     owner: "setup",
     code: "vacuous",
-    meaning: "a checker of your own did not see what it needs",
+    meaning: "A checker of your own did not see what it needs for a valid verdict.",
     advice: "change the load or the faults, so that the checker sees what it asks for",
   },
 } as const satisfies Record<string, CauseRow>;

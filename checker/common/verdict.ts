@@ -174,7 +174,7 @@ export function systemViolation(
   return { class: name, checker, message, key: null, operations: [], timeNs, fingerprint };
 }
 
-/** The coarse kinds of reasons for an unknown verdict. causes.ts refines them, and docs/verdict.md explains them. */
+/** The coarse kinds of reasons for an unknown verdict. causes.ts refines them, and docs/causes.md explains them. */
 export const unknownCodes = [
   "vacuous",
   "weak",
@@ -193,7 +193,7 @@ export const unknownCodes = [
 /** Why a verdict is unknown, as a machine-readable code and a message. */
 export interface UnknownReason {
   readonly code: (typeof unknownCodes)[number];
-  /** More exact than the code; docs/verdict.md lists all. Default: the cause that causes.ts assumes for the code. */
+  /** More exact than the code; docs/causes.md lists all. Default: the cause that causes.ts assumes for the code. */
   readonly cause?: Cause;
   /** In a run with several workloads, the one that the reason is about. Absent if it is about the whole run. */
   readonly workload?: string;

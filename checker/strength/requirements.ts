@@ -133,7 +133,7 @@ const withoutLeaders = (test: PlannedTest) => !test.electsLeaders && "the system
 /** Every plan has these requirements. */
 export const requiredRequirements = {
   completed_operations: {
-    description: ["operations", "completed operations", "operations with the outcome ok"],
+    description: ["operations", "completed operations", "an operation counts if its outcome is ok"],
     measure: ({ history }) => history.count((index) => history.outcome(index) === "ok"),
     default(test) {
       if (test.isPaced) return pacedOperations(test);
@@ -146,7 +146,7 @@ export const requiredRequirements = {
     ofWorkload: byRateShare,
   },
   confirmed_faults: {
-    description: ["faults", "confirmed faults", "observed to take effect, and observed to end"],
+    description: ["faults", "confirmed faults", "a fault counts if Minos saw it take effect, and saw it end"],
     measure: ({ faults }) => faults.filter((fault) => fault.confirmedOn !== null && fault.confirmedOff !== null).length,
     default({ isPaced, faultsOverlap, faults }) {
       // With paced faults, the time limit ends the run before most have begun. Overlapping faults take each other's
@@ -157,7 +157,11 @@ export const requiredRequirements = {
     cause: "too-short",
   },
   operations_per_node: {
-    description: ["operations", "fewest completed operations on a node", "an unused node cannot give a wrong answer"],
+    description: [
+      "operations",
+      "fewest completed operations on a node",
+      "a node that is never asked cannot give a wrong answer",
+    ],
     measure: ({ history, nodes }) => Math.min(...nodes.map((node) => measure.servedBy(history, node))),
     default(test) {
       if (test.clientsRoute) return 0;
@@ -174,7 +178,7 @@ export const requiredRequirements = {
     description: [
       "share",
       "share of indeterminate operations",
-      "an info operation can explain almost any answer; those without a quorum do not count",
+      "such an operation can explain almost any answer; operations without a quorum do not count",
     ],
     measure: measure.infoShare,
     default({ isPaced, mustRecover, workloadCount }) {
@@ -189,7 +193,7 @@ export const requiredRequirements = {
       Math.max(limit, Math.min(maxInfoShareOfWorkload, roundedRatio(limit * threadShare, rateShare))),
   },
   max_runner_lag_ms: {
-    description: ["ms", "runner lag", "the longest time that Minos itself waited for a processor"],
+    description: ["ms", "runner lag", "this is the longest time that Minos itself waited for a processor"],
     measure: ({ history }) => runnerLag(history.others).worstMs,
     default({ mustRecover, timeLimitMs }) {
       if (mustRecover) return maxRunnerLagMs;
@@ -205,7 +209,11 @@ export const requiredRequirements = {
 /** The requirements of test strength that are measured only if the plan sets or waives them. */
 export const optionalRequirements = {
   completed_share: {
-    description: ["share", "completed share", "of what the rate and the median latency allowed between the faults"],
+    description: [
+      "share",
+      "completed share",
+      "this compares the completed operations with what the rate and the median latency allowed between the faults",
+    ],
     measure: measure.completedShare,
     // If Minos has guessed the rate, it asks for few `completed_operations`, so that a slow system can pass. A fast
     // system that is down most of the time would then pass too. This requirement prevents that.
@@ -218,7 +226,11 @@ export const optionalRequirements = {
     cause: "too-short",
   },
   mean_concurrency: {
-    description: ["operations", "mean concurrency on contended keys", "operations in flight on one key at a time"],
+    description: [
+      "operations",
+      "mean concurrency on contended keys",
+      "this is the number of operations in flight on one key at a time",
+    ],
     measure: measure.meanConcurrency,
     default: 2,
     cause: "no-contention",
@@ -229,7 +241,7 @@ export const optionalRequirements = {
     description: [
       "operations",
       "contended transactions",
-      "committed transactions of several steps that read a key while another tried to write it",
+      "a committed transaction of several steps counts if it read a key while another tried to write it",
     ],
     measure: ({ history }) => measure.contendedTransactions(history),
     // Transactions that never touch a key at the same time test no isolation. So one in 200 of the offered transactions
@@ -247,7 +259,7 @@ export const optionalRequirements = {
     description: [
       "operations",
       "transactions that processed records",
-      "transactions on logs that consumed records, and committed their outputs and their offset",
+      "a transaction on logs counts if it consumed records, and committed their outputs and its offset",
     ],
     measure: ({ history }) => onLogs.processingTransactions(history),
     default: ({ hasLogTransactions }) => (hasLogTransactions ? 5 : undefined),
@@ -258,7 +270,7 @@ export const optionalRequirements = {
     description: [
       "operations",
       "transactions aborted on purpose",
-      "transactions on logs that sent their records and then aborted; without them, no aborted read can show",
+      "a transaction on logs counts if it sent its records and then aborted; without these, no aborted read can show",
     ],
     measure: ({ history }) => onLogs.abortedTransactions(history),
     default: ({ hasLogTransactions }) => (hasLogTransactions ? 3 : undefined),
@@ -269,7 +281,7 @@ export const optionalRequirements = {
     description: [
       "changes",
       "takeovers of a transactional id",
-      "a transaction on logs succeeded for another client than the one before it; only then is a producer fenced",
+      "in a takeover, a transaction on logs succeeds for another client than the one before; only then is a producer fenced",
     ],
     measure: ({ history }) => onLogs.takeovers(history),
     default: ({ hasLogTransactions }) => (hasLogTransactions ? 1 : undefined),
@@ -279,7 +291,7 @@ export const optionalRequirements = {
     description: [
       "reads",
       "dependent reads",
-      "a session saw another session's write, and then read the key that its writer had used just before",
+      "a read counts if its session saw another session's write, and then read the key that this writer had used just before",
     ],
     measure: ({ history }) => dependentReads(history),
     // The built-in load makes about one in 15 operations such a read, so this minimum leaves room for faults.
@@ -295,7 +307,7 @@ export const optionalRequirements = {
     description: [
       "operations",
       "fewest operations in flight when a fault began",
-      "a fault that interrupts nothing tests nothing; of more than ten faults, the best ten count",
+      "a fault that interrupts nothing tests nothing; if a run has more than ten faults, only the ten busiest count",
     ],
     measure: measure.fewestInFlight,
     default: 1,
@@ -306,7 +318,7 @@ export const optionalRequirements = {
     description: [
       "operations",
       "fewest operations invoked during a fault",
-      "a series of faults, or faults that overlap on the same nodes, count as one",
+      "a series of faults counts as one fault, and so do faults that overlap on the same nodes",
     ],
     measure: measure.fewestCalled,
     default: 10,
@@ -317,7 +329,7 @@ export const optionalRequirements = {
     description: [
       "operations",
       "fewest completed reads after a fault",
-      "before the next fault began; only a read reveals a lost write",
+      "only a read reveals a lost write; the read must come before the next fault begins",
     ],
     measure: measure.fewestReadsAfter,
     default: ({ isPaced, needsReads }) => (isPaced && needsReads ? 1 : undefined),
@@ -341,7 +353,11 @@ export const optionalRequirements = {
     cause: measure.whyLeaderStayed,
   },
   sent_to_deposed: {
-    description: ["operations", "operations sent to a deposed leader", "within a second after a new leader took over"],
+    description: [
+      "operations",
+      "operations sent to a deposed leader",
+      "an operation counts if it was sent within a second after a new leader took over",
+    ],
     measure: measure.sentToDeposed,
     default: 5,
     cause: measure.whyFewSentToDeposed,
@@ -354,7 +370,7 @@ export const optionalRequirements = {
     description: [
       "share",
       "share of partitioned links that blocked traffic",
-      "in each cut direction, bytes were sent and none arrived, or a connection was refused; 1 without partitions",
+      "a link counts if bytes were sent and none arrived, or a connection was refused, in each direction that was cut; without partitions, the share is 1",
     ],
     measure: measure.provedCutShare,
     default: 1,
@@ -373,7 +389,11 @@ export const optionalRequirements = {
     isPerNode: true,
   },
   max_runner_lag_p99_ms: {
-    description: ["ms", "p99 of the runner's lag", "in 99 % of the samples, Minos waited no longer for a processor"],
+    description: [
+      "ms",
+      "p99 of the runner's lag",
+      "in 99 % of the samples, Minos waited no longer than this for a processor",
+    ],
     measure: ({ history }) => runnerLag(history.others).p99Ms,
     // The nodes and the runner share the processors, so the runner's lag is often as large as an operation's latency.
     // The lag only has to stay well below an election timeout, so the limit is half of one. The limit is never below
@@ -397,7 +417,7 @@ export const optionalRequirements = {
     description: [
       "reads",
       "reads near faults that could detect a stale value",
-      "during a fault, or within five election timeouts after it",
+      "a read counts if it came during a fault, or within five election timeouts after it",
     ],
     measure: null,
     default: 50,

@@ -50,7 +50,12 @@ export const logTransactions: Workload = generatedWorkload(
   {
     name: "log-transactions",
     description:
-      "Each key is an input log with a consumer group and a transactional id. A transaction consumes records, sends an output for each, sends to several logs, commits its offset, and then commits or aborts. At times two clients compete for one key. `--consistency` names the isolation level of the consumers: `read-committed` (the default) or `read-uncommitted`. [The model](models.md#transactions-on-logs) says what a client must do.",
+      "This workload tests exactly-once processing with transactions as Kafka has them. Each key is an input log " +
+      "with a consumer group and a transactional id. A transaction consumes records, sends an output for each, " +
+      "sends further records to several logs, and adds the consumer's offset. It then commits or aborts. At " +
+      "times, two clients compete for one transactional id.\n\n" +
+      "`--consistency` names the isolation level of the consumers: `read-committed` (the default) or " +
+      "`read-uncommitted`. [The model](models.md#transactions-on-logs) says what a client must do.",
     checker: offsetLog,
     functions,
     reads,
@@ -71,7 +76,7 @@ export const logTransactions: Workload = generatedWorkload(
     share("read_share", 0.4, "share of polls and reads of committed offsets; it rises if transactions are slow"),
     share("abort_share", 0.25, "share of transactions that abort on purpose"),
     share("takeover_share", 0.03, "share of transactions after which a second client competes for the key"),
-    wholeNumber("max_sends", 4, [1, 64], "most records that a transaction sends beside its outputs"),
+    wholeNumber("max_sends", 4, [1, 64], "largest number of records that a transaction sends besides its outputs"),
     ...shapeOptions,
   ],
   (loadContext) => {

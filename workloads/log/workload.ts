@@ -64,7 +64,9 @@ export const log: Workload = generatedWorkload(
   {
     name: "log",
     description:
-      "Each key is a log. Clients send unique values, and poll from offsets. In the end they send a last message to each log, and read all of it through every node. [The model](models.md#logs-with-offsets) says what a client must answer.",
+      "Each key is a log, like a partition of Kafka. Clients send unique values, and poll for the messages from " +
+      "some offset on. At the end they send a last message to each log, and read the whole log through every " +
+      "node. [The model](models.md#logs-with-offsets) says what a client must answer.",
     checker: offsetLog,
     functions,
     reads,

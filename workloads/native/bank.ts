@@ -9,7 +9,10 @@ import { nativeWorkload } from "./native-workload.js";
 export const bank = nativeWorkload({
   name: "bank",
   description:
-    "Each key is a bank. Clients [transfer money and read all balances](clients.md#native-objects), each in one transaction. A lost update, a read skew or half a transfer changes the total, so the system needs at least snapshot isolation. A stale read or the loss of a whole transfer keeps the total: `list-append` finds those.",
+    "Each key is a bank with several accounts. Clients [transfer money and read all " +
+    "balances](clients.md#native-objects), each in one transaction. The total must never change. A lost update, " +
+    "a read skew or half a transfer changes it, so the system needs at least snapshot isolation.\n\n" +
+    "A stale read, or the loss of a whole transfer, keeps the total. Use `list-append` to find those bugs.",
   checker: objectModels.bank.checker,
   notTested: {
     "lost-writes": "The loss of a whole transfer keeps the total, so the workload bank cannot see it.",

@@ -11,7 +11,7 @@ import { nativeForm } from "./native-workload.js";
 
 export const nativeSet = nativeForm({
   name: "set",
-  description: "Clients add unique numbers to the system's sets, and read whole sets.",
+  description: "Clients add unique numbers to the system's own sets, and read whole sets.",
   checker: objectModels.nativeSet.checker,
   functions: {
     "set-add": plainWrite("set-add"),
@@ -54,7 +54,8 @@ export const nativeSet = nativeForm({
 export const nativeCounter = nativeForm({
   name: "counter",
   description:
-    "Clients add to the system's counters, and read them. By default they add 1, because the check of equal amounts is exact.",
+    "Clients add to the system's own counters, and read them. By default they always add 1, because Minos can " +
+    "[judge equal amounts exactly](models.md#collections).",
   checker: objectModels.nativeCounter.checker,
   functions: { "counter-add": { effect: anyAnswer }, "counter-get": { reads: true, effect: anyAnswer } },
   probe: { function: "counter-get" },
@@ -80,7 +81,7 @@ const problemOfId: FormCheck = (id) =>
 
 export const nativeIds = nativeForm({
   name: "unique-ids",
-  description: "Clients ask the system for new ids. These need no order.",
+  description: "Clients ask the system for new ids. The ids must differ, but they need not rise.",
   checker: objectModels.uniqueIds.checker,
   functions: { generate: { effect: anyAnswer, answer: problemOfId } },
   probe: { function: "generate" },

@@ -9,7 +9,7 @@ import type { Workload, WorkloadOptions } from "../workload.js";
 export const formOption = oneOf(
   "form",
   ["auto", "native", "cas"],
-  "`native` calls the system's own functions, `cas` builds the objects by cas, and `auto` is `native` if the client has any of its functions",
+  "`native`, `cas` or `auto`: [how the objects are built](#native-forms)",
 );
 
 /**

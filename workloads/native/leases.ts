@@ -60,7 +60,11 @@ const renewalsPerTtl = 16;
 export const nativeMutex = nativeForm({
   name: "mutex",
   description:
-    "A client takes a lock on a lease, writes under its fencing token, and releases it. Some holders stall until their lease has expired. Their write and their release then arrive while the next client holds the lock. If the client has `lease-renew`, half of these leases are first kept alive for three times their length. [The model](models.md#leases) lists the guarantees.",
+    "A client takes one of the system's own locks on a lease, writes under its fencing token, and releases the " +
+    "lock. [The model](models.md#leases) lists what the system must guarantee.\n\n" +
+    "Some holders stall on purpose until their lease has expired. Their write and their release then arrive " +
+    "while the next client holds the lock. If the client has the function `lease-renew`, half of these holders " +
+    "first keep their lease alive for three times its length.",
   checker: objectModels.lease.checker,
   notTested: {
     "lost-writes":
@@ -76,7 +80,7 @@ export const nativeMutex = nativeForm({
   probe: { function: "lease-acquire", input: (numberOption) => ({ ttl_ms: numberOption("ttl_ms") }) },
   options: [
     wholeNumber("ttl_ms", 2000, [100, 3_600_000], "how long a lease lasts"),
-    wholeNumber("stall_every", 20, [2, 1_000_000], "one of this many holders stalls"),
+    wholeNumber("stall_every", 20, [2, 1_000_000], "one in this many holders stalls until its lease has expired"),
   ],
   writer({ numberOption, options, random }) {
     /** By lock: the token of its last holder, if that one has stalled. */

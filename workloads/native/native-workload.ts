@@ -53,7 +53,10 @@ export function nativeWorkload(specification: Specification): Workload {
   };
   const { reads } = traits;
 
-  const readOption = readShare === undefined ? [] : [share("read_share", readShare, "share of tasks that only read")];
+  const readOption =
+    readShare === undefined
+      ? []
+      : [share("read_share", readShare, "share of the clients' turns in which they only read")];
   const table = [...readOption, ...ownOptions, ...shapeOptions, burstOption];
 
   const probeOf = (key: JsonValue, numberOption: NumberOption): ClientRequest => ({

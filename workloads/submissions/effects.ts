@@ -107,7 +107,8 @@ export const effects = generatedWorkload(
   {
     name: "effects",
     description:
-      "Clients submit unique ids to an application, which must cause [an effect](applications.md) for each, such as a charge or a job that runs.",
+      "Clients submit unique ids to an application. For each id, the application must cause [an " +
+      "effect](applications.md), such as a charge or a job that runs.",
     checker: effectsModel.checker,
     problemOfOperation: effectsModel.validate,
     ...declared,

@@ -60,7 +60,9 @@ const generated = generatedWorkload(
   {
     name: "watch",
     description:
-      "Each key is a directory. Clients put and delete its entries, and get a revision for each change. Watchers start at old, present and future revisions, and resume on other nodes. [Watches](models.md#watches) says what a client must answer.",
+      "This workload tests that watchers get each change once and in order. Each key is a directory. Clients put " +
+      "and delete its entries, and each change gets a revision number. Watchers start at old, present and future " +
+      "revisions, and resume on other nodes. [The model](models.md#watches) says what a client must answer.",
     checker: orderedWatches,
     functions,
     reads,
@@ -76,7 +78,12 @@ const generated = generatedWorkload(
     share("watch_share", 0.6, "share of operations that open a watcher or fetch its events"),
     share("resume_share", 0.4, "share of watchers that go on where a watcher of another node has ended"),
     share("future_share", 0.15, "share of the other watchers that start at a future revision"),
-    wholeNumber("watcher_answers", 40, [1, 10_000], "most answers with events before a brief watcher ends"),
+    wholeNumber(
+      "watcher_answers",
+      40,
+      [1, 10_000],
+      "a short-lived watcher ends after at most this many answers with events",
+    ),
     ...shapeOptions,
   ],
   (loadContext) => {
