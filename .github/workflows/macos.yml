@@ -13,7 +13,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - run: npm ci
       - run: MINOS_NIGHTLY=1 npx vitest run --project local cluster/real/os cluster/local/cluster.local.test.ts
       - run: npx vitest run --project local system/store/runtime/store.local.test.ts -t "a data directory"

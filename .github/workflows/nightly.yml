@@ -11,7 +11,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26 # the newest long-term release; test/node-versions.test.ts keeps the other files in step
       - uses: actions/setup-go@v5
         with:
           go-version: "1.24"

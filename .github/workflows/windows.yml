@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - run: npm ci
       - run: npx --no-install minos maelstrom -w echo --program examples\maelstrom\node.js
       - run: echo @node "%%~dp0examples\maelstrom\node.js"> "my node.cmd"

@@ -14,7 +14,7 @@ const location = { id: "$GITHUB_RUN_ID", resultsFolder: "store" };
 
 const setUpSteps = `      - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci`;
 
 const uploadStep = (name: string): string => `      - if: always()

@@ -132,7 +132,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
 ${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
       - uses: ./node_modules/minos-suite
         with:

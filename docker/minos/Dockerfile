@@ -1,7 +1,7 @@
 # Minos with its store, the mutants and the built-in proxy. In a clone, after `npm ci`:
 #   docker build -f docker/minos/Dockerfile -t minos .
 # `npm run image` builds the same without a registry, from this machine's Node.js.
-ARG BASE=node:22-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 FROM ${BASE}
 
 # tini passes signals on, and reaps the orphans of killed nodes.

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
+import manifest from "../../package.json" with { type: "json" };
 import type { Kind } from "./kinds.js";
 import { sumOf, tallyOfCheck, type Tally } from "./tally.js";
 
@@ -86,5 +87,6 @@ async function testRelease(release: string): Promise<Tally> {
 
 /** Tries the oldest release of Node.js that package.json allows, and the newest. */
 export async function testReleases(): Promise<Tally> {
-  return sumOf([await testRelease("20.19"), await testRelease("latest")]);
+  const oldest = manifest.engines.node.replace(">=", "");
+  return sumOf([await testRelease(oldest), await testRelease("latest")]);
 }
