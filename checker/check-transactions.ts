@@ -96,7 +96,7 @@ const optionNames = ["consistency", "level", "onlyLevel", "budget", "model", "in
  *
  * @example
  * ```ts
- * import { checkTransactions } from "minos-suite/checker";
+ * import { checkTransactions } from "minos-checker";
  *
  * // Write skew: each transaction misses the other one's append.
  * const result = await checkTransactions(

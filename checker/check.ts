@@ -96,7 +96,7 @@ const sliceMs = 20;
  *
  * @example
  * ```ts
- * import { check } from "minos-suite/checker";
+ * import { check } from "minos-checker";
  *
  * const result = await check(
  *   [

@@ -14,7 +14,7 @@ export interface HistoryPlace {
  *
  * @example
  * ```ts
- * import { MalformedHistory, readHistory } from "minos-suite/checker";
+ * import { MalformedHistory, readHistory } from "minos-checker";
  *
  * const history = readHistory("{:type :ok, :f :read, :value 1, :process 0}");
  * if (history instanceof MalformedHistory) console.error(history.line, history.problem);

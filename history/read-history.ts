@@ -18,7 +18,7 @@ import { assertOptionsUsed } from "./unused-options.js";
  * @example
  * ```ts
  * import { readFileSync } from "node:fs";
- * import { check, MalformedHistory, readHistory } from "minos-suite/checker";
+ * import { check, MalformedHistory, readHistory } from "minos-checker";
  *
  * const history = readHistory(readFileSync("history.edn"));
  * if (history instanceof MalformedHistory) throw history;

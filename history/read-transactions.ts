@@ -42,7 +42,7 @@ const sessionReaders = {
  *
  * @example
  * ```ts
- * import { checkTransactions, MalformedHistory, readTransactions } from "minos-suite/checker";
+ * import { checkTransactions, MalformedHistory, readTransactions } from "minos-checker";
  *
  * const history = readTransactions("history.edn");
  * if (history === null) throw new Error("the file holds no transactions");

@@ -1,4 +1,7 @@
-// The entry `minos-suite/checker`: judges histories that your own code recorded. It loads no cluster.
+// The package `minos-checker`, which judges histories that your own code recorded. It loads no cluster.
+//
+// The suite exports this same file as `minos-suite/checker`, so a project needs only one of the two packages. With both,
+// it would hold two copies of classes such as `MalformedHistory`, and `instanceof` would tell them apart.
 export { check, checkSet, checkTransactions } from "../checker/index.js";
 export type {
   Checker,

@@ -22,7 +22,7 @@ test("the lock file names no registry", () => {
   expect(lockedWith(({ resolved }) => resolved)).toEqual([]);
 });
 
-test("a release checks the package first, has provenance, and names no registry", () => {
+test("a release checks first, publishes both packages with provenance, and names no registry", () => {
   const workflow = readFileSync(".github/workflows/release.yml", "utf8");
   expect(parse(workflow)).toMatchObject({
     jobs: {
@@ -30,6 +30,10 @@ test("a release checks the package first, has provenance, and names no registry"
       publish: { needs: "check", permissions: { "id-token": "write" } },
     },
   });
-  expect(workflow).toContain("npm publish --provenance");
+  expect(workflow).toContain("npm pack --ignore-scripts && npm run pack:checker");
+  expect(workflow.match(/npm publish .*/g)).toEqual([
+    "npm publish --provenance --access public ./minos-checker-*.tgz",
+    "npm publish --provenance --access public ./minos-suite-*.tgz",
+  ]);
   expect(workflow).not.toMatch(/\/\/|registry-url/);
 });

@@ -136,9 +136,10 @@ ${valueTable(main)}
 
 ${["Test", "Load", "RunOptions", "Run"].map((name) => fieldSection(main, name)).join("\n\n")}
 
-## minos-suite/checker
+## minos-checker
 
-These [judge histories](checker.md#in-code) without a cluster.
+These [judge histories](checker.md#in-code) without a cluster. The suite exports them too, as \`minos-suite/checker\`.
+An import of \`minos-checker/vitest\` adds the matchers [\`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
 
 ${valueTable(checker)}
 

@@ -3,9 +3,10 @@
 // Only `minos check` has a bundle of its own (build-check.ts).
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { build, type BuildOptions } from "esbuild";
+import { build } from "esbuild";
 import { packageInfo } from "../common/index.js";
 import { buildCheck } from "./build-check.js";
+import { bundleOptions } from "./bundles.js";
 import manifest from "../package.json" with { type: "json" };
 
 const root = packageInfo().root;
@@ -21,21 +22,7 @@ for (const name of readdirSync(dist))
   // The store and the viewer have builds of their own.
   if (name !== "build" && name !== "reports") rmSync(join(dist, name), { recursive: true });
 
-const common: BuildOptions = {
-  absWorkingDir: root,
-  outdir: dist,
-  bundle: true,
-  packages: "external",
-  platform: "node",
-  target: "node20",
-  format: "esm",
-  logLevel: "warning",
-  // This keeps the package small, and all names for stack traces. Without comments the code is ASCII, which is faster to read.
-  minifyWhitespace: true,
-  lineLimit: 120,
-  // This also inlines constants, such as those that the scanners compare each byte with.
-  minifySyntax: true,
-};
+const common = bundleOptions(dist);
 await build({
   ...common,
   entryPoints: [

@@ -171,10 +171,10 @@ test.each(allPages)("%s: every file and folder of the source that it names exist
   expect(named.filter((path) => source.includes(path.split("/")[0] ?? "") && !existsSync(path))).toEqual([]);
 });
 
-// npm has another package with the name `minos`, and anybody could publish one as `minos-suite`.
+// npm has another package with the name `minos`, and anybody could publish one under our names.
 test("no command in a page, an example or a message can fetch a package in place of Minos", () => {
   const fetching =
-    /\b(?:npx|bunx|dlx|npm (?:exec|x|i|install|add))(?: +(?!--no-install)-\S*)* +minos(?:-suite)?(?![\w-])/;
+    /\b(?:npx|bunx|dlx|npm (?:exec|x|i|install|add))(?: +(?!--no-install)-\S*)* +minos(?:-suite|-checker)?(?![\w-])/;
   const shown = files.filter(
     (path) => /\.(?:[cm]?[jt]sx?|ya?ml|py|go|sh|md)$/.test(path) && !path.endsWith(".test.ts"),
   );

@@ -1,4 +1,4 @@
-# Publishes a tag such as v0.1.0 with provenance. CONTRIBUTING.md has the steps of a release.
+# Publishes both packages for a tag such as v0.1.0, with provenance. CONTRIBUTING.md has the steps of a release.
 name: release
 on:
   push:
@@ -13,7 +13,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/setup-go@v5
         with:
           go-version: "1.24"
@@ -35,14 +35,16 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24 # its npm knows trusted publishers
+          node-version: 26
       - run: npm ci --ignore-scripts && npm run build
       - name: Provenance needs the repository in package.json
         run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
+      - run: npm pack --ignore-scripts && npm run pack:checker
       - name: Publish as a trusted publisher, or with the token
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
           registry=$(npm config get registry)
           if [ -n "$NPM_TOKEN" ]; then echo "${registry#*:}:_authToken=\${NPM_TOKEN}" >> ~/.npmrc; fi
-          npm publish --provenance --access public --ignore-scripts
+          npm publish --provenance --access public ./minos-checker-*.tgz
+          npm publish --provenance --access public ./minos-suite-*.tgz

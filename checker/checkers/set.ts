@@ -20,7 +20,7 @@ import { violationsOf } from "../explain/describe-violation.js";
  * @example
  * ```ts
  * import { readFileSync } from "node:fs";
- * import { checkSet, MalformedHistory, readHistory } from "minos-suite/checker";
+ * import { checkSet, MalformedHistory, readHistory } from "minos-checker";
  *
  * const history = readHistory(readFileSync("history.edn"), { model: "set" });
  * if (history instanceof MalformedHistory) throw history;

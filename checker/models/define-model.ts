@@ -297,7 +297,7 @@ function requirePlain(value: unknown, model: string, depth: number): void {
  *
  * @example
  * ```ts
- * import { defineModel, replay } from "minos-suite/checker";
+ * import { defineModel, replay } from "minos-checker";
  *
  * const sum = defineModel<number, { add: { input: number; output: null } }>({
  *   name: "sum",

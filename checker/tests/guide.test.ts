@@ -25,7 +25,7 @@ describe("the guide to the checker", () => {
   beforeAll(() => {
     mkdirSync(folder, { recursive: true });
     for (const [place, { code }] of named.entries()) {
-      const own = code.replaceAll(/"minos-suite\/(\w+)"/g, '"../../library/$1.js"');
+      const own = code.replaceAll('"minos-checker"', '"../../library/checker.js"');
       writeFileSync(fileOf(place), `${own}\nexport {};\n`);
     }
     const settings = {
@@ -39,7 +39,7 @@ describe("the guide to the checker", () => {
   test("holds the code that this test is about", () => {
     expect(named.length).toBe([...guide.matchAll(/^```ts$/gm)].length);
     expect(named.length).toBeGreaterThanOrEqual(6);
-    expect(guide.match(/minos-suite\/\w+/g)?.every((name) => name.endsWith("/checker"))).toBe(true);
+    expect(named.filter(({ code }) => code.includes("minos-suite"))).toEqual([]);
   });
 
   test("all of it compiles", () => {

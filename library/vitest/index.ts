@@ -1,48 +1,10 @@
-// Minos inside vitest: matchers for histories, campaigns as tests, and a cluster fixture. Importing
-// this file registers the matchers.
-//
-// vitest's own `toSatisfy` calls a function, and lets the test pass if the result is truthy. A checker returns an
-// object even for a violation, so as a function it would always pass. Checkers are therefore objects with a `check`
-// method, which the `toSatisfy` of this file understands. If a test forgets to import this file, vitest's own matcher
-// rejects such an object, so the test fails instead of passing by mistake.
-import { expect } from "vitest";
-import type { AnyModel } from "../../checker/index.js";
-import {
-  isHistoryChecker,
-  matchChecker,
-  matchLinearizable,
-  matchPredicate,
-  type HistoryChecker,
-  type LinearizableOptions,
-} from "./matchers.js";
+// The entry `minos-suite/vitest`: campaigns as tests, and a cluster fixture. Importing this file also adds the matchers
+// of `minos-checker/vitest`.
+import "./add-matchers.js";
 
 export { campaign, type CampaignTests } from "./campaign.js";
 export { clusterTest, type ClusterTestOptions } from "./cluster-test.js";
 export type { ClusterFixture } from "./cluster-fixture.js";
 export type { TestClient } from "./test-client.js";
 export type { RunAttachment } from "./attach.js";
-export type { HistoryChecker, LinearizableOptions } from "./matchers.js";
-
-declare module "vitest" {
-  interface Matchers<T> {
-    /** Asserts that a history is linearizable. An unknown result fails, even when negated. */
-    toBeLinearizable(model: string | AnyModel, options?: LinearizableOptions): void;
-  }
-  interface Assertion<T> {
-    /** Takes a predicate or a history checker. An unknown result fails, even when negated. */
-    toSatisfy: {
-      (matcher: (value: T) => boolean, message?: string): void;
-      (checker: HistoryChecker): void;
-    };
-  }
-}
-
-expect.extend({
-  toBeLinearizable(received: unknown, model: string | AnyModel, options: LinearizableOptions = {}) {
-    return matchLinearizable(received, model, options, this.isNot);
-  },
-  toSatisfy(received: unknown, expected: unknown, message?: string) {
-    if (isHistoryChecker(expected)) return matchChecker(received, expected, this.isNot);
-    return matchPredicate(received, expected, message, this);
-  },
-});
+export type { HistoryChecker, LinearizableOptions } from "./add-matchers.js";

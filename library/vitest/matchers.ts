@@ -1,4 +1,4 @@
-// The logic and the messages of the matchers `toBeLinearizable` and `toSatisfy`. `index.ts` registers them with vitest.
+// The logic and the messages of the matchers `toBeLinearizable` and `toSatisfy`. `add-matchers.ts` registers them.
 // A checker has three answers, and a matcher only two. So an unknown result fails the test, with and without `.not`.
 import {
   checkInSlices,
