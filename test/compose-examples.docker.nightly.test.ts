@@ -1,6 +1,6 @@
 // Runs the commands in the README of each compose example with the packed Minos, and stand-ins for the images.
 import { execFile } from "node:child_process";
-import { cpSync, readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -62,18 +62,39 @@ await describeWithCompose("the compose examples", () => {
     expect(wrong.out, wrong.err).toMatch(/VIOLATION .*missing ticket/);
   });
 
-  test("the first tutorial finds a bug, shrinks it to no fault, and writes its report", async () => {
-    const options = { cwd: inProject("examples/compose/app-postgres"), program: inProject("node_modules/.bin/minos") };
-    const lines =
-      readFileSync("docs/start.md", "utf8").match(/^npx --no-install minos (hunt|shrink|report) .*/gm) ?? [];
-    const results = [];
-    for (const line of lines) results.push(await minos(argsOf(line), { ...options, environment }));
-    expect(results).toMatchObject([
-      { code: 1 },
-      { code: 0, out: expect.stringContaining("The failure needs no fault.") as string },
-      { code: 0, out: expect.stringContaining("report.md") as string },
-    ]);
+  test("payments is valid, and its double charge is found", async () => {
+    const runs = await prepared("payments");
+
+    const correct = await runs.correct();
+    const wrong = await runs.wrong();
+
+    expect(correct.code, correct.out + correct.err).toBe(0);
+    expect(wrong.out, wrong.err).toMatch(/VIOLATION .*duplicate effect/);
   });
+
+  test(
+    "in the first tutorial, the regression is red with the bug and green after its fix",
+    { timeout: 1_500_000 },
+    async () => {
+      const cwd = inProject("tutorial");
+      cpSync(inProject("examples/compose/payments"), cwd, { recursive: true });
+      const run = (args: readonly string[]) =>
+        minos(args, { cwd, environment, program: inProject("node_modules/.bin/minos") });
+      const tutorial = readFileSync("docs/start.md", "utf8");
+      const [hunt, shrink, add] = tutorial.match(/^npx --no-install minos .*/gm) ?? [];
+      const [, wrongLine = "", rightLine = ""] = /^```diff\n-(.*)\n\+(.*)$/m.exec(tutorial) ?? [];
+
+      expect(await run(argsOf(hunt))).toMatchObject({ code: 1 });
+      expect(await run(argsOf(shrink))).toMatchObject({ code: 0 });
+      expect(await run(argsOf(add))).toMatchObject({ code: 0 });
+      expect(await run(["ci"])).toMatchObject({ code: 1 });
+
+      const relay = join(cwd, "app/relay.py");
+      writeFileSync(relay, readFileSync(relay, "utf8").replace(wrongLine, rightLine));
+
+      expect(await run(["ci"])).toMatchObject({ code: 0 });
+    },
+  );
 
   test("the Action of the example workflow tests a project's compose file", () => {
     cpSync(inProject("examples/compose/app-postgres"), inProject(), { recursive: true });

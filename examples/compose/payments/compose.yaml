@@ -43,4 +43,4 @@ volumes:
 
 x-minos:
   serve: [api-1, api-2]
-  recovery_bound: 15s
+  recovery_bound: 15s # how long the application may take to catch up after a fault
