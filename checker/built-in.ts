@@ -25,10 +25,12 @@ import { measureCorruptions } from "./strength/corruptions.js";
 import { checkWeaker, withModelsThatHold } from "./consistency/check-weaker.js";
 
 /**
- * Checks that each key behaves like one copy of the model, in an order that respects real time.
- * `model` is a built-in model's name, such as "cas-register", "counter" or "set", or comes from
- * `defineModel`. Throws an Error for any other. If the run's `consistency` is weaker, a register must satisfy only
- * that.
+ * Returns a checker which requires that each key behaves like a single copy of the model, and that each operation takes
+ * effect between its call and its answer. `model` is the name of a built-in model, such as "cas-register", "counter" or
+ * "set", or the result of `defineModel`. If the test's `consistency` is weaker than linearizable, a register has to
+ * satisfy only that.
+ *
+ * Throws an Error for any other model.
  *
  * @example
  * ```ts
@@ -151,9 +153,11 @@ function withoutRepeats(result: CheckerResult, knownViolations: readonly Violati
 const durability: Checker = { name: "durability", check: (run) => checkDurability(withSequences(run)) };
 
 /**
- * Checks that transactions satisfy an isolation level, such as "serializable". With "planned", the
- * plan's `consistency` names the level. `model` says whether transactions append to lists or write
- * registers. Throws an Error for an unknown level or model.
+ * Returns a checker which requires that transactions satisfy an isolation level, such as "serializable". The special
+ * level "planned" stands for the one in the test's `consistency`. `model` says whether the transactions append to lists
+ * or write registers.
+ *
+ * Throws an Error for an unknown level or model.
  *
  * @example
  * ```ts
@@ -202,8 +206,9 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
 }
 
 /**
- * Checks queues with `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
- * at least once, and no other may. The run must end with a drain, which dequeues until each queue is empty.
+ * A checker for queues with the functions `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
+ * at least once, and nothing may come out that no client has sent. The run must end with a drain, in which clients
+ * dequeue until each queue is empty.
  *
  * @example
  * ```ts

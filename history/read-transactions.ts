@@ -35,10 +35,12 @@ const sessionReaders = {
 } as const;
 
 /**
- * Reads transactions from bytes, from the path of a file or of a folder of Cobra's logs, or from an open source.
- * Returns null for any other history, including Minos' own: `readHistory` reads those.
- * Returns MalformedHistory for bad content, and throws InputTooLarge and the file system's errors.
- * `onRead` receives the share of a large file that was read, from 0 to 1.
+ * Reads a recorded history of transactions. `from` is its bytes, the path of a file or of a folder with Cobra's logs,
+ * or a source that is already open. While a large file is read, `onRead` gets the share that is done, from 0 to 1.
+ *
+ * Returns null if the history is of another kind, or is in Minos' own format: use `readHistory` for those. Returns a
+ * MalformedHistory if the content is wrong. Throws InputTooLarge if the history does not fit in memory, and passes on
+ * the errors of the file system.
  *
  * @example
  * ```ts

@@ -3,9 +3,8 @@ import { expect, test } from "vitest";
 import * as library from "./index.js";
 
 test("the main entry has at most 60 values, and docs/api.md lists exactly these", () => {
-  const [, table = ""] = readFileSync("docs/api.md", "utf8").split(/^##/m);
-  const firstCells = table.match(/^\| `[^|]+/gm) ?? [];
-  const listed = firstCells.flatMap((cell) => cell.match(/(?<=[ ]`)\w+/g) ?? []);
+  const [, mainEntry = ""] = readFileSync("docs/api.md", "utf8").split(/^## /m);
+  const listed = mainEntry.match(/(?<=^### `)\w+/gm) ?? [];
   expect(listed.toSorted()).toEqual(Object.keys(library).toSorted());
   expect(listed.length).toBeLessThanOrEqual(60);
 });

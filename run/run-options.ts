@@ -7,13 +7,16 @@ import type { RunObserver } from "./progress.js";
 export interface RunOptions {
   /** The folder below which the run gets its own. Default: `store`. */
   readonly results?: string;
-  /** Ends the run early: it heals, stops its nodes, and judges what there is. Default: Ctrl-C. */
+  /**
+   * Aborting it ends the run early. Minos then heals the faults, stops the nodes, and judges the history so far.
+   * Default: Ctrl-C.
+   */
   readonly signal?: AbortSignal;
   /** Gets notes and progress. Default: the run prints nothing. */
   readonly observer?: RunObserver;
   /** On a violation, freeze all nodes for this long after copying their data. Default: end the run. */
   readonly freezeForMs?: number | null;
-  /** A file in which the runs of one system keep their states. Faults then prefer crash points that none has tried. */
+  /** A file in which runs note the crash points that they have tried. Later runs then prefer the untried ones. */
   readonly memory?: string | null;
   /** Where each value of the plan came from, for environment.json. */
   readonly provenance?: Provenance;

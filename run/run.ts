@@ -45,7 +45,7 @@ export interface Run {
   readonly bootMs: number;
   /** How long it took to stop the cluster and to remove it. */
   readonly teardownMs: number;
-  /** What teardown could not remove. */
+  /** What Minos could not remove when it stopped the cluster. */
   readonly leftBehind: readonly string[];
   /** Which faults hit which operations. */
   readonly coverage: Coverage;
@@ -53,18 +53,20 @@ export interface Run {
   readonly states: readonly string[];
   /** The run's trials, the workloads that were judged, and its elections, catch-ups, starts and shutdowns. */
   readonly reached: Reached;
-  /** How many operations and faults it had, and how long it took by the nodes' clock. */
+  /** How many operations and faults the run had, and how long it took by the nodes' clock. */
   readonly sizes: Sizes;
-  /** How busy the machine was meanwhile. */
+  /** How busy the machine was during the run. */
   readonly machine: MachineLoad;
-  /** Set if a violation froze the cluster. */
+  /** What Minos has copied from the frozen nodes, or null if no violation froze the cluster. */
   readonly frozen: FrozenReport | null;
 }
 
 /**
- * Runs a test to its verdict, and stores the history and the report in a folder of their own.
- * A violation is a verdict, not an error. Rejects with UsageError before anything starts if the test
- * cannot run, and with ClusterError if the machine fails. It always stops its nodes.
+ * Runs a test, and resolves with its verdict. The history and the report are stored in a new folder below the results
+ * folder. The nodes are always stopped at the end.
+ *
+ * A violation is a verdict, and not an error. `run` rejects with UsageError, before anything has started, if the test
+ * is wrong. It rejects with ClusterError if the machine fails.
  *
  * @example
  * ```ts

@@ -66,16 +66,18 @@ export function docstringOfExport(entry: string, name: string): string {
   return rawDocstringOf(source, statement, name);
 }
 
-/** A docstring on one line and without its tags, with links to the pages that it names. */
-function toCell(docstring: string): string {
-  // A cell of a table has no room for the tags at the end, such as `@example`. Editors show them.
-  const [description = ""] = docstring.split(/\n\s*\* @\w/);
-  return description
-    .replaceAll(/\n\s*\*(?=\n|$)/g, "")
-    .replaceAll(/(?:^|\s*\n\s*)\*(?: -| +(?= ))?/g, "")
+/** A docstring as Markdown: without its asterisks, and with links to the pages that it names. */
+function toMarkdown(docstring: string): string {
+  return docstring
+    .replaceAll(/^ *\* ?/gm, "")
+    .replace(/^@example$/m, "")
+    .replaceAll(/\n{3,}/g, "\n\n")
     .replaceAll(/docs\/([\w-]+\.md)(#[\w-]+)?/g, "[$1]($1$2)")
     .trim();
 }
+
+/** A docstring as Markdown on one line, for the cell of a table. */
+const toCell = (docstring: string): string => toMarkdown(docstring).replaceAll(/\s*\n\s*/g, " ");
 
 /** As in `run(test, options?)`; only the name if it is no function. */
 function callOf({ node }: Declared, name: string): string {
@@ -97,12 +99,14 @@ function valuesIn(entry: string): readonly string[] {
     .flatMap(({ exportKind, exported }) => (exportKind === "type" ? [] : textOf(source, exported)));
 }
 
-function valueTable(entry: string, names = valuesIn(entry)): string {
-  const rows = names.toSorted().map((name) => {
-    const declared = declarationOf(entry, name);
-    return [`\`${callOf(declared, name)}\``, toCell(docstringOfExport(entry, name))];
+/** A section for each value that an entry exports, with its docstring and its example. */
+function valueSections(entry: string): string {
+  const names = valuesIn(entry).toSorted((a, b) => a.localeCompare(b, "en"));
+  const sections = names.map((name) => {
+    const call = callOf(declarationOf(entry, name), name);
+    return `### \`${call}\`\n\n${toMarkdown(docstringOfExport(entry, name))}`;
   });
-  return table(["export", "what it does"], rows);
+  return sections.join("\n\n");
 }
 
 function fieldSection(entry: string, name: string): string {
@@ -114,7 +118,7 @@ function fieldSection(entry: string, name: string): string {
     const field = textOf(source, member.key);
     return [[`\`${field}${member.optional ? "?" : ""}\``, toCell(rawDocstringOf(source, member, `${name}.${field}`))]];
   });
-  return `### ${name}\n\n${toCell(rawDocstringOf(source, statement, name))}\n\n${table(["field", "meaning"], rows)}`;
+  return `### ${name}\n\n${toMarkdown(rawDocstringOf(source, statement, name))}\n\n${table(["field", "meaning"], rows)}`;
 }
 
 export function apiDocument(): string {
@@ -122,34 +126,44 @@ export function apiDocument(): string {
   const checker = "library/checker.ts";
   return `# The library
 
-Look up what the package exports. [Write a test in code](library.md) is the guide, with this example:
+This page lists all that the package exports, each function with an example. If you are new to the library, begin with
+[Write a test in code](library.md), which explains this script:
 
 \`\`\`sh
 node examples/library/first-test.mjs
 \`\`\`
 
-A \`?\` marks what is optional. Your editor shows the types, and an example for each function.
+| import from | to |
+| --- | --- |
+| \`minos-suite\` | run a test, and define your own workloads, faults and systems |
+| \`minos-checker\` | judge a recorded history, without a cluster |
+| \`minos-suite/vitest\` | write fault tests in vitest |
+
+A \`?\` marks an argument or a field that is optional. Your editor shows the types.
 
 ## minos-suite
 
-${valueTable(main)}
+${valueSections(main)}
+
+## The arguments and the result of \`run\`
 
 ${["Test", "Load", "RunOptions", "Run"].map((name) => fieldSection(main, name)).join("\n\n")}
 
 ## minos-checker
 
-These [judge histories](checker.md#in-code) without a cluster. The suite exports them too, as \`minos-suite/checker\`.
-An import of \`minos-checker/vitest\` adds the matchers [\`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
+These functions judge recorded histories. [Check histories](checker.md#in-code) is the guide.
+The suite exports them too, as \`minos-suite/checker\`. Importing \`minos-checker/vitest\` adds the matchers
+[\`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
 
-${valueTable(checker)}
+${valueSections(checker)}
 
 ${fieldSection(checker, "CheckOptions")}
 
 ## minos-suite/vitest
 
-An import of this entry also adds the matchers [\`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
+Importing this entry also adds the matchers [\`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
 
-${valueTable("library/vitest/index.ts")}
+${valueSections("library/vitest/index.ts")}
 
 This page is made from docstrings by \`tools/generated-docs.ts\`.
 `;

@@ -93,8 +93,10 @@ const whyLostWritesAreUntested =
   "The workload has a checker of its own, and its `notTested` does not say whether that notices a lost write.";
 
 /**
- * Creates a workload from your choice of the next operation. Minos adds the times, the keys and the
- * final reads. Throws an Error that says what is wrong with the definition.
+ * Defines a workload of your own (docs/library.md#write-a-workload). You choose each next operation. Minos decides when
+ * it starts, suggests its key, and adds the final reads.
+ *
+ * Throws an Error that says what is wrong with the definition.
  *
  * @example
  * ```ts

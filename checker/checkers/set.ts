@@ -13,9 +13,11 @@ import { trackElements, type Element } from "../engines/direct/set-elements.js";
 import { violationsOf } from "../explain/describe-violation.js";
 
 /**
- * Like Jepsen's set-full checker, this follows each element of a set by itself. `linearizable("set")` proves more.
- * `initial` is a list of elements, or null for none. In the result's details, `recovered` counts the elements that are
- * shown after an indeterminate add, which is no violation.
+ * Checks a set by following each element separately, as Jepsen's set-full checker does. `linearizable("set")` is the
+ * stricter check. `initial` lists the elements that the set has at the start, or is null for none.
+ *
+ * In the result's details, `recovered` counts the elements that a read has shown although their add was indeterminate.
+ * That is no violation.
  *
  * @example
  * ```ts

@@ -42,8 +42,10 @@ export interface Checker {
 }
 
 /**
- * Combines checkers. A violation outranks unknown, and unknown outranks valid. The verdict lists
- * the result of each. Throws an Error if there is no argument, or if an argument is not a checker.
+ * Combines several checkers into one. The result is a violation if any of them finds one, and otherwise unknown if any
+ * of them is unknown. The verdict lists the result of each.
+ *
+ * Throws an Error if there is no argument, or if an argument is not a checker.
  *
  * @example
  * ```ts

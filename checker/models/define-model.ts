@@ -84,7 +84,10 @@ const fields =
 const kebabCase = /^[a-z][a-z0-9-]*$/;
 
 /**
- * Makes a model of your own ready for `linearizable` and `check`. Throws an Error for a wrong definition.
+ * Defines a model of your own, which says how one correct copy of an object behaves. Give the result to `linearizable`
+ * or `check`.
+ *
+ * Throws an Error if the definition is wrong.
  *
  * @example
  * ```ts
@@ -292,8 +295,10 @@ function requirePlain(value: unknown, model: string, depth: number): void {
 }
 
 /**
- * Replays operations, such as a linearization, and returns the possible states after each.
- * Throws an Error if the model forbids an operation at its place.
+ * Applies operations to a model in the given order, such as the order that `check` has found. Returns the states that
+ * the model can have after each operation.
+ *
+ * Throws an Error if the model does not allow an operation at its place.
  *
  * @example
  * ```ts

@@ -29,8 +29,8 @@ const requireWholeGroups: System["refuses"] = (nodes, replication) =>
   replication >= 1 && nodes % replication === 0 ? null : `${nodes} nodes do not divide into whole groups`;
 
 /**
- * Describes a system that exists only in simulation, given its nodes and its client as code without I/O
- * (docs/simulation.md). Running the result on real processes or in containers throws.
+ * Describes a system that exists only in simulation. You write its nodes and its client as code without I/O
+ * (docs/simulation.md). Such a system cannot run as processes or in containers, and an attempt to do so throws.
  *
  * @example
  * ```ts

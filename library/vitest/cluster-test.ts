@@ -18,8 +18,8 @@ export interface ClusterTestOptions {
 const seedVariable = "MINOS_SEED";
 
 /**
- * Returns a `test` whose body gets its own `{ cluster }` and injects the faults itself.
- * The test also fails if a node exits unexpectedly or the teardown leaves something behind.
+ * Returns a `test` function for vitest. Each of its tests gets a fresh cluster as `{ cluster }`, and injects the faults
+ * itself. A test also fails if a node exits unexpectedly, or if Minos cannot remove the cluster afterwards.
  *
  * @example
  * ```ts

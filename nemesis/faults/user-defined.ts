@@ -72,9 +72,14 @@ const activeSchema = v.object(
 );
 
 /**
- * Defines a kind of fault, for `faults(…)`, `schedule(…)` or a system's `faults`. The verdict is
- * unknown unless each such fault is seen on, healed and seen off. `start`, `heal` and each of the two
- * confirmations have ten seconds. Throws an Error that names a wrong part of the definition.
+ * Defines a kind of fault of your own, which you can give to `faults(…)` or `schedule(…)`, or list in a system's
+ * `faults`.
+ *
+ * `start` injects the fault, and returns three functions: `seenOn` confirms that the fault has taken effect, `heal`
+ * ends it, and `seenOff` confirms that it has ended. Each of these four steps may take ten seconds. If one of them does
+ * not succeed, the verdict is unknown.
+ *
+ * Throws an Error that names a wrong part of the definition.
  *
  * @example
  * ```ts

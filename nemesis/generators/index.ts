@@ -37,9 +37,10 @@ export const presets: readonly Nemesis[] = [
 export const presetNames = presets.map(({ name }) => name);
 
 /**
- * A nemesis that carries out a list of faults and compositions (docs/faults.md). To repeat the faults
- * of a run, give it `nemesis.faults` of the stored plan. `kinds` are those of your own that the list
- * names. `run` refuses a list with an unknown kind or a wrong field before anything starts.
+ * Returns a nemesis that injects exactly the faults in `list` (docs/faults.md). To repeat the faults of a run, give it
+ * `nemesis.faults` of the stored plan. If the list names kinds from `defineFault`, pass those as `kinds`.
+ *
+ * `run` refuses a list with an unknown kind or a wrong field before anything starts.
  *
  * @example
  * ```ts
@@ -60,9 +61,11 @@ export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDef
 });
 
 /**
- * A nemesis that draws faults from the run's seed. Give it one preset, as in `faults("standard")`, or
- * kinds of faults, as in `faults("kill", "partition", myFault)`; docs/faults.md lists both. `run`
- * refuses a kind that is unknown or that the cluster cannot do, and a load too short for your own kinds.
+ * Returns a nemesis that draws its faults from the run's seed. Give it either one preset, as in `faults("standard")`,
+ * or kinds of faults, as in `faults("kill", "partition", myFault)`. Both are listed in docs/faults.md.
+ *
+ * `run` refuses a kind that is unknown, or that the backend cannot inject. It also refuses a load that is too short to
+ * fit the kinds that you have defined yourself.
  *
  * @example
  * ```ts

@@ -65,8 +65,10 @@ import { maxPlannedOperations } from "./history-limit.js";
 export const afterFirstWrite = "after_first_write";
 
 /**
- * Fills in the defaults of a test, draws its faults and sets its test-strength requirements. It starts nothing.
- * Throws UsageError for a test that cannot run, and ClusterError if this machine cannot run it.
+ * Prepares a test without starting it: fills in its defaults, draws its faults, and sets its test-strength
+ * requirements. You can give the result to `run`.
+ *
+ * Throws UsageError if the test is wrong, and ClusterError if this machine cannot run it.
  *
  * @example
  * ```ts

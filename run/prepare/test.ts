@@ -19,7 +19,8 @@ import type { CopiedOptions } from "./options/options.js";
 import { optionTable } from "./options/table.js";
 
 /**
- * What `run` takes. A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos.
+ * The first argument of `run`. If you leave out a field, Minos takes the value that the workload prefers. Failing that,
+ * it takes the one in the system's `defaults`, and then its own default.
  */
 export interface Test {
   /** The system under test (docs/system-module.md). */

@@ -116,8 +116,10 @@ const flushMs = 500;
 const secondStartMs = 10_000;
 
 /**
- * Starts a client in any language once, and asks what it can do (docs/clients.md). `environment` gives it variables.
- * Rejects with UsageError if it does not start or breaks the protocol.
+ * Starts a client command once, and asks it what it can do (docs/clients.md). Give the result to `withClient` or
+ * `runningSystem`. The option `environment` sets variables for the client.
+ *
+ * Rejects with UsageError if the client does not start, or breaks the protocol.
  *
  * @example
  * ```ts

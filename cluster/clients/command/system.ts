@@ -38,7 +38,8 @@ function adminActionsOf({ admin_actions: offered }: DescribedClient, existing: S
 }
 
 /**
- * Returns the same system with a client command in place of its client. It keeps its `status`, and cannot be simulated.
+ * Returns the same system, with a client command from `describeClient` in place of its own client. Minos still uses the
+ * system's own `status`. The result cannot be simulated.
  *
  * @example
  * ```ts
