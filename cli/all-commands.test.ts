@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { exitCodes } from "../run/index.js";
 import { loadCommands } from "./all-commands.js";
 import { programOf, type Commands } from "./cli.js";
+import { examplesOf } from "./examples.js";
 import { createTerminal } from "./terminal.js";
 
 const program = (commands: Commands) =>
@@ -13,6 +14,11 @@ test("each command of the help has code, and all code has a command in the help"
   const described = program(commands).commands.filter((command) => command.description() !== "");
   expect(described.map((command) => command.name()).sort()).toEqual([...commands.keys()].sort());
   expect(program(commands).commands).toHaveLength(commands.size);
+});
+
+test("each command has an example that calls it", async () => {
+  for (const command of program(await loadCommands()).commands)
+    expect(examplesOf(command)[0], command.name()).toMatch(new RegExp(`^minos ${command.name()}( |$)`));
 });
 
 test("the help is the same without the code of any command", async () => {

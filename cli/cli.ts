@@ -6,6 +6,7 @@
 import { Command, CommanderError } from "commander";
 import { packageInfo } from "../common/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
+import { addExamples } from "./examples.js";
 import { printError } from "./print-error.js";
 import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
 import { extensions } from "../plan/index.js";
@@ -23,8 +24,11 @@ export type Register = (command: Command, session: Session) => void;
 export type Commands = ReadonlyMap<string, Register>;
 
 const footer = `
+To test your own system, begin with: minos init
+To see Minos work on the key-value store that comes with it: minos run
+
 Exit codes: 0 valid, 1 violation, 2 unknown, 254 bad usage, 255 crash.
-Durations carry a unit: 60s, 500ms. Progress goes to standard error.`;
+Durations need a unit, as in 500ms, 60s or 2m. Progress goes to standard error.`;
 
 /** Looks for --json in the raw arguments, so that it also works when they do not parse. */
 export function wantsJson(args: readonly string[]): boolean {
@@ -62,8 +66,11 @@ export async function runCli(
 export function programOf(commands: Commands, session: Session): Command {
   const program = new Command("minos");
   program
-    .description("Tests replicated systems under faults: injects faults, records what clients see, judges the history.")
-    .version(packageInfo().version)
+    .description(
+      "Minos tests replicated systems, and the applications that are built on them. It injects faults such as crashes and partitions, records what the clients see, and checks that against what the system promises.",
+    )
+    .version(packageInfo().version, "-V, --version", "Print the version of Minos.")
+    .helpOption("-h, --help", "Show this help.")
     .showSuggestionAfterError()
     .addHelpText("after", footer);
 
@@ -76,7 +83,7 @@ export function programOf(commands: Commands, session: Session): Command {
   }
 
   program.configureHelp({ subcommandTerm: (command) => command.name() });
-  program.commandsGroup("Learn more:").helpCommand("help [command]", "show the options of a command: minos help run");
+  program.commandsGroup("Learn more:").helpCommand("help [command]", "explain a command, as in: minos help run");
 
   // Make commander print through the terminal, and throw instead of exiting. With --json, help becomes a document.
   const { terminal } = session;
@@ -91,6 +98,7 @@ export function programOf(commands: Commands, session: Session): Command {
   for (const command of withSubcommands(program)) {
     command.exitOverride().configureOutput({ outputError: () => undefined, writeOut, writeErr });
     if (!command.options.some(({ long }) => long === "--json")) command.option("--json", jsonHelp);
+    addExamples(command);
   }
   return program;
 }
@@ -106,34 +114,34 @@ const withSubcommands = (command: Command): readonly Command[] => [
  */
 const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "Find a bug:": {
-    run: "test a system under faults, and judge what clients saw",
-    check: "judge a history that Minos, Jepsen or another tool recorded",
+    run: "test a system under faults, and check what its clients saw",
+    check: "check a history that Minos, Jepsen or another tool recorded",
     ...Object.fromEntries(extensions.map(({ command, summary }) => [command, summary])),
-    hunt: "search many short runs for a bug, without any hint",
+    hunt: "search for bugs in many short runs with varied faults",
   },
   "Set up your system:": {
-    systems: "list the real systems that Minos knows",
+    systems: "list the built-in systems, such as etcd and PostgreSQL",
     init: "write the files for a first test",
-    "check-system": "test your client, compose file or description",
+    "check-system": "find mistakes in your client, compose file or system module",
   },
   "Understand a failure:": {
     report: "write the report of a run, as a page or a picture",
     logs: "print the logs of all nodes in order of time",
-    trace: "print the messages of a simulated run, or of programs",
-    replay: "repeat what a hunt found, or check its fix",
-    shrink: "take a violation to a small plan that fails often",
+    trace: "print the messages between simulated or Maelstrom nodes",
+    replay: "repeat a failed run, or check that its bug is fixed",
+    shrink: "reduce a failed run to the few faults that it needs",
     bisect: "find the commit that introduced a failure",
   },
   "Run many tests:": {
     campaign: "run many seeds, workloads and faults, with one summary",
-    ci: "keep failed runs as regressions, and run them",
+    ci: "keep failed runs as regression tests, and run them",
     jobs: "spread a campaign or a hunt over many machines",
     merge: "join the results of many machines",
-    triage: "group the stored violations",
+    triage: "group the stored violations by their probable cause",
     serve: "browse the stored runs",
   },
   "Look after this machine:": {
     doctor: "say what works here, and what is missing",
-    clean: "remove what dead runs left behind, or old runs",
+    clean: "clean up after killed runs, or remove old results",
   },
 };

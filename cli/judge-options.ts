@@ -37,7 +37,7 @@ export interface JudgeOptions extends Omit<Asked, "initial" | "fields" | "functi
  */
 const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
 /** The end of the help for each limit of the checker. */
-const beyondLimit = "beyond it the verdict is unknown";
+const beyondLimit = "If the checker needs more, the verdict is unknown.";
 
 function parseModel(name: string): string {
   if (modelChoices.includes(name) || isModule(name)) return name;
@@ -53,14 +53,14 @@ function parseConsistency(name: string): string {
 export function withJudgeOptions(command: Command): Command {
   return command
     .addOption(
-      new Option("--format <format>", "the file's format")
+      new Option("--format <format>", "The format of the file.")
         .choices(["auto", ...historyFormats, ...sessionFormats])
         .default("auto"),
     )
     .addOption(
       new Option(
         "--model <name>",
-        "the model to judge by, a workload, or the path of a module with a model of your own, such as ./model.mjs (default: what the file says)",
+        "The model that says how a correct object behaves, such as a register or a queue. You can also name a workload, or give the path of your own model, such as ./model.mjs. (default: what the file says)",
       )
         .choices(modelChoices)
         .argParser(parseModel),
@@ -68,7 +68,7 @@ export function withJudgeOptions(command: Command): Command {
     .addOption(
       new Option(
         "--consistency <model>",
-        "what the system promises (default: what the run has recorded, else linearizable or strict-serializable)",
+        "The consistency model or isolation level that the system promises. (default: what the run has recorded, or else linearizable, and strict-serializable for transactions)",
       )
         .choices(consistencyModels)
         .argParser(parseConsistency),
@@ -76,30 +76,48 @@ export function withJudgeOptions(command: Command): Command {
     .addOption(
       new Option(
         "--convergence <off>",
-        "judge only the consistency model, and require nothing of the final reads, so that a lost write may pass",
+        "Do not require that the final reads agree. Minos then checks only the consistency model, so a lost write may pass.",
       ).choices(["off"]),
     )
-    .option("--transaction-order <file>", "Jepsen: a map from the :index of a completion to the version of its writes")
-    .addOption(jsonOption("--initial <json>", "the initial value, as JSON (default: what the file says)"))
-    .option("--keyed", "Jepsen: values are [key value]")
-    .option("--no-keyed", "Jepsen: values are plain pairs, not [key value]")
-    .addOption(new Option("--failed-cas <meaning>", "Jepsen: what a failed cas means").choices(failedCasMeanings))
+    .option(
+      "--transaction-order <file>",
+      "For Jepsen's transactions, a file with the order of their writes. It maps the :index of each completion to a version number, as in {3 100, 5 101}.",
+    )
+    .addOption(
+      jsonOption(
+        "--initial <json>",
+        "The value that each key has before the first write, as JSON. (default: what the file says)",
+      ),
+    )
+    .option("--keyed", "For Jepsen's files, read each pair as [key value].")
+    .option("--no-keyed", "For Jepsen's files, read each pair as one plain value, and not as [key value].")
+    .addOption(
+      new Option(
+        "--failed-cas <meaning>",
+        "For Jepsen's files, what a failed compare-and-set proves. With mismatch, the register held another value. With unknown-reason, the operation only did not happen.",
+      ).choices(failedCasMeanings),
+    )
     .addOption(
       new Option(
         "--write-answer <meaning>",
-        "what it means if the result of a write is another value than the one that it wrote",
+        "What it means if a write answers with another value than it was given. The answer is what was really written, a result such as the old value, a lock's fencing token, or to be ignored.",
       ).choices(writeAnswers),
     )
     .addOption(
       new Option(
         "--order <by>",
-        "Jepsen: what orders the events if the order of the lines and their times disagree",
+        "For Jepsen's files, whether to trust the order of the lines or their times if the two disagree.",
       ).choices(eventOrders),
     )
-    .addOption(new Option("--empty-read <meaning>", "Porcupine: what a read without a value means").choices(emptyReads))
+    .addOption(
+      new Option(
+        "--empty-read <meaning>",
+        "For Porcupine's files, whether a read without a value found the key absent, or failed.",
+      ).choices(emptyReads),
+    )
     .option(
       "--field <name=meaning>",
-      `what a field of the file means: ${fieldMeanings.join(", ")}; repeatable`,
+      `What a field in the file means, as in Data=value. The meanings are ${fieldMeanings.join(", ")}. Repeat the option for several fields.`,
       collectPairs(
         (meaning) => fieldMeanings.some((known) => known === meaning),
         `Data=value, with one of ${fieldMeanings.join(", ")}`,
@@ -107,22 +125,24 @@ export function withJudgeOptions(command: Command): Command {
     )
     .option(
       "--function <name=meaning>",
-      "what an operation name or number in the file means: a function of a model, such as read or add, or ignored; repeatable",
+      "What the name or number of an operation in the file means, as in 2=delete. Give a function of the model, such as read or add, or the word ignored. Repeat the option for several.",
       // Which functions exist depends on --model, so `judgeSettings` checks the meaning.
       collectPairs(() => true, "2=delete"),
     )
-    .addOption(durationOption("--checker-time <duration>", `time limit for each file; ${beyondLimit} (default: 60s)`))
+    .addOption(
+      durationOption("--checker-time <duration>", `The time limit for each file. ${beyondLimit} (default: 60s)`),
+    )
     .addOption(
       numberOption(
         "--checker-memory <MiB>",
-        `memory for each history, and for its search; ${beyondLimit} (default: half of the machine's memory for the history, and 1024 for the search)`,
+        `The memory limit for holding a history, and for searching it. ${beyondLimit} (default: half of the machine's memory for the history, and 1024 for the search)`,
         [1],
       ),
     )
     .addOption(
       numberOption(
         "--configurations <n>",
-        `the most states that the search for a linearization may visit for each key; ${beyondLimit}`,
+        `The number of states that the checker may visit for each key while it searches for a valid order of the operations. ${beyondLimit}`,
         [1],
         20_000_000,
       ),

@@ -62,7 +62,7 @@ export function assertResultsFolder(path: string): void {
 }
 
 export const resultsOption = (): Option =>
-  new Option("--results <folder>", "the results folder").default("store", "store");
+  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default("store", "store");
 
 export const parallelOption = (description: string): Option =>
   numberOption("--parallel <n>", description, [1, 256]).default(availableParallelism(), "one per processor");
@@ -70,7 +70,7 @@ export const parallelOption = (description: string): Option =>
 export const jobOption = (): Option =>
   new Option(
     "--job <name>",
-    "with --shard: the name of the job that this shard belongs to. All its shards share one folder, and each resumes there by itself. A finished shard exits with 0, because `minos merge` gives the verdict",
+    "With --shard, the name of the job that this shard belongs to. All shards of a job share one folder, and an interrupted shard continues there when you start it again. A finished shard always exits with 0, because `minos merge` gives the verdict.",
   ).argParser(parseJobId);
 
 const nameOf = ({ long, flags }: Option): string => long ?? flags;
@@ -81,5 +81,5 @@ export const largestSeed = 2 ** 32 - 1;
 export const allowCodeOption = (): Option =>
   new Option(
     "--allow-code",
-    "allow a replay file or a stored plan.json to run the module, command or patch that it names (docs/security.md)",
+    "Allow a replay file or a stored plan.json to run the module, command or patch that it names. That code runs with your rights, so use this option only for files that you trust. See docs/security.md.",
   );

@@ -37,8 +37,18 @@ export function addResultOptions(command: Command, terminal: CommandTerminal): C
   // Publishing is set up as soon as one of the options is parsed, so that even a wrong argument after it is reported.
   const listen = (): void => terminal.onResults(publish);
   return command
-    .addOption(outputOption("--junit <file>", "write JUnit XML"))
-    .addOption(outputOption("--sarif <file>", "write SARIF 2.1.0"))
+    .addOption(
+      outputOption(
+        "--junit <file>",
+        "Also write the results to this file as JUnit XML, which most CI services can show.",
+      ),
+    )
+    .addOption(
+      outputOption(
+        "--sarif <file>",
+        "Also write the results to this file as SARIF 2.1.0, the format of GitHub's code scanning.",
+      ),
+    )
     .on("option:junit", listen)
     .on("option:sarif", listen)
     .hook("preAction", (_, actionCommand) => {

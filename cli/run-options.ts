@@ -35,11 +35,11 @@ export function flagOf(name: OptionName): Option {
   const { flag, help, type, default: byDefault } = optionNamed(name);
 
   // The table is in run/, which may not import the backends. So the names of the backends are added to the help of --on
-  // here: before its first semicolon, or else at its end.
+  // here: at the end of its first sentence.
   const choices = name === "on" ? `: ${backendNames.join(", ")}` : "";
   const description = [
-    help.replace(/(?=;)|$/, choices),
-    type.placeholder === "choice" ? ` [${type.allowed}]` : "",
+    help.replace(".", `${choices}.`),
+    type.placeholder === "choice" ? ` (choices: ${type.allowed})` : "",
     byDefault === undefined ? "" : ` (default: ${type.format(byDefault)})`,
   ].join("");
 
@@ -72,9 +72,15 @@ export function addRunOptions(command: Command, except: readonly OptionName[] = 
       if (group === heading && !except.includes(name)) command.addOption(flagOf(name).helpGroup(`${heading}:`));
 
   command
-    .option("--require-system", "fail if no option or plan names a system, instead of testing the included store")
+    .option(
+      "--require-system",
+      "Fail if neither the options nor the plan name a system. Without this option, Minos would test the included store.",
+    )
     .addOption(resultsOption())
-    .option("--explain", "for a single run: also print how each key was judged, and the test strength");
+    .option(
+      "--explain",
+      "After a single run, also print how each key was judged, and whether the test was strong enough to find a bug.",
+    );
   return addClusterOptions(command).option("--json", jsonHelp);
 }
 
@@ -83,11 +89,11 @@ export function addClusterOptions(command: Command): Command {
   return command
     .option(
       "--toxiproxy <path>",
-      "the toxiproxy-server to use, or PATH to search for it; on local it replaces the built-in proxy, and on docker it goes into the image",
+      "The path of a toxiproxy-server, or the word PATH to search for one. With --on local, it replaces the proxy that is built into Minos. With --on docker, Minos copies it into the image.",
     )
     .option(
       "--base-image <image>",
-      "with --on docker: the base image of the nodes (default: an image made from this machine's Node.js)",
+      "With --on docker, the base image of the nodes. (default: an image made from this machine's Node.js)",
     );
 }
 
@@ -148,7 +154,7 @@ const defaultFreezeMs = 300_000;
 export function addFreezeOptions(command: Command): Command {
   return command.option(
     "--freeze-for <duration>",
-    "with --on-violation freeze: how long the nodes stay frozen (default: 5m on a terminal, else only while their data is copied)",
+    "With --on-violation freeze, how long the nodes stay frozen. (default: 5m on a terminal, otherwise only while Minos copies their data)",
   );
 }
 

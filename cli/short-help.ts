@@ -3,8 +3,8 @@ import { Help, type Command } from "commander";
 
 const columns = 80;
 
-/** The part of a description that the short help leaves out: all from the first semicolon, or from the default. */
-const details = /(?:;| \(default: ).*/;
+/** The part of a description that the short help leaves out: all from the end of its first sentence. */
+const details = /\.(?: .*)?$/;
 /** A default at the very end of a description, such as " (default: 5s)". */
 const trailingDefault = / \(default: [^()]*\)$/;
 
@@ -15,12 +15,12 @@ function shortLine(term: string, description: string): string {
 }
 
 /**
- * Limits `--help` to the options in `flags`, separated by spaces. Each gets one line: its description up to
- * the first semicolon, and its default if there is room.
+ * Limits `--help` to the options in `flags`, separated by spaces. Each gets one line: the first sentence of its
+ * description, and its default if there is room. The command's own description is cut to its first paragraph.
  */
-export function addShortHelp(command: Command, flags: string, examples: readonly string[]): void {
+export function addShortHelp(command: Command, flags: string): void {
   let showsAll = false;
-  command.option("--help-all", "show all options, with details").on("option:help-all", () => {
+  command.option("--help-all", "Show all options, with details.").on("option:help-all", () => {
     showsAll = true;
     command.help();
   });
@@ -35,8 +35,8 @@ export function addShortHelp(command: Command, flags: string, examples: readonly
 
     const width = Math.max(...rows.map(([term]) => term.length));
     const lines = rows.map(([term, description]) => shortLine(term.padEnd(width), description));
-    const head = [`Usage: ${help.commandUsage(command)}`, command.summary()];
-    return [...head, "", ...lines, "", "Examples:", ...examples.map((example) => `  ${example}`), ""].join("\n");
+    const [purpose = ""] = command.description().split("\n\n");
+    return [`Usage: ${help.commandUsage(command)}`, help.boxWrap(purpose, columns), "", ...lines, ""].join("\n");
   };
 
   command.configureHelp({

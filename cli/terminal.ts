@@ -195,4 +195,4 @@ function jsonOutput(
 }
 
 /** The help of `--json`, for a command that does not describe its document. */
-export const jsonHelp = "print one JSON document on standard output";
+export const jsonHelp = "Print the result as one JSON document.";

@@ -64,63 +64,96 @@ interface MaelstromFlags {
 /** Declares the arguments, the options and the action of `minos maelstrom` on `command`. */
 export function register(command: Command, { numberOption, run }: CommandHost): void {
   command
-    .description("test a program that was written for Maelstrom, with the options of `maelstrom test`")
-    .argument("[arguments...]", "the workload, unless -w names it; then arguments for the program")
-    .addOption(new Option("-w, --workload <name>", "what the clients do").choices([...programWorkloads.keys()]))
-    .option("--program <file>", 'the node: a program, a script, or a command such as "python3 node.py"')
-    .option("--bin <file>", "the same as --program")
-    .option("--on <cluster>", "stdio: real processes (default); simulation: JavaScript or TypeScript in virtual time")
-    .option("--node-count <n>", "number of nodes, which are called n0, n1, … (default: 5)")
-    .option("--nodes <names>", "as many nodes as this list has names")
-    .option("--concurrency <n>", "number of clients; 2n means two per node (default: 3n)")
-    .option("--rate <n>", "requests per second, all clients together (default: 50)")
-    .option("--time-limit <seconds>", "how long clients send requests (default: 5)")
-    .option("--recovery-time <seconds>", "how long nodes get to converge before the final reads (default: 10)")
+    .description(
+      "Test a program that was written for Maelstrom, such as a solution of the Gossip Glomers challenges. Minos starts it as several nodes, sends requests, injects faults and checks the answers. The options are those of `maelstrom test`.",
+    )
+    .argument("[arguments...]", "The workload, unless -w names it, and then the arguments for your program.")
+    .addOption(new Option("-w, --workload <name>", "What the clients do.").choices([...programWorkloads.keys()]))
+    .option("--program <file>", 'Your node: a program, a script, or a command such as "python3 node.py".')
+    .option("--bin <file>", "The same as --program.")
+    .option(
+      "--on <cluster>",
+      "How the nodes run. With stdio, they are real processes. With simulation, a program in JavaScript or TypeScript runs in virtual time. (default: stdio)",
+    )
+    .option("--node-count <n>", "The number of nodes. They are called n0, n1, and so on. (default: 5)")
+    .option("--nodes <names>", "Another way to give the number of nodes. Minos only counts the names in this list.")
+    .option("--concurrency <n>", "The number of clients. 2n means two for each node. (default: 3n)")
+    .option("--rate <n>", "The number of requests per second, of all clients together. (default: 50)")
+    .option("--time-limit <seconds>", "How long the clients send requests. (default: 5)")
+    .option(
+      "--recovery-time <seconds>",
+      "How long the nodes may take to agree before Minos makes the final reads. (default: 10)",
+    )
     .addOption(hiddenRunOption("--recovery-bound <duration>"))
     .addOption(hiddenRunOption("--keys <n>"))
     .addOption(hiddenRunOption("--operation-timeout <duration>"))
     .addOption(hiddenRunOption("--checker-time <duration>"))
     .addOption(hiddenRunOption("--checker-memory <MiB>"))
-    .option("--nemesis <faults>", "faults, separated by commas: rough, partition, latency, packet-loss, pause, kill")
+    .option(
+      "--nemesis <faults>",
+      "The faults to inject, separated by commas: partition, latency, packet-loss, pause or kill. The preset rough injects short faults that overlap.",
+    )
     .option(
       "--nemesis-interval <seconds>",
-      "mean length of a fault, and of the time between two (default: 10, and less where a run is short)",
+      "The mean length of a fault, and of the pause between two faults. (default: 10, or less in a short run)",
     )
-    .option("--latency <ms>", "mean delay of messages between nodes (default: 0)")
+    .option("--latency <ms>", "The mean delay of the messages between nodes. (default: 0)")
     .addOption(
-      new Option("--latency-dist <name>", "how delays vary; all but constant reorder messages").choices(
-        latencyDistributions,
-      ),
+      new Option(
+        "--latency-dist <name>",
+        "How the delays vary. Unless they are constant, messages can overtake each other.",
+      ).choices(latencyDistributions),
     )
-    .option("--loss <share>", "share of the messages between nodes that is lost, from 0 to 1 (default: 0)")
+    .option("--loss <share>", "The share of the messages between nodes that is lost, from 0 to 1. (default: 0)")
     .addOption(
-      new Option("--topology <name>", "broadcast: the neighbours that nodes are offered (default: grid)").choices(
-        topologies,
-      ),
+      new Option(
+        "--topology <name>",
+        "For the workload broadcast, which neighbours Minos suggests to each node. (default: grid)",
+      ).choices(topologies),
     )
-    .option("--availability <share>", "share of the requests that must succeed: total, or from 0 to 1 (default: 0)")
-    .option("--consistency-models <level>", "the isolation level of transactions (default: strict-serializable)")
-    .option("--key-count <n>", "number of keys in use at a time (default: 4)")
-    .addOption(numberOption("--max-txn-length <n>", "most steps in a transaction (default: 4)", [1]))
+    .option(
+      "--availability <share>",
+      "The share of the requests that must succeed, from 0 to 1. Write total for all of them. (default: 0)",
+    )
+    .option(
+      "--consistency-models <level>",
+      "The isolation level that transactions must satisfy. (default: strict-serializable)",
+    )
+    .option("--key-count <n>", "The number of keys that are in use at a time. (default: 4)")
+    .addOption(numberOption("--max-txn-length <n>", "The largest number of steps in a transaction. (default: 4)", [1]))
     .addOption(
       numberOption(
         "--max-writes-per-key <n>",
-        "writes after which a new key replaces a key (default: 32; of a list at most 1000)",
+        "The number of writes after which the clients move on to a new key. For lists, it is at most 1000. (default: 32)",
         [1],
       ),
     )
-    .option("--service-memory <MiB>", "what the services, such as lin-kv, may store together (default: 256)")
-    .option("--log-stderr", "show the nodes' standard error at once; it is always kept")
-    .option("--log-net-send", "show each message when it is sent")
-    .option("--log-net-recv", "show each message when it arrives")
-    .addOption(numberOption("--test-count <n>", "repeat the test with new seeds, until one is not valid", [1], 1))
-    .addOption(
-      numberOption("--seed <n>", "decides requests, faults and latencies (default: random, and printed)", [
-        0,
-        largestSeed,
-      ]),
+    .option(
+      "--service-memory <MiB>",
+      "How much data Maelstrom's services, such as lin-kv, may store together. (default: 256)",
     )
-    .option("--results <folder>", "the results folder", "store")
+    .option(
+      "--log-stderr",
+      "Print the nodes' standard error while they run. Minos always keeps it in the run's folder.",
+    )
+    .option("--log-net-send", "Print each message when it is sent.")
+    .option("--log-net-recv", "Print each message when it arrives.")
+    .addOption(
+      numberOption(
+        "--test-count <n>",
+        "Run the test this many times with new seeds, and stop at the first run that is not valid.",
+        [1],
+        1,
+      ),
+    )
+    .addOption(
+      numberOption(
+        "--seed <n>",
+        "The number from which Minos draws the requests, faults and delays. (default: a random seed, which Minos prints)",
+        [0, largestSeed],
+      ),
+    )
+    .option("--results <folder>", "The folder in which Minos keeps its runs.", "store")
     .action(async (args: readonly string[], _: unknown, command: Command) => {
       const rest = withoutDashedOptions(args, command);
       await performTests(rest, command.opts(), command, run);

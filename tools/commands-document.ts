@@ -4,6 +4,7 @@ import { groupBy } from "../checker/index.js";
 import { exitCodes } from "../run/index.js";
 import { loadCommands } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
+import { examplesOf } from "../cli/examples.js";
 import { createTerminal, jsonHelp } from "../cli/terminal.js";
 import { table } from "./table.js";
 
@@ -46,42 +47,82 @@ function allCommands(): ReadonlyMap<string, Command> {
   return found;
 }
 
-const capitalizedWithPeriod = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}.`;
+/** Matches a span of code, or a flag outside of one. A flag takes along the value that follows it in some sentences. */
+const codeOrFlag =
+  /`[^`]*`|(?<![\w-])--(?:on (?:local|docker)|on-violation freeze|nemesis deep|set \w+=\w+|[a-z][a-z-]*)/g;
 
-function optionRows(command: Command): readonly (readonly string[])[] {
+/** Turns a help text into Markdown: a flag becomes code, and the path of a page becomes a link. */
+function markdownOf(text: string): string {
+  return text
+    .replaceAll(codeOrFlag, (found) => (found.startsWith("`") ? found : `\`${found}\``))
+    .replaceAll(/docs\/([\w-]+\.md)(#[\w-]+)?/g, "[$1]($1$2)");
+}
+
+/** An argument or an option, as the help shows it. */
+interface Entry {
+  readonly term: string;
+  readonly description: string;
+  /** The heading under which `--help-all` lists it. */
+  readonly heading?: string | undefined;
+}
+
+function optionsOf(command: Command): readonly Entry[] {
   const help = command.createHelp();
   return help
     .visibleOptions(command)
     .filter((option) => !option.name().startsWith("help") && option.description !== jsonHelp)
-    .map((option) => [`\`${option.flags}\``, help.optionDescription(option)]);
+    .map((option) => ({
+      term: option.flags,
+      description: help.optionDescription(option),
+      heading: option.helpGroupHeading,
+    }));
+}
+
+function argumentsOf(command: Command): readonly Entry[] {
+  const help = command.createHelp();
+  return help.visibleArguments(command).map((argument) => ({
+    term: help.argumentTerm(argument),
+    description: help.argumentDescription(argument),
+    heading: "Arguments:",
+  }));
+}
+
+/** A list of the entries for each of their headings. */
+function listsOf(entries: readonly Entry[]): readonly string[] {
+  const byHeading = groupBy(entries, ({ heading = "Options:" }) => heading);
+  return [...byHeading].flatMap(([heading, listed]) => [
+    `**${heading.replace(/:$/, "")}**`,
+    listed.map(({ term, description }) => `- \`${term}\`: ${markdownOf(description)}`).join("\n"),
+  ]);
 }
 
 const linkTo = (invocation: string): string => `[${invocation}](#${invocation.replaceAll(" ", "-")})`;
 
 /** The section of one command. An option that a command of `earlier` has in the same words is only named. */
 function section(invocation: string, command: Command, earlier: readonly (readonly [string, Command])[]): string {
-  const help = command.createHelp();
-  const explainedIn = (cells: readonly string[]): string | undefined =>
-    earlier.find(([, other]) => optionRows(other).some((row) => row.join() === cells.join()))?.[0];
-  const options = groupBy(optionRows(command), explainedIn);
-  const rows = [
-    ...help
-      .visibleArguments(command)
-      .map((argument) => [`\`${help.argumentTerm(argument)}\``, help.argumentDescription(argument)]),
-    ...(options.get(undefined) ?? []),
-  ];
-  const shared = [...options].flatMap(([other, some]) => {
+  const explainedIn = ({ term, description }: Entry): string | undefined =>
+    earlier.find(([, other]) =>
+      optionsOf(other).some((option) => option.term === term && option.description === description),
+    )?.[0];
+  const options = groupBy(optionsOf(command), explainedIn);
+
+  const references = [...options].flatMap(([other, shared]) => {
     if (other === undefined) return [];
-    const names = some.map(([flags = ""]) => flags.replace(/ [<[].*`/, "`"));
-    const isLikeRun = invocation === "minos campaign" && other === "minos run";
-    return isLikeRun ? `the options of ${linkTo(other)}` : `${names.join(", ")} as in ${linkTo(other)}`;
+    if (invocation === "minos campaign" && other === "minos run")
+      return `A campaign also takes the options of ${linkTo(other)}.`;
+
+    const names = shared.map(({ term }) => `\`${term.replace(/ [<[].*/, "")}\``);
+    return `See ${linkTo(other)} for ${new Intl.ListFormat("en").format(names)}.`;
   });
+
   return [
     `## ${invocation}`,
-    capitalizedWithPeriod(command.description()),
-    `    ${help.commandUsage(command)}`,
-    ...(rows.length === 0 ? [] : [table(["argument or option", "meaning"], rows)]),
-    ...(shared.length === 0 ? [] : [`It ${rows.length === 0 ? "takes" : "also takes"} ${shared.join(", and ")}.`]),
+    markdownOf(command.description()),
+    ["```sh", ...examplesOf(command), "```"].join("\n"),
+    "**Usage**",
+    `    ${command.createHelp().commandUsage(command)}`,
+    ...listsOf([...argumentsOf(command), ...(options.get(undefined) ?? [])]),
+    ...references,
   ].join("\n\n");
 }
 
@@ -91,22 +132,27 @@ export function commandsDocument(): string {
     const guide = guides[invocation];
     return [
       linkTo(invocation),
-      command.summary() || command.description(),
+      command.summary(),
       guide === undefined ? "" : `[${guide.replace(/#.*/, "")}](${guide})`,
     ];
   });
   return `# Commands
 
-Look up what a command does and which options it takes. \`--help\` prints the most common options, and
-\`--help-all\` the rest where a command has many:
+Look up what a command does and which options it takes. You get the same text in a terminal with \`--help\`.
+If a command has many options, \`--help\` shows only the common ones, and \`--help-all\` shows them all.
 
 \`\`\`sh
 npx --no-install minos run --help
 \`\`\`
 
+The examples on this page write \`minos\` for \`npx --no-install minos\`. The [glossary](README.md#glossary) explains
+terms such as *history*, *workload* and *seed*.
+
 ${table(["command", "what it does", "guide"], overview)}
 
-- Durations need a unit: \`500ms\`, \`60s\`, \`2m\`, \`1h\`.
+These rules hold for all commands:
+
+- A duration needs a unit, as in \`500ms\`, \`60s\`, \`2m\` or \`1h\`.
 - With \`--json\` a command prints one JSON document on standard output, also when it fails.
   \`minos trace\` prints one object per line.
 - Progress and errors go to standard error.

@@ -38,24 +38,36 @@ const shareForLoop = 0.2;
 
 export function registerBisect(command: Command, session: Session): void {
   command
-    .description("find the commit that introduced a failure, even one that only some runs show")
-    .argument("<run>", "a replay file, or the folder of a stored run or regression")
-    .requiredOption("--good <commit>", "a commit without the failure")
-    .option("--bad <commit>", "a commit with the failure", "HEAD")
+    .description(
+      "Find the commit that introduced a failure. Minos repeats the failed run on the commits between --good and --bad. It makes several runs on each commit, so this also works for a failure that only some runs show.",
+    )
+    .argument("<run>", "The failed run: a replay file, or the folder of a stored run or of a regression.")
+    .requiredOption("--good <commit>", "A commit that does not have the failure.")
+    .option("--bad <commit>", "A commit that has the failure.", "HEAD")
     .option(
       "--repository <folder>",
-      "a folder in the git repository; the run's relative paths start there, and the included store is built from the system/store below it",
+      "A folder in the git repository to search. The relative paths of the run start in this folder. For the included store, it is the folder that holds system/store.",
       ".",
     )
     .option(
       "--system <path>",
-      "the module that describes your system, as a path in today's working tree (default: the module of the recorded run)",
+      "The module that describes your system, as a path in your current working tree. (default: the module of the failed run)",
     )
     .addOption(allowCodeOption())
-    .option("--prepare <command>", "run this command in each commit's files before your system is loaded")
-    .addOption(durationOption("--budget <duration>", "start nothing new after this time", "10m"))
-    .addOption(parallelOption("the number of simulated runs at a time; real runs are made one after another"))
-    .addOption(numberOption("--seed <n>", "the first seed (default: the recorded run's seed plus 1)", [0, largestSeed]))
+    .option(
+      "--prepare <command>",
+      'A command that Minos runs in the files of each commit before it loads your system, such as "npm ci".',
+    )
+    .addOption(durationOption("--budget <duration>", "Start no new run after this time.", "10m"))
+    .addOption(
+      parallelOption("The number of simulated runs at a time. Runs on real nodes are always made one after another."),
+    )
+    .addOption(
+      numberOption("--seed <n>", "The seed of the first new run. (default: the seed of the failed run, plus 1)", [
+        0,
+        largestSeed,
+      ]),
+    )
     .action(async (path: string, options: BisectOptions) => {
       session.exitCode = await performBisect(path, options, session.terminal);
     });

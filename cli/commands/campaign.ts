@@ -85,30 +85,53 @@ interface CampaignOptions extends RunFlags, FreezeFlags {
 export function registerCampaign(command: Command, session: Session): void {
   command
     .description(
-      "run a campaign file, or every combination of the options, with one summary; without either, run the default plan once",
+      "Make many runs, and sum them up in one report. List the runs in a campaign file, or let Minos combine all --seeds, --workloads and --nemeses.\n\nWithout a file and without such lists, the campaign is a single run.",
     )
-    .argument("[file]", "a campaign file; YAML, JSON, or a module with defineCampaign (docs/campaigns.md)")
-    .option("--plan <file>", "a plan file that every run starts from")
+    .argument(
+      "[file]",
+      "A campaign file that lists the runs. It is YAML, JSON, or a module that calls defineCampaign. See docs/campaigns.md.",
+    )
+    .option("--plan <file>", "A plan file with the options that all runs share.")
     .addOption(allowCodeOption())
-    .option("--seeds <list>", 'the seeds, such as "1..100" or "3,7"')
-    .option("--workloads <list>", "the workloads, separated by commas")
-    .option("--nemeses <list>", "presets or kinds of faults, separated by commas")
-    .option("--mutants <list>", "mutants of the included store, separated by commas")
+    .option("--seeds <list>", 'The seeds to run, such as "1..100" or "3,7".')
+    .option("--workloads <list>", "The workloads to run, separated by commas.")
+    .option(
+      "--nemeses <list>",
+      'The faults to try in turn, such as "kill,partition". Each entry is a preset or a kind of fault, and gets runs of its own.',
+    )
+    .option(
+      "--mutants <list>",
+      "The mutants to test, separated by commas. A mutant is a copy of the included store with a deliberate bug.",
+    )
     .option(
       "--parallel <n>",
-      "the number of runs at a time; auto starts as many as the machine can take (default: auto)",
+      "The number of runs at a time. With auto, Minos starts as many as the machine can take. (default: auto)",
     )
     .option(
       "--budget <duration>",
-      "start no new run after this time, such as 2h; the time before a --resume counts too",
+      "Start no new run after this time, such as 2h. If you resume the campaign, the time that it has already used counts too.",
     )
-    .option("--shard <i/n>", "run only part i of n; `minos merge` joins the parts")
+    .option(
+      "--shard <i/n>",
+      "Divide the runs into n parts, and run only part i, as in 2/8. `minos merge` joins the results of the parts.",
+    )
     .addOption(jobOption())
-    .option("--resume <folder>", "resume an interrupted campaign; give its folder, or latest")
-    .option("--events <file>", "append each event to this file, one JSON object per line; - is standard output")
-    .addOption(new Option("--dry-run", "only check and list the runs").conflicts(["junit", "sarif"]));
+    .option(
+      "--resume <folder>",
+      "Continue the interrupted campaign in this folder. Write latest for the most recent campaign.",
+    )
+    .option(
+      "--events <file>",
+      "Append the campaign's progress to this file, as one JSON object per line. Write - for standard output.",
+    )
+    .addOption(
+      new Option("--dry-run", "Check the options and list the runs, but start none.").conflicts(["junit", "sarif"]),
+    );
   addResultOptions(command, session.terminal);
-  command.option("--canary", "add seven runs in which Minos falsifies some answers; the checker must detect each kind");
+  command.option(
+    "--canary",
+    "Add runs in which Minos falsifies some answers, to prove that the test can fail. The checker must detect each kind of falsified answer.",
+  );
   addFreezeOptions(addRunOptions(command, ["canary"])).action(
     async (file: string | undefined, options: CampaignOptions) => {
       let fromFile: Campaign | null = null;
@@ -126,11 +149,7 @@ export function registerCampaign(command: Command, session: Session): void {
       }
     },
   );
-  addShortHelp(
-    command,
-    "system compose client plan seeds workloads nemeses time-limit parallel budget resume dry-run",
-    ["minos campaign --system etcd --seeds 1..20 --nemeses kill,partition", "minos campaign nightly.yaml --budget 2h"],
-  );
+  addShortHelp(command, "system compose client plan seeds workloads nemeses time-limit parallel budget resume dry-run");
 }
 
 async function performCampaign(

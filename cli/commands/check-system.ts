@@ -16,13 +16,19 @@ import { addShortHelp } from "../short-help.js";
 export function registerCheckSystem(command: Command, session: Session): void {
   command
     .description(
-      "test your client, compose file or description on the running system, without faults and with one fault of each kind",
+      "Find mistakes in your client, compose file or system module before you trust a verdict. Minos runs the system without faults and then with one fault of each kind, and says what you need to correct.",
     )
-    .argument("[system]", "a name from `minos systems`, or a module's path; see docs/system-module.md")
-    .option("--on <backend>", "without --compose: local or docker (default: local)")
-    .option("--nodes <n>", "the number of nodes (default: 3, if the system allows that)")
-    .option("--replication <n>", "the number of nodes in one replication group (default: all)")
-    .option("--workload <name>", "what the clients do (default: the first workload that the system's functions allow)")
+    .argument("[system]", "A name from `minos systems`, or the path of a system module. See docs/system-module.md.")
+    .option(
+      "--on <backend>",
+      "Where the nodes run: local or docker. A compose file always runs in its own containers. (default: local)",
+    )
+    .option("--nodes <n>", "The number of nodes. (default: 3, if the system allows that)")
+    .option("--replication <n>", "The number of nodes that hold copies of the same keys. (default: all nodes)")
+    .option(
+      "--workload <name>",
+      "What the clients do, such as register. (default: the first workload for which the client has all functions)",
+    )
     .addOption(resultsOption())
     .action(async (file: string | undefined, options: RunFlags) => {
       session.exitCode = await performCheckSystem(file, options, session.terminal);
@@ -41,10 +47,7 @@ export function registerCheckSystem(command: Command, session: Session): void {
     "convergence",
   ] as const)
     command.addOption(flagOf(name));
-  addShortHelp(command, "compose client targets serve exclude set on nodes workload", [
-    'minos check-system --compose compose.yaml --client "python client.py"',
-    "minos check-system ./system.mjs",
-  ]);
+  addShortHelp(command, "compose client targets serve exclude set on nodes workload");
 }
 
 async function performCheckSystem(file: string | undefined, options: RunFlags, terminal: Terminal): Promise<ExitCode> {

@@ -20,25 +20,20 @@ interface CheckFlags extends JudgeOptions {
   readonly explain?: boolean;
 }
 
-const footer = `
-docs/checker.md#write-a-history shows the file that your own test can write.
-For a run's directory, Minos judges its history.jsonl; for a folder, every history below it.
---model and --initial override what a file says. Jepsen's files are cas registers with the first value null (nil).
-Transactions are recognized. The output lists their isolation levels; the exit code is about the level of --consistency.
-A malformed file is unknown (exit code 2). A file that cannot be read is bad usage (254).`;
-
 export function registerCheck(command: Command, session: Session): void {
   command
     .description(
-      "judge recorded histories: those of Minos, Jepsen (EDN, JSON, text, logs), Porcupine, AWDIT, dbcop or Cobra",
+      "Check whether a recorded history is consistent. A history is the list of the operations that clients performed, with their answers. Minos reads its own files, and those of Jepsen (EDN, JSON, text and logs), Porcupine, AWDIT, dbcop and Cobra. To write such a file from your own test, see docs/checker.md#write-a-history.\n\nMinos takes the model and the initial value from the file, unless you give --model or --initial. It reads Jepsen's files as compare-and-set registers that begin with null (nil). For transactions, it lists the isolation levels that hold, and the exit code is about the level of --consistency.\n\nA malformed file gets the verdict unknown (exit code 2). A file that cannot be read counts as bad usage (exit code 254).",
     )
-    .argument("<file...>", "history files, run directories, folders of them, or - for the standard input");
+    .argument(
+      "<file...>",
+      "The histories to check. Give files, the folders of runs, or - for standard input. For any other folder, Minos checks every history below it.",
+    );
   withJudgeOptions(command)
     .option(
       "--explain",
-      "also show the operations that contradict each other, how each key was judged, and the test strength",
+      "Also show the operations that contradict each other, how each key was judged, and whether the test was strong enough to find a bug.",
     )
-    .addHelpText("after", footer)
     .action(async (paths: readonly string[], flags: CheckFlags) => {
       const { terminal } = session;
       const checkAll = (signal: AbortSignal | null) => checkFiles(paths, flags, signal, terminal);

@@ -43,17 +43,22 @@ interface RenewFlags {
 
 export function registerRegressionCommands(ci: Command, session: Session): void {
   ci.command("add")
+    .summary("keep a failed run as a regression")
     .description(
-      "keep a failed run as a regression. Without a known-bad build, it must be the replay file of a Maelstrom program, or a real run whose bug is not fixed yet or was shrunk before the fix. A real run is repeated for up to --budget (default: 10m), to measure how often it fails",
+      "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. Minos repeats a run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. You need no --known-bad for a run on real nodes whose bug is not fixed yet, or that you shrank before the fix, and none for the replay file of a Maelstrom program. For any other run, name a build that has the bug with --known-bad.",
     )
-    .argument("<run>", "a replay file of minos hunt, or the folder of a stored run")
-    .option("--name <name>", "name of the regression's folder (default: the bug and the seed)")
-    .option("--title <text>", "what went wrong (default: derived from the run)")
-    .option("--known-bad <id, patch or module>", "a build that has the bug (default: the run's mutant)")
+    .argument("<run>", "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote.")
+    .option("--name <name>", "The name of the regression's folder. (default: made from the bug and the seed)")
+    .option("--title <text>", "A line that says what went wrong. (default: taken from the run)")
+    .option(
+      "--known-bad <id, patch or module>",
+      "A build of the system that still has the bug: the id of a mutant, a patch file or a module. The regression must fail on that build. (default: the mutant of the run)",
+    )
     .addOption(
-      new Option("--measure <what>", "compare what an operation costs instead of judging its answers").choices(
-        measureNames,
-      ),
+      new Option(
+        "--measure <what>",
+        "Keep a performance regression, which compares this cost of an operation and does not judge the answers.",
+      ).choices(measureNames),
     )
     .addOption(allowCodeOption())
     .action(async (path: string, flags: AddFlags) => {
@@ -61,9 +66,12 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     });
 
   ci.command("renew")
-    .description("search again for the bugs of regressions that no longer detect them, and keep what is found")
-    .argument("[name...]", "names of regressions (default: all that no longer detect their bug)")
-    .addOption(durationOption("--search-time <duration>", "how long to search for each bug", "2m"))
+    .summary("repair regressions that no longer detect their bug")
+    .description(
+      "Repair regressions that no longer detect their bug, which can happen when the system's code changes. Minos searches for each bug again in its known-bad build, and keeps the run that shows it.",
+    )
+    .argument("[name...]", "The regressions to renew. (default: all that no longer detect their bug)")
+    .addOption(durationOption("--search-time <duration>", "How long to search for each bug.", "2m"))
     .action(async (names: readonly string[], flags: RenewFlags) => {
       session.exitCode = await performRenew(names, { ...flags, ...ci.opts<SharedFlags>() }, session.terminal);
     });

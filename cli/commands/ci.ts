@@ -47,18 +47,20 @@ interface CiOptions {
 }
 
 export function registerCi(ci: Command, session: Session): void {
-  ci.description("run the regressions; for a system with simulated regressions, also the canary and simulated seeds")
-    .option("--regressions <folder>", "the folder of regressions", defaultRegressions)
-    .option("--only <name>", "run only this regression")
+  ci.description(
+    "Run your regressions, and fail if a bug has come back. A regression is a failed run that you have kept with `minos ci add`.\n\nIf the system has simulated regressions, Minos also simulates it with further seeds. It then makes a canary run too, in which it falsifies answers to prove that the test can fail.",
+  )
+    .option("--regressions <folder>", "The folder that holds the regressions.", defaultRegressions)
+    .option("--only <name>", "Run only the regression with this name.")
     .addOption(
       durationOption(
         "--budget <duration>",
-        "skip (and list) what would not end within this time; spend the rest on seeds derived from the commit. For ci add: how long to measure",
+        "The time that the command may take. Minos skips and lists the checks that would not end in time, and spends any time that is left on new seeds, which it derives from the commit. With `minos ci add`, this is how long to measure the failure.",
       ),
     )
     .option(
       "--allow-unknown <percent>",
-      "the percentage of runs that may end without a verdict (default: 10 for a pull request, else 0)",
+      "The percentage of runs that may end without a verdict before the command fails. (default: 10 for a pull request, otherwise 0)",
     )
     .addOption(resultsOption())
     .action(async (options: CiOptions) => {

@@ -13,16 +13,19 @@ import type { Terminal } from "../terminal.js";
 export function registerClean(command: Command, session: Session): void {
   command
     .description(
-      "remove what dead runs left behind (processes, temporary folders, containers, networks, volumes, images), or old stored runs",
+      "Remove what killed or crashed runs have left on this machine: processes, temporary folders, containers, networks, volumes and images. Runs that are still going are left alone. With --older, remove old results instead.",
     )
-    .option("--older <age>", "instead, remove stored runs and campaigns that are older, e.g. 7d or 12h")
+    .option(
+      "--older <age>",
+      "Remove the stored runs and campaigns that are older than this, such as 7d or 12h, and nothing else.",
+    )
     .option(
       "--ended <runs...>",
-      "also clean up after these runs of another machine or container; Minos cannot see whether they have ended",
+      "Also clean up after these runs, which were started on another machine or in a container. Minos cannot see whether such a run has ended, so it needs your word.",
     )
-    .option("--keep-images", "keep the images that Minos has built, so that the next run need not build them again")
+    .option("--keep-images", "Keep the images that Minos has built, so that the next run need not build them again.")
     .addOption(resultsOption())
-    .option("--dry-run", "with --older: only list what would be removed")
+    .option("--dry-run", "With --older, list what would be removed, but remove nothing.")
     .action(async (options: CleanOptions) => {
       const { terminal } = session;
       if (options.older !== undefined) return removeOld(options.older, options, terminal);

@@ -40,12 +40,16 @@ interface Finding {
 export function registerDoctor(command: Command, session: Session): void {
   command
     .description(
-      "report what works on this machine, first for your compose file or system, and whether the checker detects a falsified answer",
+      "Check which backends and faults work on this machine, and say what to install for the others. The needs of your compose file or system come first. Minos also confirms that its checker detects a falsified answer.",
     )
-    .option("--compose <file>", "check what this compose file needs (default: the one in this folder)", joinRepeated)
+    .option(
+      "--compose <file>",
+      "Check what this compose file needs. (default: the compose file in the current folder)",
+      joinRepeated,
+    )
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))
-    .option("--system <name>", "check what this system needs, and list the faults that it does not support")
+    .option("--system <name>", "Check what this system needs, and list the faults that it does not support.")
     .action(async (flags: DoctorFlags) => {
       session.exitCode = await performDoctor(flags, session.terminal);
     });

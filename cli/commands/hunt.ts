@@ -77,10 +77,10 @@ const fixedAtStart = [
 
 /** The help for the options of `minos run` that have other defaults in a hunt. */
 const helpInHunt: Readonly<Record<string, string>> = {
-  on: "where the nodes run (default: in simulation if the system allows it, else as for minos run)",
-  nodes: "the number of nodes (default: several sizes in turn)",
+  on: "Where the nodes run: simulation, local or docker. (default: simulation if the system can be simulated, otherwise as for `minos run`)",
+  nodes: "The number of nodes. (default: several sizes in turn)",
   speed:
-    "let the system live so many times as fast (default: the highest speed that is safe and that the machine keeps up with)",
+    "Make the system run this many times as fast, with shorter time-outs or a faster clock. (default: the highest speed that is safe and that this machine keeps up with)",
 };
 
 export function registerHunt(command: Command, session: Session): void {
@@ -89,65 +89,89 @@ export function registerHunt(command: Command, session: Session): void {
   );
   command
     .description(
-      "search for bugs with many kinds of faults, workloads and sizes; simulate the system if it allows that",
+      "Search for bugs without saying where to look. Minos makes many short runs with different faults, workloads and cluster sizes, and reports each failure.\n\nA system that can be simulated runs in virtual time. Any other system runs on real nodes, which are local processes or containers. See docs/hunt.md.",
     )
-    .addOption(numberOption("--seed <n>", "the first seed (default: random, and printed)", [0, largestSeed]))
-    .addOption(numberOption("--runs <n>", "end the search after this many seeds", [1]))
+    .addOption(
+      numberOption("--seed <n>", "The seed of the first run. (default: a random seed, which Minos prints)", [
+        0,
+        largestSeed,
+      ]),
+    )
+    .addOption(numberOption("--runs <n>", "End the search after this many runs.", [1]))
     .addOption(
       durationOption(
         "--search-time <duration>",
-        "end the search after this time (default: 10m; 60s in simulation; no limit for a shard)",
+        "End the search after this time. (default: 10m on real nodes, 60s in simulation, and no limit with --shard)",
       ),
     )
     .option(
       "--time-limit <duration>",
-      "how long the clients send requests in each run (default: 20s to 3m; 10s in simulation, and random for a program)",
+      "How long the clients send requests in each run. (default: 20s to 3m on real nodes, 10s in simulation, and random with --program)",
     )
     .addOption(
       numberOption(
         "--rate <n>",
-        "the mean number of operations per second (default: the system's own rate; 50 in simulation, and random for a program)",
+        "The mean number of operations per second. (default: the system's own rate on real nodes, 50 in simulation, and random with --program)",
         [1, 100_000],
       ),
     )
-    .addOption(numberOption("--parallel <n>", "the number of runs at a time (default: up to one per core)", [1, 256]))
-    .option("--system <name>", "a name from `minos systems`, or a module (default: store)")
+    .addOption(
+      numberOption("--parallel <n>", "The number of runs at a time. (default: up to one per processor)", [1, 256]),
+    )
+    .option(
+      "--system <name>",
+      "A name from `minos systems`, or a module's path. (default: store, the key-value store that comes with Minos)",
+    )
     .addOption(
       new Option(
         "--program <file>",
-        "test a Maelstrom node; it must be JavaScript or TypeScript (docs/maelstrom.md)",
+        "A Maelstrom node in JavaScript or TypeScript. Minos tests it in place of a system. See docs/maelstrom.md.",
       ).conflicts(["system", "mutant"]),
     )
-    .option("--node-count <n>", "with --program: the number of nodes (default: random)")
-    .option("--concurrency <n>", "on real nodes or with --program: the number of clients; 2n means two per node")
-    .option("--key-count <n>", "with --program: the number of keys in use at a time (default: random)")
+    .option("--node-count <n>", "With --program, the number of nodes. (default: random)")
+    .option("--concurrency <n>", "The number of clients, on real nodes or with --program. 2n means two for each node.")
+    .option("--key-count <n>", "With --program, the number of keys that are in use at a time. (default: random)")
     .option(
       "--nemesis <faults>",
-      "on real nodes or with --program: the faults of every run (default: all that the system takes)",
+      "The faults of every run, on real nodes or with --program. (default: all faults that the system supports)",
     )
     .option(
       "--set <name=value>",
-      "fix a setting of the system; in simulation, the other settings are random in each run",
+      "A setting of the system that all runs share. In simulation, each run chooses the other settings at random.",
       joinRepeated,
     )
     .option(
       "-w, --workload <names>",
-      "what the clients do (default: all that fit on real nodes; in simulation, the workload of the system or the mutant, else register; lin-kv for a program)",
+      "What the clients do, such as register. By default, a hunt on real nodes tries all workloads that fit the system. A simulated hunt takes the workload of the system or the mutant, or else register. With --program, the default is lin-kv.",
     )
-    .option("--consistency <model>", "what the system promises, as for minos run")
-    .option("--mutant <id>", "test a store with a known bug (docs/mutants.md)")
-    .addOption(durationOption("--shrink-time <duration>", "how long to shrink (default: 30s; none on real nodes)"))
+    .option(
+      "--consistency <model>",
+      "The consistency model or isolation level that the system promises, as for `minos run`.",
+    )
+    .option(
+      "--mutant <id>",
+      "Test a copy of the included store that has a deliberate bug, such as M14. See docs/mutants.md.",
+    )
+    .addOption(
+      durationOption(
+        "--shrink-time <duration>",
+        "How long Minos tries to reduce a failed run to fewer faults and operations. (default: 30s in simulation, and not at all on real nodes)",
+      ),
+    )
     .addOption(flagOf("known_bugs").conflicts("resume"))
-    .option("--keep-going", "simulate on after a violation; a hunt on real nodes never stops at one")
+    .option(
+      "--keep-going",
+      "Continue a simulated hunt after its first violation. A hunt on real nodes always continues.",
+    )
     .option(
       "--shard <i/n>",
-      "run only part i of n of the seeds; needs --seed and --runs; `minos merge` joins the parts",
+      "Divide the runs into n parts, and run only part i, as in 2/8. This needs --seed and --runs. `minos merge` joins the results of the parts.",
     )
     .addOption(jobOption())
     .addOption(
       new Option(
         "--resume <folder>",
-        "resume a hunt; give its folder, or latest, and more time with --search-time",
+        "Continue the hunt in this folder. Write latest for the most recent hunt, and add --search-time to give it more time.",
       ).conflicts(fixedAtStart),
     )
     .addOption(resultsOption())
@@ -164,11 +188,7 @@ export function registerHunt(command: Command, session: Session): void {
   for (const option of optionsOfRealRuns)
     command.addOption(Object.assign(option, { description: helpInHunt[option.name()] ?? option.description }));
   addResultOptions(addClusterOptions(command), session.terminal);
-  addShortHelp(
-    command,
-    "system compose client program mutant on workload set seed runs search-time parallel keep-going resume",
-    ["minos hunt --system etcd", "minos hunt --program node.js --workload lin-kv"],
-  );
+  addShortHelp(command, "system compose client program on workload set seed runs search-time parallel resume");
 }
 
 async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {

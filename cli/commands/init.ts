@@ -19,30 +19,31 @@ import { askForClient, askOnTerminal, languageNames, subjectNames } from "./init
 export function registerInit(command: Command, session: Session): void {
   command
     .description(
-      "write the files to test your own system: the roles of the services in its compose file, a client and a workflow, or else a description in JavaScript with a toy server",
+      "Write the files for a first test of your own system.\n\nWith a compose file, Minos writes down which services get faults and which get clients. It can also write a client for you to complete, and a GitHub workflow. Without a compose file, it writes a system module in JavaScript and a toy server, which you replace with your system step by step.",
     )
-    .argument("[directory]", "where to write the files; existing files are never overwritten", ".")
+    .argument("[directory]", "The folder to write the files to. Minos never overwrites a file.", ".")
     .option(
       "--compose <file>",
-      "the compose file, which stays unchanged (default: the one in the directory)",
+      "The compose file that starts your system. Minos does not change it. (default: the compose file in the folder)",
       joinRepeated,
     )
     .addOption(
-      new Option("--test <subject>", "write a client that tests this (default: a terminal asks; else store)").choices(
-        subjectNames,
-      ),
+      new Option(
+        "--test <subject>",
+        "What the new client tests: that reads return what was written (store), that payments or jobs take effect once (effects), that only one instance leads (election), or a rule of your own (rule). (default: Minos asks, or takes store if there is no terminal)",
+      ).choices(subjectNames),
     )
     .addOption(
       new Option(
         "--language <name>",
-        "write a client in this language (default: a terminal asks; else python)",
+        "The language of the new client. (default: Minos asks, or takes python if there is no terminal)",
       ).choices(languageNames),
     )
     .addOption(
-      new Option("--client <command>", "your existing client; Minos finds out which services answer it").conflicts([
-        "test",
-        "language",
-      ]),
+      new Option(
+        "--client <command>",
+        "The command of a client that you already have. Minos then writes no client, and uses yours to find out which services answer requests.",
+      ).conflicts(["test", "language"]),
     )
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))

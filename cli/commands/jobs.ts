@@ -34,30 +34,44 @@ interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | 
 export function registerJobs(command: Command, session: Session): void {
   const { terminal } = session;
   command
-    .description("print a manifest, script or workflow that runs a campaign or a hunt on many machines")
-    .addArgument(new Argument("<engine>", "what starts the workers").choices(engineNames))
-    .argument("<file>", 'a campaign file, or "hunt"')
-    .argument("[arguments...]", "after --: options for every worker; a hunt needs --seed and --runs")
-    .addOption(numberOption("--workers <n>", "number of workers at a time", [1, 5000], 4))
+    .description(
+      "Print a Kubernetes manifest, a Docker Swarm script or a GitHub workflow that spreads a campaign or a hunt over many machines. The runs are divided into parts, called shards. Workers run the shards, and `minos merge` joins their results. This command itself starts nothing.",
+    )
+    .addArgument(new Argument("<engine>", "The platform that starts the workers.").choices(engineNames))
+    .argument("<file>", "A campaign file, or the word hunt.")
+    .argument("[arguments...]", "Options for every worker, after a --. A hunt needs --seed and --runs here.")
+    .addOption(numberOption("--workers <n>", "The number of workers that run at a time.", [1, 5000], 4))
     .addOption(
       numberOption(
         "--shards <n>",
-        "number of parts into which the runs are divided (default: up to 10 per worker; on github up to 3 per worker)",
+        "The number of parts into which the runs are divided. (default: up to 10 per worker, or up to 3 per worker on github)",
         [1, 50_000],
       ),
     )
     .addOption(
       durationOption(
         "--deadline <duration>",
-        "start no run after this time (default: the campaign's budget, else 8h; on github 4h for each shard)",
+        "Start no new run after this time. (default: the campaign's budget, or else 8h; on github, 4h for each shard)",
       ),
     )
-    .option("--image <name>", "the image of the workers (default: minos)")
-    .addOption(numberOption("--cpus <n>", "processors of a worker (default: 2; 1 for simulation)", [1, 256]))
-    .addOption(numberOption("--memory <gigabytes>", "memory of a worker (default: 2 per processor)", [1, 4096]))
+    .option("--image <name>", "The container image of the workers. (default: minos)")
+    .addOption(
+      numberOption(
+        "--cpus <n>",
+        "The number of processors for each worker. (default: 2, or 1 for simulated runs)",
+        [1, 256],
+      ),
+    )
+    .addOption(
+      numberOption(
+        "--memory <gigabytes>",
+        "The memory of each worker, in gigabytes. (default: 2 per processor)",
+        [1, 4096],
+      ),
+    )
     .option(
       "--volume <name>",
-      "the shared results folder; kubernetes: an existing PersistentVolumeClaim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
+      "The storage for the results, which all workers share. On kubernetes, name an existing PersistentVolumeClaim, or Minos makes a new one. On swarm, give a path or a volume, or Minos uses /mnt/minos.",
     )
     .action(
       async (engine: EngineName, file: string, args: string[], { deadline, memory, ...resources }: JobsOptions) => {

@@ -33,29 +33,25 @@ interface LogOptions {
   readonly errors?: boolean;
 }
 
-const footer = `
-Times are seconds since the load began, and negative before it. A line shows its own timestamp, if that is plausible.
-Otherwise it shows when Minos saw it, marked "~": up to 100 ms late on local nodes, and a few ms in containers.
-
-With --around violation, repeated lines are folded as in the report, and the most unusual ones follow as leads. To see
-each line, add --grep, --errors or --json, or give the time in seconds.`;
-
 export function registerLogs(command: Command, session: Session): void {
   command
-    .description("print the logs of all nodes of a stored run in order of time, with the faults between them")
-    .argument("[run]", "the run's directory", "store/latest")
+    .description(
+      'Print the logs of all nodes of a stored run, merged in order of time and with the faults between the lines.\n\nTimes are seconds since the clients began to send requests, and are negative before that. A line shows its own timestamp if that is plausible. Otherwise it is marked with "~" and shows when Minos saw it, which is up to 100 ms late for local nodes and a few ms late for containers.\n\nWith --around violation, Minos folds repeated lines as the report does, and then lists the most unusual lines. To see every line, give the time in seconds instead, or add --grep, --errors or --json.',
+    )
+    .argument("[run]", "The folder of the run.", "store/latest")
     .option(
       "--around <moment>",
-      "only lines near this moment: seconds into the run (12.5), an operation (op:840), or violation",
+      "Show only the lines near this moment. Give seconds into the run (12.5), the number of an operation (op:840), or the word violation.",
     )
-    .addOption(durationOption("--window <duration>", "with --around: how much time before and after it", "5s"))
-    .option("--node <names>", "only these nodes' logs, e.g. n1,n2")
+    .addOption(
+      durationOption("--window <duration>", "With --around, how much time to show before and after the moment.", "5s"),
+    )
+    .option("--node <names>", "Show only the logs of these nodes, such as n1,n2.")
     .option(
       "--grep <pattern>",
-      "only lines that match this regular expression; faults and other events are always shown",
+      "Show only the log lines that match this regular expression. Faults and other events are always shown.",
     )
-    .option("--errors", "also show clients' operations that failed or are indeterminate (info)")
-    .addHelpText("after", footer)
+    .option("--errors", "Also show the operations of clients that failed, or whose outcome is not known (info).")
     .action(async (path: string, options: LogOptions) => {
       const { terminal } = session;
       const directory = runWithHistoryAt(path);

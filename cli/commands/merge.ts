@@ -39,14 +39,19 @@ interface MergeOptions {
 
 export function registerMerge(command: Command, session: Session): void {
   command
-    .description("join the shards of a campaign or a hunt into one summary; a missing shard makes it unknown")
-    .argument("<parts...>", "the folder of a job, or the folder of each shard")
-    .option("--out <folder>", "where to write the summary (default: the job's folder, else here)")
-    .addOption(durationOption("--wait <duration>", "wait at most this long for the job's workers"))
-    .option("--repeat-starved", "repeat the job's runs whose machine was too busy for a verdict")
+    .description(
+      "Join the results of a campaign or a hunt that ran in several parts (shards), and give one verdict. If a shard is missing, the result cannot be valid and counts as unknown.",
+    )
+    .argument("<parts...>", "The folder that the workers of a job share, or the folder of each shard.")
+    .option(
+      "--out <folder>",
+      "The folder to write the summary to. (default: the job's folder, or else the current folder)",
+    )
+    .addOption(durationOption("--wait <duration>", "Wait up to this long for the job's workers to finish."))
+    .option("--repeat-starved", "Repeat those runs of the job that got no verdict because their machine was too busy.")
     .option(
       "--keep-open",
-      "do not mark the job as ended, so that workers may still join it; use this only if no later job gets the same name",
+      "Do not mark the job as ended, so that more workers can still join it. Use this only if no later job gets the same name.",
     )
     .action(async (parts: readonly string[], options: MergeOptions) => {
       session.exitCode = await performMerge(parts, options, session.terminal);

@@ -74,39 +74,65 @@ interface ReplayFlags extends TraceOptions, ReplayFindFlags {
 export function registerReplay(command: Command, session: Session): void {
   command
     .description(
-      "repeat a failed run: a simulated one exactly, and one on real nodes until it fails again or is known to be fixed",
+      "Repeat a failed run, to see its failure again or to check a fix.\n\nA simulated run repeats exactly, from the replay file that `minos hunt` wrote. On real nodes the timing differs each time, so Minos repeats the run until it fails again, or until enough repeats have passed to call the bug fixed.",
     )
-    .argument("<run>", "the replay file of a simulated hunt, or the folder of a run on real nodes")
-    .addOption(durationOption("--budget <duration>", "for a run on real nodes: start no repeat after this time", "10m"))
-    .option("--system-version <version>", "for a run on real nodes: test this version, such as one with the fix")
+    .argument("<run>", "The replay file of a simulated hunt, or the folder of a run on real nodes.")
+    .addOption(
+      durationOption("--budget <duration>", "For a run on real nodes, start no new repeat after this time.", "10m"),
+    )
+    .option(
+      "--system-version <version>",
+      "For a run on real nodes, test this version of the system, such as one that has the fix.",
+    )
     .addOption(
       new Option(
         "--on <cluster>",
-        "where to run a replay file; on local or docker, real nodes get the recorded faults several times, and Minos reports how often the violation occurs",
+        "Where to run a replay file. With local or docker, Minos injects the recorded faults into real nodes several times, and reports how often the violation occurs.",
       )
         .choices(["simulation", "local", "docker"])
         .default("simulation"),
     )
-    .addOption(numberOption("--repeats <count>", "how often a replay file is tried on a real cluster", [1, 1000], 5))
+    .addOption(
+      numberOption(
+        "--repeats <count>",
+        "With --on local or --on docker, how many times to try the replay file.",
+        [1, 1000],
+        5,
+      ),
+    )
     .addOption(
       new Option(
         "--rate <operations per second>",
-        "the rate of operations on a real cluster; a higher one makes the violation more likely",
+        "With --on local or --on docker, the number of operations per second. A higher rate makes the violation more likely.",
       ).argParser((rate) => optionsFrom({ rate }).rate_per_s),
     )
-    .option("--set <text>", "change a setting of the system, as NAME=VALUE; the history may then differ", joinRepeated)
-    .option("--program <file>", "for the replay file of a Maelstrom program: test this program instead")
+    .option(
+      "--set <text>",
+      "Change a setting of the system, as NAME=VALUE. The run may then differ from the recorded one.",
+      joinRepeated,
+    )
+    .option(
+      "--program <file>",
+      "For the replay file of a Maelstrom program, test this program in place of the recorded one.",
+    )
     .addOption(
-      numberOption("--seed <n>", "use another seed, which varies the timing and so the history", [0, largestSeed]),
+      numberOption(
+        "--seed <n>",
+        "Use another seed. This changes the timing, so the run differs from the recorded one.",
+        [0, largestSeed],
+      ),
     )
     .option(
       "--any-build",
-      "replay even if the system's code has changed since the file was made; a Maelstrom program does not need this",
+      "Replay even if the system's code has changed since the file was written. A Maelstrom program does not need this option.",
     )
     .addOption(allowCodeOption())
     .addOption(resultsOption())
-    .option("--json", "print one JSON document on standard output, the same on every machine")
-    .option("--trace", "also print the trace; with --json one object per line, then the document");
+    .option("--json", "Print the result as one JSON document, which is the same on every machine.")
+    .option(
+      "--trace",
+      "Also print the messages, writes and faults of the run, as `minos trace` does. With --json, each is one line of JSON before the result.",
+    );
   addTraceOptions(command).action(async (path: string, flags: ReplayFlags) => {
     const repro = readRepro(path);
     const isRealRun = repro.replay === undefined && !isSimulated(repro.plan);

@@ -20,10 +20,10 @@ import type { Terminal } from "../terminal.js";
 
 /** The options that name a file to write. */
 const outputs = {
-  html: "where to write the page of a recorded history (default: the history's name with .html)",
-  svg: "write a picture as SVG: verdict, counterexample, timeline, and the command that repeats the run",
-  png: "write this picture as PNG; needs Chromium or Chrome on PATH, or its path in MINOS_CHROMIUM",
-  edn: "write the history in the format of Jepsen's history.edn; a long run does not write that file by itself",
+  html: "Write the page of a history file to this path. (default: the history's name with .html, in the current folder)",
+  svg: "Write a picture as SVG. It shows the verdict, the operations that contradict each other, a timeline, and the command that repeats the run.",
+  png: "Write the same picture as PNG. This needs Chromium or Chrome on PATH, or its path in MINOS_CHROMIUM.",
+  edn: "Write the history in the format of Jepsen's history.edn. A long run does not write that file by itself.",
 };
 
 interface ReportOptions extends JudgeOptions, Partial<Record<keyof typeof outputs, string>> {
@@ -31,24 +31,23 @@ interface ReportOptions extends JudgeOptions, Partial<Record<keyof typeof output
   readonly include?: readonly string[];
 }
 
-const footer = `
-A recorded history is judged as by minos check, with the same options. Its page is written to the current folder.
-The page shows only what the file holds: it may lack nodes, faults and times.`;
-
 export function registerReport(command: Command, session: Session): void {
   command
-    .description("build the HTML report of a stored run or a recorded history, or a picture of it")
-    .argument("[history]", "a run's directory, or any history that minos check reads", "store/latest")
-    .option("--issue", "write a violation as Markdown for a bug report, and an archive that repeats it")
+    .description(
+      "Build the report of a stored run or of a history file, as an HTML page or as a picture.\n\nMinos judges a history file as `minos check` does, and takes the same options for it. The page can show only what the file holds, so it may lack nodes, faults and times.",
+    )
+    .argument("[history]", "The folder of a run, or any history file that `minos check` reads.", "store/latest")
+    .option(
+      "--issue",
+      "Write a bug report about the violation in Markdown, and an archive with which its reader can repeat the run.",
+    )
     .option(
       "--include <name>",
-      "with --issue: pack and quote this file, or the real value of this variable; repeat it for several",
+      "With --issue, add a file that Minos has left out, or the real value of a variable that it has replaced. Repeat the option for several.",
       (name: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), name],
     );
   for (const [name, meaning] of Object.entries(outputs)) command.addOption(outputOption(`--${name} <file>`, meaning));
-  withJudgeOptions(command)
-    .addHelpText("after", footer)
-    .action((path: string, options: ReportOptions) => performReport(path, options, session));
+  withJudgeOptions(command).action((path: string, options: ReportOptions) => performReport(path, options, session));
 }
 
 async function performReport(path: string, options: ReportOptions, session: Session): Promise<void> {

@@ -21,32 +21,27 @@ import { addResultOptions } from "../result-files.js";
 import { addShortHelp } from "../short-help.js";
 
 export function registerRun(command: Command, session: Session): void {
-  command.description("start a system, inject faults, check what its clients saw, and write a report");
+  command.description(
+    "Test a system once. Minos starts its nodes, sends requests while it injects faults, checks the answers, and writes a report.\n\nWithout --system, --compose or --program, Minos tests the key-value store that comes with it.",
+  );
   addRunOptions(command)
     .option(
       "--plan <file>",
-      "read the options from a YAML or JSON file; flags override it, and a stored plan.json repeats that run",
+      "Read the options from a YAML or JSON file. Options on the command line override the file. Give the plan.json of a stored run to repeat that run.",
     )
     .option(
       "--memory <file>",
-      "record in this file at which crash points nodes were killed, and prefer the untried ones, as a hunt does",
+      "Remember in this file at which crash points Minos has killed nodes, so that later runs prefer the untried ones. A crash point is a place where a node changes a file or writes a log line.",
     )
     .option(
       "--dry-run",
-      "only check the options and the client, and print the roles of the nodes and the faults that they support; it starts no node",
+      "Check the options and the client, but start no node. Minos prints the roles of the nodes and the faults that they support.",
     )
     .addOption(allowCodeOption());
   addResultOptions(command, session.terminal);
   addFreezeOptions(command);
 
-  addShortHelp(
-    command,
-    "system compose client targets set workload consistency nemesis on nodes time-limit seed plan",
-    [
-      "minos run --system etcd --nemesis kill,partition",
-      'minos run --compose compose.yaml --client "python client.py"',
-    ],
-  );
+  addShortHelp(command, "system compose client targets set workload consistency nemesis on nodes time-limit seed plan");
 
   command.action(async (options: RunFlags & FreezeFlags & { readonly memory?: string; readonly dryRun?: true }) => {
     const { terminal } = session;

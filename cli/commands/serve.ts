@@ -10,10 +10,14 @@ import { interruptible } from "../interrupt.js";
 
 export function registerServe(command: Command, session: Session): void {
   command
-    .description("show stored runs, reports, campaigns and violations in a browser, on 127.0.0.1 only")
+    .description(
+      "Start a web server on which you can browse the stored runs, campaigns and violations. It listens on 127.0.0.1, so only this machine can reach it.",
+    )
     .addOption(resultsOption())
-    .addOption(numberOption("--port <n>", "the port to listen on; 0 takes any free port", [0, 65_535], 4480))
-    .option("--json", "print the address as a JSON document on standard output")
+    .addOption(
+      numberOption("--port <n>", "The port to listen on. With 0, Minos takes any free port.", [0, 65_535], 4480),
+    )
+    .option("--json", "Print the server's address as a JSON document.")
     .action(async (options: { readonly results: string; readonly port: number }) => {
       if (!existsSync(options.results))
         throw new UsageError(

@@ -23,14 +23,20 @@ interface ShrinkFlags extends Pick<RunFlags, "allowCode" | "toxiproxy" | "baseIm
 
 export function registerShrink(command: Command, session: Session): void {
   command
-    .description("take a violation on real nodes to a small plan that fails often, and measure how often")
-    .argument("<run>", "the folder of a stored run with a violation")
+    .description(
+      "Reduce a failed run on real nodes to the few faults that the failure needs. Minos repeats the run with fewer and fewer faults, keeps a small plan that fails often, and measures how often it fails.",
+    )
+    .argument("<run>", "The folder of a stored run that has a violation.")
     .addOption(
-      durationOption("--budget <duration>", "start no run after this time; the same command goes on from there", "30m"),
+      durationOption(
+        "--budget <duration>",
+        "Start no new run after this time. Run the same command again to continue where it stopped.",
+        "30m",
+      ),
     )
     .option(
       "--class <names>",
-      'count only these kinds of violation, such as "lost write,stale read" (default: the worst kind, and those that can have the same cause)',
+      'Count only these kinds of violation as the failure, such as "lost write,stale read". (default: the worst kind in the run, and the kinds that can have the same cause)',
       joinRepeated,
     )
     .addOption(allowCodeOption());

@@ -15,9 +15,9 @@ import { folded, labelled } from "../labelled.js";
 export function registerSystems(command: Command, { terminal }: Session): void {
   command
     .description(
-      "list the real systems that --system knows: what each promises, its settings, its installed versions, and how to install it",
+      "List the built-in systems that you can test with --system. For each, Minos shows what it promises, its settings, its installed versions, and how to install it.",
     )
-    .argument("[name]", "show this system in detail, with the kinds of faults that it supports")
+    .argument("[name]", "Show only this system, in detail and with the kinds of faults that it supports.")
     .action(async (name: string | undefined) => {
       const entries = name === undefined ? await catalogue() : [await entryNamed(name)];
       const systems = await Promise.all(entries.map(factsOf));

@@ -11,10 +11,10 @@ import type { Terminal } from "../terminal.js";
 export function registerTrace(command: Command, session: Session): void {
   command
     .description(
-      "print what happened inside a simulated run, or between Maelstrom programs: messages, writes, states and faults",
+      "Print the trace of a run: its messages, writes, changes of state and faults. Only simulated runs and runs of Maelstrom programs have a trace. For other runs, use `minos logs`.",
     )
-    .argument("[run]", "the run's directory", "store/latest")
-    .option("--json", "print one JSON object per line")
+    .argument("[run]", "The folder of the run.", "store/latest")
+    .option("--json", "Print one JSON object per line.")
     .action((path: string, options: TraceOptions) => printTrace(runWithHistoryAt(path), options, session.terminal));
   addTraceOptions(command);
 }
@@ -29,11 +29,14 @@ export interface TraceOptions {
 
 export function addTraceOptions(command: Command): Command {
   return command
-    .option("--from <time>", "trace: start at this virtual time, e.g. 350ms (negative: before the load)")
-    .option("--to <time>", "trace: end at this virtual time")
-    .option("--node <names>", "trace: only events of these nodes, and messages from or to them, e.g. n1,n2")
-    .option("--key <key>", "trace: only faults, and events with an operation on this key")
-    .option("--all", "trace: also show heartbeats");
+    .option(
+      "--from <time>",
+      "Start the trace at this time of the run, such as 350ms. A negative time lies before the clients began.",
+    )
+    .option("--to <time>", "End the trace at this time of the run.")
+    .option("--node <names>", "Trace only the events of these nodes and the messages from or to them, such as n1,n2.")
+    .option("--key <key>", "Trace only the faults, and the events that belong to an operation on this key.")
+    .option("--all", "Also show heartbeats in the trace.");
 }
 
 /** Parses a duration that may be negative, for a time before the load began. */

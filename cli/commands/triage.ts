@@ -13,7 +13,9 @@ import type { Terminal } from "../terminal.js";
 
 export function registerTriage(command: Command, session: Session): void {
   command
-    .description("group all stored violations by fingerprint: new, ongoing, rare or resolved")
+    .description(
+      "Sort the violations of all stored runs into groups that probably have the same cause. Minos marks each group as new, ongoing, rare or resolved, so that you see which ones need attention.",
+    )
     .addOption(resultsOption())
     .action(async (options: { readonly results: string }) => {
       session.exitCode = await performTriage(options.results, session.terminal);

@@ -1,0 +1,56 @@
+// The examples with which the help of each command ends. docs/commands.md shows them too, and tools/pages.test.ts
+// checks there that Minos accepts each of them.
+import type { Command } from "commander";
+
+const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
+  "minos run": [
+    "minos run --system etcd --nemesis kill,partition",
+    'minos run --compose compose.yaml --client "python client.py"',
+  ],
+  "minos check": ["minos check history.edn", "minos check history.edn --consistency snapshot-isolation --explain"],
+  "minos maelstrom": [
+    "minos maelstrom -w echo --program ./node.js",
+    "minos maelstrom -w broadcast --program ./node.js --nemesis partition",
+  ],
+  "minos hunt": ["minos hunt --system etcd", 'minos hunt --compose compose.yaml --client "python client.py"'],
+  "minos systems": ["minos systems", "minos systems etcd"],
+  "minos init": ["minos init", "minos init --compose compose.yaml --test store --language go"],
+  "minos check-system": [
+    'minos check-system --compose compose.yaml --client "python client.py"',
+    "minos check-system ./system.mjs",
+  ],
+  "minos report": ["minos report history.edn --svg violation.svg", "minos report store/latest --issue"],
+  "minos logs": ["minos logs --around violation", 'minos logs store/latest --node n1,n2 --grep "elect|leader"'],
+  "minos trace": ["minos trace", "minos trace store/latest --node n1 --from 350ms --to 2s"],
+  "minos replay": ["minos replay store/latest --allow-code", "minos replay store/latest --system-version 3.6"],
+  "minos shrink": ["minos shrink store/latest", "minos shrink store/latest --allow-code --budget 10m"],
+  "minos bisect": ["minos bisect store/latest --good v1.4.0 --allow-code"],
+  "minos campaign": [
+    "minos campaign --system etcd --seeds 1..20 --nemeses kill,partition",
+    "minos campaign nightly.yaml --budget 2h",
+  ],
+  "minos ci": ["minos ci", "minos ci --budget 5m --junit results.xml"],
+  "minos ci add": ["minos ci add store/latest --allow-code --name lost-write"],
+  "minos ci renew": ["minos ci renew", "minos ci renew lost-write --search-time 10m"],
+  "minos jobs": [
+    "minos jobs kubernetes nightly.yaml --workers 20",
+    "minos jobs github hunt --workers 4 -- --seed 1 --runs 10000",
+  ],
+  "minos merge": ["minos merge store/campaigns/register/my-job", "minos merge shard-1 shard-2 --out summary"],
+  "minos triage": ["minos triage"],
+  "minos serve": ["minos serve", "minos serve --results nightly --port 8080"],
+  "minos doctor": ["minos doctor", "minos doctor --compose compose.yaml"],
+  "minos clean": ["minos clean", "minos clean --older 7d --dry-run"],
+};
+
+/** The name by which a user calls the command, such as `minos ci add`. */
+const invocationOf = (command: Command): string =>
+  command.parent === null ? command.name() : `${invocationOf(command.parent)} ${command.name()}`;
+
+export const examplesOf = (command: Command): readonly string[] => examplesByCommand[invocationOf(command)] ?? [];
+
+/** Ends the help of the command with its examples, if it has any. */
+export function addExamples(command: Command): void {
+  const lines = examplesOf(command).map((example) => `  ${example}`);
+  if (lines.length > 0) command.addHelpText("after", ["", "Examples:", ...lines].join("\n"));
+}
