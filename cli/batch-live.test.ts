@@ -71,7 +71,7 @@ test("the line of an endless hunt shows its time and its figures", () => {
   const { live, end } = campaignOf(1, { work: huntWork(null), leftMs: 60_000 });
   live.started("seed 10");
   end("seed 10", 0);
-  expect(live.line()).toMatch(/^1 runs {2}1 valid {2}about 60 s left {2}0.00 simulated hours .* 0 states/);
+  expect(live.line()).toMatch(/^1 run {2}1 valid {2}about 60 s left {2}0.00 simulated hours .* 0 states/);
 });
 
 function spied(live: boolean): { terminal: Terminal; lines: string[] } {
@@ -126,5 +126,5 @@ test("with events on standard output nothing else goes there", () => {
   beside.document({ whole: "summary" });
   beside.line(7);
   expect(lines).toEqual(["err a result"]);
-  expect(() => terminalBesideEvents({ ...terminal, json: true }, "-")).toThrow("both want standard output");
+  expect(() => terminalBesideEvents({ ...terminal, json: true }, "-")).toThrow("cannot both write to standard output");
 });

@@ -17,7 +17,7 @@ import {
   type Tally,
 } from "../campaign/index.js";
 import { maskedValue } from "../history/index.js";
-import { UsageError, formatDuration } from "../common/index.js";
+import { UsageError, formatDuration, plural } from "../common/index.js";
 import { exitCodes, makeFolder } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
@@ -58,7 +58,7 @@ export class BatchProgress {
     const { tally } = this;
     const nowMs = performance.now();
     const total = runsAsked(tally);
-    const progress = total === null ? `${tally.runs} runs` : `${tally.runs}/${total}`;
+    const progress = total === null ? plural(tally.runs, "run") : `${tally.runs}/${total}`;
 
     const seenCodes = Object.values(exitCodes).filter((code) => tally.counts[code] > 0);
     const results = seenCodes.map((code) => `${tally.counts[code]} ${loudLabelOf({ exit_code: code })}`).join(" ");
@@ -161,6 +161,10 @@ function writeOut(text: string): void {
 /** If events go to standard output, returns a terminal that prints its text to standard error instead. */
 export function terminalBesideEvents(terminal: Terminal, path: string | undefined): Terminal {
   if (path !== "-") return terminal;
-  if (terminal.json) throw new UsageError("--events - and --json both want standard output", "name a file for one");
+  if (terminal.json)
+    throw new UsageError(
+      "--events - and --json cannot both write to standard output",
+      "give --events the name of a file, or leave out --json",
+    );
   return { ...terminal, out: (text) => terminal.err(text), document: () => undefined, line: () => undefined };
 }

@@ -10,6 +10,7 @@ import {
   type Commit,
   type CommitEntry,
 } from "../campaign/index.js";
+import { plural } from "../common/index.js";
 
 const countFormat = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const percent = (share: number): string => `${(share * 100).toFixed(share < 0.1 ? 1 : 0)} %`;
@@ -88,8 +89,12 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
         ...commitLines(outcome.commits),
       ];
     case "stopped": {
-      const reason = outcome.by === "budget" ? "the budget ended (more time: --budget)" : "interrupted";
-      return [`UNDECIDED  ${reason}; ${outcome.commits.length} commits are left:`, ...commitLines(outcome.commits)];
+      const reason =
+        outcome.by === "budget" ? "the time ran out (a larger --budget lets the search finish)" : "interrupted";
+      return [
+        `UNDECIDED  ${reason}; ${plural(outcome.commits.length, "commit")} left:`,
+        ...commitLines(outcome.commits),
+      ];
     }
     case "not as said":
       // The search could not confirm that the bad commit fails and that the good one does not.

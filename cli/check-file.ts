@@ -3,7 +3,7 @@
 import { statSync, readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { judgeDocument, judgeTransactionDocument, type JudgedDocument } from "../plan/index.js";
-import { UsageError, messageOf } from "../common/index.js";
+import { UsageError, messageOf, plainMessageOf, plural } from "../common/index.js";
 import { exitCodeOf, exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import {
   InputTooLarge,
@@ -39,7 +39,9 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (stat
 
     // Only a document of transactions has the field `history`. A document of single operations has them in `packed`.
     const size =
-      "history" in document ? `${document.history.count} transactions` : `${document.packed.length} operations`;
+      "history" in document
+        ? plural(document.history.count, "transaction")
+        : plural(document.packed.length, "operation");
     const status = `judging ${file}: ${size}`;
     onStatus(status);
 
@@ -80,7 +82,7 @@ function describeError(error: unknown): { readonly error: string; readonly exitC
   // Some inputs are copied to a temporary folder before they are read.
   if ("syscall" in error && error.syscall === "mkdtemp")
     return { error: `${error.message}; set TMPDIR to a folder that can be written`, exitCode: exitCodes.usage };
-  return { error: `cannot be read: ${error.message}`, exitCode: exitCodes.usage };
+  return { error: `cannot be read: ${plainMessageOf(error)}`, exitCode: exitCodes.usage };
 }
 
 /** Reads a history of transactions if the file or folder holds one, and otherwise a history of single operations. */
@@ -111,15 +113,19 @@ export function historyFiles(paths: readonly string[]): readonly string[] {
     const files = isDirectory(path) ? filesIn(path, 0) : [path];
     if (files.length === 0)
       throw new UsageError(
-        `${path} holds no history`,
-        `looked for ${historyNamesOfRun.join(", ")} and *${historyExtensions.join(", *")}`,
+        `${path} holds no history file`,
+        `Minos looks for files named ${historyNamesOfRun.join(", ")} and *${historyExtensions.join(", *")}`,
       );
 
     for (const file of files) {
       const key = realPathOf(file);
       if (!found.has(key)) found.set(key, file);
     }
-    if (found.size > maxFiles) throw new UsageError(`more than ${maxFiles} histories`, "name fewer folders");
+    if (found.size > maxFiles)
+      throw new UsageError(
+        `the folders hold more than ${maxFiles} histories, which is the most that one command checks`,
+        "name fewer folders",
+      );
   }
   return [...found.values()];
 }

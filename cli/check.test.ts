@@ -228,7 +228,7 @@ test("a violation is never hidden by a file that is broken, missing or unknown",
   expect((await minos("check", "broken.edn", "good.edn")).code).toBe(2);
   const missing = await minos("check", "broken.edn", "missing.edn", "good.edn");
   expect(missing.code).toBe(254);
-  expect(missing.err).toMatch(/missing\.edn: cannot be read: ENOENT/);
+  expect(missing.err).toMatch(/missing\.edn: cannot be read: \S*missing\.edn does not exist/);
 });
 
 test("the command line overrides a file's model and initial value", async () => {

@@ -32,8 +32,8 @@ test("old finished runs are removed; newer runs and runs without a verdict stay"
 
   const ended = await minos("clean", "--older", "2d");
   expect(ended.code).toBe(0);
-  expect(ended.out).toBe(`removed  ${old}  0.0 MB\n1 runs and campaigns, 0.0 MB\n`);
-  expect(ended.err).toContain(`${unfinished}: it is not known to be over`);
+  expect(ended.out).toBe(`removed  ${old}  0.0 MB\n1 run or campaign, 0.0 MB\n`);
+  expect(ended.err).toContain(`${unfinished}: it may still be running`);
   expect([old, unfinished, young].map((path) => existsSync(path))).toEqual([false, true, true]);
   expect(lstatSync(join(cwd, "store", "latest"), { throwIfNoEntry: false })).toBeUndefined();
 });

@@ -1,5 +1,6 @@
 // The output of --explain: for each violation the operations that contradict each other, and how each key was judged.
 import { formatExplanation, type CheckerResult, type Verdict, type Violation } from "../checker/index.js";
+import { plural } from "../common/index.js";
 import type { JsonValue, Operation, Sequence } from "../history/index.js";
 import type { Terminal } from "./terminal.js";
 
@@ -82,7 +83,7 @@ function printKeys({ keys }: CheckerResult, { out }: Terminal): void {
     if (valid === "unknown") label = "unknown";
     else if (!valid) label = "violation";
     else if (linearization === null && reason !== null) label = "valid by a weaker check";
-    out(`  ${name}: ${label}, ${operations} operations, ${engine}, ${durationMs.toFixed(1)} ms`);
+    out(`  ${name}: ${label}, ${plural(operations, "operation")}, ${engine}, ${durationMs.toFixed(1)} ms`);
   }
-  if (keys.length > maxKeys) out(`  and ${keys.length - maxKeys} more keys`);
+  if (keys.length > maxKeys) out(`  and ${plural(keys.length - maxKeys, "more key")}`);
 }

@@ -21,9 +21,9 @@ export class Interrupted extends Error {
 
 /** The user has pressed Ctrl-C a second time, instead of waiting for a clean end. */
 export class LeftAtOnce extends Error {
-  readonly hint = "minos clean removes what is left behind";
+  readonly hint = "run minos clean to remove the nodes and files that are left behind";
   constructor() {
-    super("left at once");
+    super("stopped at once, without cleaning up");
     this.name = "LeftAtOnce";
   }
 }

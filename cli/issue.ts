@@ -123,7 +123,8 @@ export async function writeIssue(
   { subject, asked, included }: IssueOptions,
   terminal: Terminal,
 ) {
-  if (input.verdict.valid !== false) throw new UsageError("--issue: there is no violation", input.verdict.summary);
+  if (input.verdict.valid !== false)
+    throw new UsageError("--issue: there is no violation to report", input.verdict.summary);
   const markdown = page.replace(/(?:\.html)?$/, ".md");
   const archive = page.replace(/(?:\.html)?$/, ".tar.gz");
   const isHistory = typeof subject === "string";
@@ -186,7 +187,9 @@ export async function writeIssue(
   for (const path of configuration.tooLong)
     terminal.err(`warning: ${path} is too long to quote, and only in the archive`);
   if (!packed.isSameBuild)
-    terminal.err("warning: this is not the run's compose project. Restore its files and its variables.");
+    terminal.err(
+      "warning: the compose project has changed since the run, so the archive may not repeat it. Restore its files and its variables.",
+    );
   terminal.out("To pack and quote a file, or the real value of a variable, add --include FILE or --include VARIABLE.");
   terminal.out(
     "Code, configuration and logs may hold a secret that Minos cannot recognise. Read them before you send them.",

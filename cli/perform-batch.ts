@@ -66,7 +66,7 @@ function runLine(title: string, run: RunSummary): string {
   const { ok = 0, info = 0 } = run.counts ?? {};
   const faults = run.sizes?.faults ?? strengthOf(run).find(({ id }) => id === "confirmed_faults")?.value;
   const sizes = [`${ok} ok`, `${info} info`];
-  if (faults !== undefined) sizes.push(`${faults} faults`);
+  if (faults !== undefined) sizes.push(plural(faults, "fault"));
 
   const label = loudLabelOf(run).padEnd(9);
   return `${label} ${title}  ${sizes.join(", ")}, ${formatDuration(run.duration_ms)}  ${details}`.trim();

@@ -6,10 +6,10 @@ import { systemNamed } from "../plan/index.js";
 import { folderWith } from "./testing/perform.js";
 
 test.each([
-  ["run --on simulation --on-violation freeze", "minos replay"],
-  ["run --on simulation --rate max", "--rate max: in virtual time"],
+  ["run --on simulation --on-violation freeze", "minos trace"],
+  ["run --on simulation --rate max", "--rate max needs real nodes"],
   ["run --on-violation melt", '"melt"; use end, continue, or freeze'],
-  ["run --freeze-for 5m", "goes with --on-violation freeze"],
+  ["run --freeze-for 5m", "works only together with --on-violation freeze"],
   ["run --on simulation --nemesis power-cut", "already loses what was not synced"],
   ["run --on simulation --nemesis all", "already loses what was not synced"],
   ["serve", "there is no results folder store"],
@@ -41,11 +41,11 @@ test.each([
   ["run --on simulation --time-limit 1s", "by default a run has faults (standard), but a load of 1000 ms has no room"],
   ["run --on simulation --workload scenario-1 --nemesis kill --time-limit 1s", "asks for faults (kill)"],
   ["run --on simulation --plan empty.yaml", "its schedule is empty"],
-  ["hunt --time-limit 100ms", "no room for a fault"],
+  ["hunt --time-limit 100ms", "too short for a fault"],
   ["campaign small.yaml --dry-run", "a single node"],
   ["campaign --on simulation --seeds 1..3 --nemeses kill,power-cut --dry-run", "already loses"],
   ["jobs kubernetes small.yaml", "a single node"],
-  ["jobs swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "has its own"],
+  ["jobs swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "brings its own faults"],
 ])("minos %s would lack its faults, and is refused with the message %j", async (line, reason) => {
   const { code, err } = await folderWith(plans).minos(...line.split(" "));
   expect([code, err]).toEqual([254, expect.stringContaining(reason)]);

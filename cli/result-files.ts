@@ -23,7 +23,7 @@ export function addResultOptions(command: Command, terminal: CommandTerminal): C
       if (junit !== undefined) writeText(junit, junitOf(name, results));
       if (sarif !== undefined) writeJson(sarif, sarifOf(name, results, packageInfo().version, toUri));
     };
-    orUsageError("the results cannot be written", write, "check --junit and --sarif");
+    orUsageError("the results cannot be written", write, "check the paths that you gave to --junit and --sarif");
   };
 
   const publish = (results: Results): void => {

@@ -2,6 +2,7 @@
 // the run. In between, a valid run says what to test next, a violation tells its story and how to look into it, and an unknown
 // run says why and what to change.
 import { describeKnown, knownBugsIn, quoted } from "../run/index.js";
+import { plural } from "../common/index.js";
 import {
   adviceLines,
   adviceOf,
@@ -166,6 +167,6 @@ function statsText({ counts }: Verdict, faults: readonly FaultSpan[]): string {
   const kinds = [...byKind].map(([kind, count]) => (count === 1 ? kind : `${kind} ×${count}`));
 
   const { operations, ok, fail, info } = counts;
-  const load = `${operations} operations (${ok} ok, ${fail} failed, ${info} info)`;
+  const load = `${plural(operations, "operation")} (${ok} ok, ${fail} failed, ${info} info)`;
   return `${load}; ${kinds.length === 0 ? "no faults" : `faults: ${kinds.join(", ")}`}`;
 }

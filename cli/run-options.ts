@@ -133,7 +133,7 @@ export function withSystemIfRequired(request: PlanRequest, { requireSystem }: Ru
   if (requireSystem !== true || isNamed) return request;
   throw new UsageError(
     "nothing names a system to test",
-    "give compose and client, or system: in the plan file, as options, or as inputs of the Action (docs/ci.md)",
+    "name one with --compose and --client, or with --system; a plan file and the GitHub Action have fields of the same names (docs/ci.md)",
   );
 }
 
@@ -167,14 +167,14 @@ export function freezeForMs(
   { on, on_violation: onViolation }: Pick<Plan, "on" | "on_violation">,
 ): number | null {
   if (onViolation !== "freeze") {
-    if (freezeFor !== undefined) throw new UsageError("--freeze-for goes with --on-violation freeze");
+    if (freezeFor !== undefined) throw new UsageError("--freeze-for works only together with --on-violation freeze");
     return null;
   }
 
   if (on === "simulation")
     throw new UsageError(
-      "--on-violation freeze: a simulated run has no processes to freeze, and its violation can be replayed",
-      "run the same seed again, look inside with minos trace, or minos hunt and minos replay",
+      "--on-violation freeze needs real nodes, and this run is simulated",
+      "leave the option out, and inspect the failed run with minos trace; the same --seed repeats it exactly",
     );
 
   if (freezeFor !== undefined) return parseDuration(freezeFor, "--freeze-for");

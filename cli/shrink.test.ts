@@ -67,5 +67,5 @@ test("a changed symptom is pointed out", () => {
 test("replay refuses an option that its kind of run would ignore", async () => {
   const { err } = await folderWith({}).minos("replay", replayFile, "--system-version", "3.5.13");
 
-  expect(err).toContain("--system-version goes only with the folder of a run on real nodes");
+  expect(err).toContain("--system-version works only with the folder of a run on real nodes");
 });

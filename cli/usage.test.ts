@@ -105,6 +105,6 @@ describe("help", () => {
 
 test("a campaign that has ended no longer takes the errors of modules", async () => {
   const ended = await perform(["campaign", "--on", "simulation", "--seeds", "1..2", "--shard", "1/3"]);
-  expect(ended.err).toContain("2 runs cannot be shared by 3");
+  expect(ended.err).toContain("2 runs cannot be divided into 3 shards");
   expect(reportModuleError(new ModuleError("system.mts", "boom"))).toBe(false);
 });

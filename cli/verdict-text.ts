@@ -1,6 +1,7 @@
 // Formats a verdict in detail, for `minos check`, `minos replay` and --explain, and as the document of --json.
 // run-end.ts has the shorter form with which a run ends.
 import { asWritten } from "../history/index.js";
+import { plural } from "../common/index.js";
 import { canaryOf } from "../run/canary/index.js";
 import type { Run } from "../run/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
@@ -81,7 +82,7 @@ const alwaysShown: readonly MeasureId[] = [
 /** Prints the test strength: measures of how much the run could have shown, each with what is required of it. */
 export function printStrength(verdict: Verdict, terminal: Terminal): void {
   const { operations, ok, fail, info } = verdict.counts;
-  terminal.out(`  ${operations} operations: ${ok} ok, ${fail} fail, ${info} info`);
+  terminal.out(`  ${plural(operations, "operation")}: ${ok} ok, ${fail} fail, ${info} info`);
 
   printMeasures(
     verdict.strength.filter(({ workload }) => workload === undefined),

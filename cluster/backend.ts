@@ -30,5 +30,8 @@ export const nodesOn = (backend: Backend, count: number): readonly NodeName[] =>
 /** Throws ClusterError on Windows, which lacks the signals that faults send to processes. */
 export function assertUnix(backend: string): void {
   if (process.platform === "win32")
-    throw new ClusterError(`the cluster ${backend} needs Linux or macOS`, "use --on simulation, --program, or WSL");
+    throw new ClusterError(
+      `the cluster ${backend} needs Linux or macOS`,
+      "on Windows, run Minos in WSL, or use --on simulation or --program",
+    );
 }

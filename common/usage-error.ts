@@ -1,5 +1,5 @@
 // The error for a user's mistake, and helpers that word it.
-import { messageOf } from "./message-of.js";
+import { plainMessageOf } from "./message-of.js";
 
 /**
  * A mistake on the command line or in a plan. The command prints the message and the `hint`, and exits with the code
@@ -35,6 +35,6 @@ export function orUsageError<T>(subject: string, work: () => T, hint: string | n
   try {
     return work();
   } catch (error) {
-    throw new UsageError(`${subject}: ${messageOf(error)}`, hint);
+    throw new UsageError(`${subject}: ${plainMessageOf(error)}`, hint);
   }
 }

@@ -62,8 +62,8 @@ export function statusOf(error: unknown): number | null {
 function noEngineError(reason: string): ClusterError {
   return new ClusterError(
     `no Docker engine answers at ${engineAddress()}: ${reason}`,
-    "start Docker (on Debian `bash docker/prepare.sh` installs and starts it), join the group that may use its socket, " +
-      "or point DOCKER_HOST at an engine; without a compose file, `--on local` needs none",
+    "start Docker, and check that your user may use its socket, or point DOCKER_HOST at an engine; " +
+      "on Debian, `bash docker/prepare.sh` installs and starts Docker; without a compose file, `--on local` needs no Docker",
   );
 }
 

@@ -220,7 +220,7 @@ export class Images {
       const reason = error instanceof EngineError ? error.reason : messageOf(error);
       throw new ClusterError(
         `the image ${reference} is not on this machine and cannot be pulled: ${reason}`,
-        "load it with `docker load`, or use this machine's own programs",
+        "check the image's name and your access to its registry, or load it with `docker load`; for a built-in system, --on local needs no image",
       );
     }
 

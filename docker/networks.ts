@@ -51,7 +51,10 @@ export async function createNetworks(
   }
 
   const pool = formatSubnet(addressPool);
-  throw new ClusterError(`no addresses are free in ${pool}: ${refusal}`, "remove what dead runs left by `minos clean`");
+  throw new ClusterError(
+    `no addresses are free in ${pool}: ${refusal}`,
+    "run `minos clean` to remove the networks that killed runs have left",
+  );
 }
 
 async function takenSubnets(docker: Docker): Promise<readonly Subnet[]> {

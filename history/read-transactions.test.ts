@@ -290,7 +290,7 @@ describe("Jepsen's transactions", () => {
   test.each([
     [line("ok", 1), "line 3, column 1: this completion has no call"],
     [line("invoke", 1).repeat(2), "line 4, column 1: process 1 calls while"],
-    [line("invoke", 1) + line("ok", 1, "nil"), "line 4, column 1: the call has 1 steps"],
+    [line("invoke", 1) + line("ok", 1, "nil"), "line 4, column 1: the call has 1 step,"],
     [line("invoke", 1, "[[:w :x 2]]") + line("ok", 1, "[[:w :x 3]]"), "other steps than its call"],
     [line("invoke", 1, "[[:w :x 2]]") + line("info", 1), "other steps than its call"],
     ['{:type :info :process "c1" :value [[:w :x 2]]}', "must be an integer"],

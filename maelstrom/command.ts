@@ -279,7 +279,10 @@ function runOptionsOf(
 function programTextOf(options: MaelstromFlags, parameters: readonly string[]): string {
   const program = options.program ?? options.bin;
   if (program === undefined)
-    throw new UsageError("name your node with --program", "minos maelstrom -w echo --program ./node.js");
+    throw new UsageError(
+      "minos maelstrom needs the program to test",
+      "name your node with --program, as in: minos maelstrom -w echo --program ./node.js",
+    );
   if (parameters.length === 0) return program;
 
   // A `--program` with a space is already a command line. A `--bin` is always one path, and gets quotes if it needs
@@ -317,7 +320,10 @@ function levelOf(models: string | undefined): string | undefined {
   if (models === undefined) return models;
 
   const refusal = (reason: string) =>
-    new UsageError(`--consistency-models: ${reason}`, "the report shows all other levels, too");
+    new UsageError(
+      `--consistency-models: ${reason}`,
+      "name the one level that the program promises; the report also shows which other levels hold",
+    );
   const levels = models.split(/\s*,\s*/).map((model) => {
     const level = isolationLevelNamed(model);
     if (level === null) throw refusal(whyNoLevel(model));

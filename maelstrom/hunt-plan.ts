@@ -81,7 +81,10 @@ function drawSize(random: Random, options: HuntPlanOptions, isPlain: boolean): P
   const concurrency = isPerNode ? count * nodes : count;
   // The test is negated so that it also refuses NaN, which comes from a concurrency that is not a number.
   if (!(concurrency >= nodes))
-    throw new UsageError(`--concurrency: ${clients} is less than the ${nodes} nodes`, "each node needs a client");
+    throw new UsageError(
+      `--concurrency: ${clients} is less than the ${nodes} nodes`,
+      "each node needs a client, so raise --concurrency or lower --node-count",
+    );
   return { nodes, concurrency };
 }
 

@@ -56,7 +56,7 @@ const settingsOf = (text?: string) => orRefusal(() => parseProgramSettings(text)
  */
 export function systemOf(commandLine: string, workloadName = "lin-kv", choice: SystemChoice = {}): SystemWithParts {
   if (choice.canary !== undefined || choice.on_violation === "freeze")
-    throw new UsageError("--program does not go with --canary or --on-violation freeze");
+    throw new UsageError("--program cannot be combined with --canary or --on-violation freeze");
 
   const workload = programWorkloads.get(workloadName);
   if (workload === undefined) throw unknownName("workload", workloadName, programWorkloads.keys(), "for a program: ");

@@ -21,9 +21,15 @@ export function programSource(choice: SystemChoice): SystemSource | null {
     async load() {
       const hint = "leave one of the two out";
       if (choice.compose !== undefined)
-        throw new UsageError("--compose: Minos starts the nodes of --program itself", hint);
+        throw new UsageError(
+          "--program cannot be combined with --compose, because Minos starts the program's nodes itself",
+          hint,
+        );
       if (choice.client !== undefined)
-        throw new UsageError("--client: the clients of --program speak Maelstrom's protocol", hint);
+        throw new UsageError(
+          "--program cannot be combined with --client, because Minos brings its own clients for Maelstrom's protocol",
+          hint,
+        );
       return (await import("./parts.js")).systemOf(program, workload, choice);
     },
     // `build` is what another thread needs to load the same system. That includes the workload, because `systemOf`

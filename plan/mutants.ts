@@ -21,7 +21,10 @@ export type BuildChoice = Pick<Plan, "system" | "settings">;
  */
 export function settingOfMutant(system: string, mutant: string): string {
   if (system === "store") return withBug("", mutant);
-  throw new UsageError("--mutant patches the store's sources", "to change your own system, edit its sources");
+  throw new UsageError(
+    "--mutant works only with the store that comes with Minos",
+    "leave --mutant out; to try a bug in your own system, edit its sources",
+  );
 }
 
 /**

@@ -131,8 +131,8 @@ export function nemesisNamed(text: string, system?: System, errorPrefix = "--nem
   if (unknownKind === undefined) return faults(...names);
   if (presetNames.includes(unknownKind)) {
     throw new UsageError(
-      `${errorPrefix}the preset ${unknownKind} cannot be combined`,
-      "give one preset, or several kinds of faults",
+      `${errorPrefix}the preset ${unknownKind} cannot be combined with other faults`,
+      "give one preset alone, or only kinds of faults, such as kill,partition",
     );
   }
   throw unknownName("preset or kind of fault", unknownKind, [...presetNames, ...knownKinds], errorPrefix);

@@ -119,7 +119,9 @@ function errorOfIssue(issue: v.BaseIssue<unknown>, path: string): UsageError {
 /** Suggests the field that was meant. Users often write the flag's name, such as `time_limit` for `time_limit_ms`. */
 function hintForField(field: string): string {
   const meant = runOptions.find(({ flag }) => flag === field.replaceAll("_", "-"));
-  return meant === undefined ? "see docs/plans.md" : `did you mean ${meant.name}? See docs/plans.md`;
+  return meant === undefined
+    ? "docs/plans.md lists the fields of a plan"
+    : `did you mean ${meant.name}? See docs/plans.md`;
 }
 
 /**

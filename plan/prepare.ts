@@ -87,7 +87,10 @@ export async function testOf(
   const consistency = options.consistency ?? system.defaults?.consistency;
   const canaryProblem = canary === undefined ? null : whyNotApplicable(canary, workload.functions, consistency);
   if (canaryProblem !== null)
-    throw new UsageError(`--canary ${canary}: ${canaryProblem} in ${workload.name} on ${system.name}`);
+    throw new UsageError(
+      `--canary ${canary}: ${canaryProblem} in ${workload.name} on ${system.name}`,
+      "choose another --canary or another --workload",
+    );
   const onViolation = options.on_violation ?? system.defaults?.on_violation ?? "end";
 
   // If a system has transactions, one plan file may be used both for workloads with transactions and for workloads

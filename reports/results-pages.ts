@@ -2,6 +2,7 @@
 // with one summary), and the violations. Each function turns data into HTML; `campaign/browse/` reads the folder and
 // serves the pages.
 // The pages have no scripts, so filtering and paging work through forms and links.
+import { plural } from "../common/index.js";
 import { htmlPage, stateStyles, markup, section, table, type Content, type Html } from "./html.js";
 import { verdictNames } from "./verdict-labels.js";
 
@@ -197,7 +198,7 @@ export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
       progress !== undefined &&
         markup`<progress aria-label="progress" value="${progress.done}" max="${progress.of}"></progress> ${progress.done} of ${progress.of}`,
       message ?? null,
-      runs > 0 && markup`<a href="${campaignLink(id)}">${runs} runs</a>`,
+      runs > 0 && markup`<a href="${campaignLink(id)}">${plural(runs, "run")}</a>`,
       damage !== undefined
         ? `Damaged: ${damage}.`
         : hasPage && markup`<a href="${fileLink(id, "summary.html")}">summary</a>`,

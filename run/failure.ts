@@ -38,12 +38,12 @@ export function failure(code: Failure["code"], message: string, hint: string | n
 /** Hints for the errors of the operating system that a user can do something about, by their code. */
 const hints: Readonly<Record<string, string>> = {
   EMFILE: "too many open files: raise the limit, e.g. ulimit -n 4096",
-  ENFILE: "this machine has too many files open",
-  ENOMEM: "this machine has too little free memory",
-  ENOSPC: "the disk is full: make room, or name another place with --results",
-  EDQUOT: "your disk quota is used up: make room, or name another place with --results",
-  EACCES: "permission denied: name another place with --results",
-  EROFS: "nothing can be written there: name another place with --results",
+  ENFILE: "this machine has too many files open: end some other programs",
+  ENOMEM: "this machine has too little free memory: end some other programs, or use fewer --nodes",
+  ENOSPC: "the disk is full: free some space, or name a folder on another disk with --results",
+  EDQUOT: "your disk quota is used up: free some space, or name a folder on another disk with --results",
+  EACCES: "permission denied: check the rights of that path, or name another folder with --results",
+  EROFS: "the file system is read-only: name another folder with --results",
 };
 
 function systemErrorCodeOf(error: unknown): string {
@@ -57,7 +57,11 @@ export function failureOf(error: unknown): Failure {
   if (error instanceof UsageError) return failure("usage", message, error.hint);
   if (error instanceof InputTooLarge) return failure("usage", message);
   if (error instanceof ModuleError)
-    return failure("module", message, "this says nothing about the system: fix the module");
+    return failure(
+      "module",
+      message,
+      "the error is in your module, and says nothing about the system under test: fix the module",
+    );
   if (error instanceof BootInterrupted) return failure("interrupted", message);
   if (error instanceof ClusterError)
     return failure(error instanceof SystemFailed ? "system" : "machine", message, error.hint);
@@ -79,7 +83,7 @@ export function explainBootFailure(directory: string, error: unknown, speed = 1)
   if (!(error instanceof ClusterError)) return error;
 
   if (lacksRoom(directory)) {
-    const hint = "make room, or name another place with --results";
+    const hint = "free some space, or name a folder on another disk with --results";
     return new ClusterError(`the disk is full: ${error.message}`, hint, error.logTail);
   }
   // The subclasses of `SystemFailed` blame the client or the description, which no speed excuses.

@@ -1,5 +1,6 @@
 // The progress of a run, as plain values for the command line and tests.
 import { timingOf, type ActiveFault } from "../nemesis/index.js";
+import { plural } from "../common/index.js";
 import type { Plan } from "../cluster/index.js";
 
 export interface Progress {
@@ -61,7 +62,8 @@ export function progressLine(progress: Progress): string {
   const clock = phase === "load" ? `${seconds} of ${(timeLimitMs / 1000).toFixed(0)} s` : `${seconds} s, ending`;
   const okCount = fail + info === 0 ? "" : ` (${countFormat.format(ok)} ok)`;
   const operations = `${countFormat.format(ok + fail + info)} operations${okCount}`;
-  const faults = faultsPlanned === null ? `${faultsConfirmed} faults` : `${faultsConfirmed} of ${faultsPlanned} faults`;
+  const faults =
+    faultsPlanned === null ? plural(faultsConfirmed, "fault") : `${faultsConfirmed} of ${faultsPlanned} faults`;
   const line = `${clock}  ${operations}  ${faults}`;
   if (active.length === 0) return line;
 

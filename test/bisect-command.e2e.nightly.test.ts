@@ -72,6 +72,6 @@ test("bad arguments are refused before any build; Ctrl-C prints the remaining co
   await started.errMatches(/BAD .*Change 2/);
   started.child.kill("SIGINT");
   const ended = await started.ended;
-  expect([ended.code, ended.out]).toEqual([2, expect.stringMatching(/^UNDECIDED {2}interrupted; 2 commits are left/)]);
+  expect([ended.code, ended.out]).toEqual([2, expect.stringMatching(/^UNDECIDED {2}interrupted; 2 commits left/)]);
   expect(leftIn(scratch)).toEqual([]);
 });

@@ -194,7 +194,8 @@ function assertCanShare(parts: readonly Workload[]): void {
 
     const why = whyAlone(part);
     if (why === null) continue;
-    const hint = "give it a run of its own, or see docs/workloads.md#several-workloads-at-once";
+    const hint =
+      "test it in a run of its own; docs/workloads.md#several-workloads-at-once says which workloads can run together";
     throw new UsageError(`the workload ${why}, so it cannot share a cluster`, hint);
   }
 }

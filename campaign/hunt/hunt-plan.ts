@@ -145,7 +145,11 @@ function drawShape(seed: number, random: Random, base: HuntBase): Shape {
 
 function workloadOf({ system, workload: name, consistency }: HuntBase): Workload {
   const workload = formOf(workloadNamed(name ?? defaultWorkloadOf(system, consistency), system), system);
-  if (workload.ownFaults !== null) throw new UsageError(`a hunt draws its faults, and ${workload.name} has its own`);
+  if (workload.ownFaults !== null)
+    throw new UsageError(
+      `the workload ${workload.name} brings its own faults, so a hunt cannot choose any`,
+      "choose another --workload, or test this one with minos run",
+    );
   assertFunctionsSupported(workload, system);
   return workload;
 }

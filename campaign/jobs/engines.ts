@@ -2,7 +2,7 @@
 // Docker Swarm, or a workflow for GitHub Actions. These three are the engines. This file turns the user's request into
 // a `Job`, with all defaults filled in, and refuses what could not work on the chosen engine.
 import { givenOptions, isVirtualBackend, needsOf, assertKnownNames, sourceOf } from "../../plan/index.js";
-import { UsageError } from "../../common/index.js";
+import { UsageError, plural } from "../../common/index.js";
 import { readText, type OptionValues } from "../../run/index.js";
 import { requestsOf, type Campaign } from "../many-runs/campaign-file.js";
 import { githubLimits, githubWorkflow } from "./github.js";
@@ -115,7 +115,10 @@ function timesOf({ engine, work, deadlineMs: askedMs }: JobRequest, kinds: reado
   const loadsMs = kinds.map((kind) => (isVirtualBackend(kind.on) ? 0 : (kind.time_limit_ms ?? 0)));
   const endMs = Math.ceil((deadlineMs + Math.max(...loadsMs) + lastRunMs) / 60_000) * 60_000;
   if (engine === "github" && endMs > githubLimits.jobMs)
-    throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
+    throw new UsageError(
+      "GitHub ends a job after 6 hours, so this --deadline cannot be kept",
+      "choose an earlier --deadline, and more --shards",
+    );
   return { deadlineMs, endMs };
 }
 
@@ -152,7 +155,10 @@ function assertPlainArgs({ engine, work, args, image, volume }: JobRequest): voi
 function assertNoContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): void {
   for (const [name, value] of Object.entries({ image, cpus, memory: memoryGb, volume }))
     if (value !== undefined)
-      throw new UsageError(`--${name} does not go with github`, "workers run on the runner itself; edit runs-on");
+      throw new UsageError(
+        `--${name} cannot be used with github, whose workers run directly on the runner`,
+        "leave the option out; to choose a larger runner, edit runs-on in the printed workflow",
+      );
 }
 
 /** Refuses runs that need Docker, which a worker's container lacks, or files that the default image does not have. */
@@ -165,7 +171,10 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
       "use minos jobs github, or minos campaign --shard on machines with Docker (docs/campaigns.md#use-many-machines)",
     );
   if (kinds.some((kind) => needsOf(kind).docker))
-    throw new UsageError(`a worker of ${engine} has no Docker engine for runs on docker`, "add: -- --on local");
+    throw new UsageError(
+      `a worker of ${engine} has no Docker engine for runs on docker`,
+      "to run the nodes as local processes, end the command with: -- --on local",
+    );
 
   if (image !== undefined && image !== defaultImage) return;
   const [missing] = [
@@ -187,9 +196,15 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
 function shardsOf({ engine, work, flags, workers, shards }: JobRequest, runs: number): number {
   const isGithub = engine === "github";
   if (shards !== undefined && shards > runs)
-    throw new UsageError(`--shards: ${runs} runs cannot be shared by ${shards}`);
+    throw new UsageError(
+      `--shards: ${plural(runs, "run")} cannot be divided into ${shards} shards`,
+      `use at most --shards ${runs}`,
+    );
   if (shards !== undefined && isGithub && shards > githubLimits.shards)
-    throw new UsageError(`--shards: a matrix of GitHub has at most ${githubLimits.shards} jobs`);
+    throw new UsageError(
+      `--shards: a matrix of GitHub has at most ${githubLimits.shards} jobs`,
+      `use at most --shards ${githubLimits.shards}`,
+    );
 
   const wanted = isGithub ? Math.min(githubLimits.shards, 3 * workers) : 10 * workers;
   // The most shards that still give each enough runs. A hunt gets at least one shard for each worker.

@@ -3,6 +3,7 @@
 // step, `minos merge`, joins their results into the verdict.
 // This file has the type `Job`, and the pieces of shell text that all engines share.
 import { quotedForPosix } from "../../run/index.js";
+import { plural } from "../../common/index.js";
 
 export interface Job {
   readonly kind: "campaign" | "hunt";
@@ -98,4 +99,4 @@ export function mergeArgs(job: Job, location: JobLocation, waits: boolean): stri
 
 /** The comment at the top of the manifest, script or workflow. */
 export const titleOf = ({ name, runs, shards, workers }: Job): string =>
-  `${name}: ${runs} runs in ${shards} shards, ${workers} at a time. Made by \`minos jobs\`.`;
+  `${name}: ${plural(runs, "run")} in ${plural(shards, "shard")}, ${workers} at a time. Made by \`minos jobs\`.`;

@@ -86,7 +86,7 @@ test("equal runs have one hash; another plan, run or order has another", () => {
 
 describe("errors name their location", () => {
   test.each([
-    ["name: x\n", /c\.yaml.*no matrix/],
+    ["name: x\n", /c\.yaml.*lacks the field "matrix"/],
     ["name: x\nmatrix:\n  workload: register\n", /c\.yaml:3: matrix\.workload: unknown field workload; use workloads/],
     ["matrix:\n  workloads: [registr]\n", /c\.yaml:2: matrix\.workloads: unknown workload "registr"; use register, /],
     ["matrix:\n  clusters: [moon]\n", /c\.yaml:2: matrix\.clusters.*moon/],

@@ -162,7 +162,10 @@ function withLocation<T>(locate: Locate, field: string, parse: () => T): T {
 /** Checks the content of a campaign file, and expands its matrices. Throws UsageError. */
 export function campaignOf(value: unknown, locate: Locate = () => "campaign"): Campaign {
   if ((value as Partial<CampaignFile> | null)?.matrix === undefined)
-    throw new UsageError(`${locate("")}: no matrix: it says which runs there are`, "see docs/campaigns.md");
+    throw new UsageError(
+      `${locate("")}: the campaign lacks the field "matrix", which lists its runs`,
+      "docs/campaigns.md shows a campaign file",
+    );
   const parsed = v.safeParse(campaignFile, value);
   if (!parsed.success) {
     const [issue] = parsed.issues;
@@ -277,7 +280,11 @@ export function matrixOf(request: MatrixRequest): readonly Cell[] {
       ),
     ),
   );
-  if (cells.length > maxRuns) throw new UsageError(`${cells.length} runs are more than ${maxRuns}`);
+  if (cells.length > maxRuns)
+    throw new UsageError(
+      `the campaign would have ${cells.length} runs, but the limit is ${maxRuns}`,
+      "use fewer seeds, or split the campaign",
+    );
   return cells;
 }
 
@@ -289,8 +296,16 @@ export function parseSeeds(text: string, option = "--seeds"): readonly number[] 
       throw new UsageError(`${option}: "${part}" is not a seed`, 'write "1..100" or "1,2,7"');
     const first = Number(range[1]);
     const last = Number(range[2] ?? range[1]);
-    if (last < first || last >= 2 ** 32) throw new UsageError(`${option}: "${part}" is not a range of seeds`);
-    if (last - first >= maxRuns) throw new UsageError(`${option}: "${part}" are more than ${maxRuns} runs`);
+    if (last < first || last >= 2 ** 32)
+      throw new UsageError(
+        `${option}: "${part}" is not a range of seeds`,
+        'write the lower seed first, as in "1..100"; seeds must be below 2^32',
+      );
+    if (last - first >= maxRuns)
+      throw new UsageError(
+        `${option}: "${part}" has more than ${maxRuns} seeds, which is the limit of a campaign`,
+        "use a smaller range",
+      );
     return Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
   });
 }

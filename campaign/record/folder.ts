@@ -16,7 +16,7 @@ import { existsSync, realpathSync, statSync, writeFileSync, rmSync } from "node:
 import { join, resolve, basename } from "node:path";
 import { adoptPlaceholders, namesIn } from "../../cluster/index.js";
 import { maskedValue } from "../../history/index.js";
-import { UsageError } from "../../common/index.js";
+import { UsageError, plural } from "../../common/index.js";
 import {
   createRunDirectory,
   DamagedFile,
@@ -172,7 +172,7 @@ export class BatchFolder {
 
   /** Why a worker with this header may not join, as the end of "the job has …". Null if it may. */
   #obstacleTo(header: Header): string | null {
-    if (this.header.shards !== header.shards) return `${this.header.shards ?? 1} shards`;
+    if (this.header.shards !== header.shards) return plural(this.header.shards ?? 1, "shard");
     if (this.hash !== hashOf(header)) return "other runs, options or another build";
     // An ended job accepts no worker even if the hashes are equal. The hash misses some changes of a system, such as
     // another binary that the same module starts, and the old results must not be taken for those of the new binary.

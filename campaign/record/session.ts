@@ -70,7 +70,7 @@ export function folderToResume<Kind extends Header["work"]["kind"]>(resultsFolde
 export function assertSameBuild({ work }: Header, build: string | null): void {
   if (build === work.build) return;
   const why = `the ${work.kind} was begun with another build of its system: its runs cannot be counted together`;
-  throw new UsageError(why, `start a new ${work.kind}`);
+  throw new UsageError(why, `start a new ${work.kind} without --resume, or go back to the earlier build`);
 }
 
 /** Whether a hunt should stop, because it has found a violation that is not an accepted known bug. */

@@ -1,6 +1,6 @@
 // Shards are the parts of a campaign or a hunt that different workers make. `--shard 2/4` is the second of four.
 // The runs are dealt out in turn, so each worker can tell its own runs without talking to the others.
-import { UsageError } from "../../common/index.js";
+import { UsageError, plural } from "../../common/index.js";
 
 /** The shard `index` of `of` shards, counted from 1. */
 export interface Shard {
@@ -27,9 +27,13 @@ export function parseShard(text: string | undefined, runs: number): Shard | null
   const index = Number(match?.[1]);
   const of = Number(match?.[2]);
   if (match === null || index < 1 || index > of)
-    throw new UsageError(`--shard: "${text}" is not a part`, 'write "1/4"');
-  if (of > runs) throw new UsageError(`--shard: ${runs} runs cannot be shared by ${of}`);
-  if (of > maxShards) throw new UsageError(`--shard: ${of} shards are more than ${maxShards}`);
+    throw new UsageError(`--shard: "${text}" does not name a shard`, 'write "1/4"');
+  if (of > runs)
+    throw new UsageError(
+      `--shard: ${plural(runs, "run")} cannot be divided into ${of} shards`,
+      "use fewer shards, or more runs",
+    );
+  if (of > maxShards) throw new UsageError(`--shard: ${of} shards are too many; the limit is ${maxShards}`);
   return { index, of };
 }
 

@@ -47,7 +47,7 @@ function damageLines({ damaged, kind }: Summary): readonly string[] {
   if (damaged.length === 0) return [];
   return [
     ...damaged.slice(0, maxDamaged).map((message) => `damaged  ${message}`),
-    ...(damaged.length > maxDamaged ? [`damaged  and ${damaged.length - maxDamaged} more records`] : []),
+    ...(damaged.length > maxDamaged ? [`damaged  and ${plural(damaged.length - maxDamaged, "more record")}`] : []),
     `  A violation may be lost there. Restore the record, or delete what is damaged and use minos ${kind} --resume.`,
   ];
 }

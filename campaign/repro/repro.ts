@@ -90,7 +90,8 @@ const hasRequirements = v.looseObject({ requirements: v.record(v.string(), v.unk
 
 /** Throws UsageError unless the recorded run had a violation. */
 export function assertViolation({ path, valid, summary }: StoredRepro): void {
-  if (valid === undefined) throw new UsageError(`${path} has no verdict: its run did not end`);
+  if (valid === undefined)
+    throw new UsageError(`${path} has no verdict: its run did not end`, "give a run that has ended with a violation");
   if (valid !== false) throw new UsageError(`${path} holds no violation: there is nothing to look for`, summary);
 }
 
@@ -106,6 +107,6 @@ export function assertBugOfBuild(repro: StoredRepro): void {
 /** The error for a Maelstrom program. Minos knows only its current files, and so cannot compare two builds of it. */
 export const noBuildsToCompare = (path: string): UsageError =>
   new UsageError(
-    `${path} is the plan of a program, which has no builds to compare`,
+    `${path} is the plan of a Maelstrom program, and Minos cannot compare two builds of such a program`,
     "to repeat this run, use minos run --plan; to keep a regression, give minos ci add only the replay file that minos hunt --program writes",
   );

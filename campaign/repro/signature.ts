@@ -64,7 +64,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   const worst = violations.find((violation) => askedClasses?.includes(violation.class) ?? true);
   if (worst === undefined && askedClasses === undefined) return noFailure;
   if (worst === undefined)
-    throw new UsageError("--class: the run has no such violation", `it has: ${seenClasses.join(", ")}`);
+    throw new UsageError("--class: the run has no such violation", `its violations are: ${seenClasses.join(", ")}`);
 
   return {
     classes: askedClasses ?? seenClasses.filter((name) => isAsBad(name, worst.class)),

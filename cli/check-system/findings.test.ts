@@ -129,7 +129,7 @@ test("a status that fails, that does not change after a restart, or comes from a
     tried({ samples: samplesOf((node, atS) => (isDown(node, atS) || node === n3 ? null : { incarnation: 1 })) }),
   ).toEqual([
     "wrong: `incarnation` of n1 is 1 before and after its restart",
-    "wrong: n3 gave no status 200 of 200 times while nothing was done to it: status() threw `field start is missing` (200 times)",
+    "wrong: n3 gave no status in 200 of 200 tries, although no fault affected it: status() threw `field start is missing` (200 times)",
   ]);
   expect(tried({ samples: samplesOf((node, atS) => (node === n2 && isDown(node, atS) ? null : {})) })).toEqual([
     "wrong: n1 gave a status while it was stopped",

@@ -124,7 +124,7 @@ function* statusFindings(observed: Observed): Generator<Finding> {
       const reasons = new ReasonTally();
       for (const { error } of failures) reasons.add(error ?? "no answer");
       yield wrong(
-        `${node} gave no status ${failures.length} of ${undisturbed.length} times while nothing was done to it: ${reasons.text()}`,
+        `${node} gave no status in ${failures.length} of ${undisturbed.length} tries, although no fault affected it: ${reasons.text()}`,
         advice.noStatus,
       );
     }
@@ -142,7 +142,7 @@ function* statusFindings(observed: Observed): Generator<Finding> {
     if (identified.some(({ status, process }) => process !== first?.process && status?.incarnation === incarnation)) {
       yield wrong(
         `\`incarnation\` of ${node} is ${incarnation} before and after its restart`,
-        "leave it out: Minos sees by itself whether a process is a new one",
+        "leave `incarnation` out of the status: Minos notices a restart by itself",
       );
     }
   }
@@ -178,29 +178,32 @@ function* groupFindings(observed: Observed): Generator<Finding> {
   if (countDistinct(leaders) === 0 && system.electsLeaders !== false)
     yield system.electsLeaders === true
       ? wrong(advice.noLeader, advice.nameLeader)
-      : unused("no status named a `leader`", "name it if there is one; otherwise set `electsLeaders: false`");
+      : unused(
+          "no status named a `leader`",
+          "if the system has a leader, name it in the status; otherwise set `electsLeaders: false`",
+        );
   if (advice.withoutStatus !== null && system.electsLeaders === false && observed.nodes.length >= 3)
     yield unused(...advice.withoutStatus);
   if (leaderChanges > 0 && system.electsLeaders !== true)
     yield missing(
       `the leader changed ${times(leaderChanges)}, and \`electsLeaders\` is not true`,
-      "set it: runs then have to see a leader deposed before they are valid",
+      "set `electsLeaders: true`, so that a run is valid only if its faults have replaced a leader",
     );
 
   if (countDistinct(ballots) === 1 && countDistinct(leaders) > 1)
     yield wrong(
       `\`ballot\` stayed ${JSON.stringify(ballots.find((ballot) => ballot !== undefined))} while the leader changed`,
-      "report the term or epoch there, or leave it out: two leaders under one ballot are a violation",
+      "report the term or epoch as `ballot`, or leave that field out: Minos counts two leaders with the same ballot as a violation",
     );
   if (countDistinct(decidedIndexes) === 1 && writes >= writesThatMustGrowLog)
     yield wrong(
       `\`decidedIndex\` stayed ${decidedIndexes.find((length) => length !== undefined)} while ${plural(writes, "write")} were answered`,
-      "report how many entries the node's log has decided, or leave it out",
+      "report as `decidedIndex` how many entries of its log the node has committed, or leave that field out",
     );
   if (countDistinct(hashes) === 1 && countDistinct(decidedIndexes) > 1)
     yield wrong(
       "`logHash` stayed the same while `decidedIndex` grew",
-      "report a hash of these entries, or leave it out",
+      "report a hash of the committed entries as `logHash`, or leave that field out",
     );
 
   // At the end of a run, Minos compares the data of the replicas, if the description has a `digest` of them.
@@ -215,7 +218,10 @@ function* groupFindings(observed: Observed): Generator<Finding> {
   for (const { checker, message } of verdict.violations) {
     const field = fieldByChecker[checker];
     if (field === undefined) continue;
-    yield wrong(message, `if the system is right, \`${field}\` is not what the description takes it for: leave it out`);
+    yield wrong(
+      message,
+      `either the system has a bug, or its status reports something else as \`${field}\` than Minos expects; in that case, leave the field out`,
+    );
   }
 }
 
@@ -277,7 +283,7 @@ function* outcomeFindings({
     const failed = involved.find((operation) => operation?.outcome === "fail");
     yield wrong(
       `an operation that the client called failed took effect: ${violation.message}`,
-      `answer \`${advice.indeterminateOutcome}\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
+      `answer \`${advice.indeterminateOutcome}\` for ${failed?.error == null ? "this operation" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` promises that the operation did not happen`,
     );
   }
 
@@ -287,7 +293,7 @@ function* outcomeFindings({
   if (first !== undefined && failedButApplied.length === 0)
     yield wrong(
       `${plural(uncertain.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
-      `answer \`${advice.indeterminateOutcome}\` where a request was sent and not answered: it may still be carried out; if it was not, put "${notSent}" into the error`,
+      `answer \`${advice.indeterminateOutcome}\` if a request was sent but got no answer, because the system may still carry it out; if the request was never sent, put "${notSent}" into the error`,
     );
 
   const malformed = unknown.find(({ code }) => code === "malformed");
@@ -301,7 +307,7 @@ function* outcomeFindings({
   if (!operations.some(({ outcome }) => outcome === "fail"))
     yield unused(
       "no operation definitely failed (`fail`)",
-      "let the client answer `fail` where nothing was sent, where a read was not answered, and for refusals that the system documents as definite",
+      "let the client answer `fail` when it could not send a request, when a read got no answer, and when the system reports an error that rules out any effect",
     );
 }
 
@@ -325,10 +331,10 @@ function* functionFindings(operations: readonly Operation[], { functions }: Obse
   const unanswered = functions.filter((name) => !answered.some((operation) => operation.function === name));
   for (const name of unanswered)
     yield operations.some((operation) => operation.function === name)
-      ? wrong(`no \`${name}\` was ever answered`, "correct the client, or take it out of `functions`")
+      ? wrong(`no \`${name}\` was ever answered`, "correct this function of the client, or remove it from `functions`")
       : unused(
           `\`${name}\` was never asked for`,
-          "another workload can ask for it, or one of your own: docs/library.md#write-a-workload",
+          "to test this function, choose a --workload that calls it, or write your own (docs/library.md#write-a-workload)",
         );
 
   const casStatuses = new Set(
@@ -339,7 +345,10 @@ function* functionFindings(operations: readonly Operation[], { functions }: Obse
   if (casStatuses.size > 0 && !casStatuses.has("ok"))
     yield wrong("no `cas` ever succeeded", 'answer `{ status: "ok", observed }` when the value was swapped');
   if (casStatuses.size > 0 && !casStatuses.has("mismatch"))
-    yield unused("no `cas` ever reported a mismatch", 'answer `{ status: "mismatch", observed }` then, as an `ok`');
+    yield unused(
+      "no `cas` ever reported a mismatch",
+      'when the key holds another value than expected, answer `{ status: "mismatch", observed }` with the outcome `ok`',
+    );
 }
 
 /** Checks that each fault began and ended as planned, and that no node exited without one. */
@@ -356,7 +365,7 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
     if (trouble !== null && isBypassed !== true)
       yield wrong(
         `${kind} of ${targets.join(", ") || "its target"} was not seen to ${confirmedOn === null ? "take hold" : "end"}: ${trouble.why}`,
-        advice.faults[kind] ?? "see docs/faults.md",
+        advice.faults[kind] ?? "docs/faults.md says how Minos confirms this fault",
       );
 
   const exitedNodes = events
@@ -365,8 +374,8 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
     .map((event) => event.node);
   for (const node of new Set(exitedNodes))
     yield wrong(
-      `${node} ended though nothing asked it to`,
-      `see its log, nodes/${node}/log.txt of the run${advice.unexpectedExit}`,
+      `${node} ended though no fault had stopped it`,
+      `read its log, which is nodes/${node}/log.txt in the run's folder${advice.unexpectedExit}`,
     );
 }
 
@@ -389,7 +398,7 @@ function* timingFindings({ system: { timing }, bootMs, faults, events, advice }:
   if (longestBootMs > timing.bootTimeoutMs / 2)
     yield missing(
       `a node took up to ${seconds(longestBootMs)} to get ready, and ${advice.bootTimeout} is ${seconds(timing.bootTimeoutMs)}`,
-      "declare at least twice as much",
+      `set ${advice.bootTimeout} to at least twice the measured time`,
     );
 
   const { stopTimeoutMs = 10_000 } = timing;
@@ -397,7 +406,7 @@ function* timingFindings({ system: { timing }, bootMs, faults, events, advice }:
   if (advice.stopTimeout !== null && longestStopMs > stopTimeoutMs / 2)
     yield missing(
       `a node took ${seconds(longestStopMs)} to stop, and ${advice.stopTimeout} is ${seconds(stopTimeoutMs)}`,
-      "declare at least twice as much",
+      `set ${advice.stopTimeout} to at least twice the measured time`,
     );
 
   // An election is measured from the last fault of the old leader to the moment at which there is a new one.
@@ -412,7 +421,7 @@ function* timingFindings({ system: { timing }, bootMs, faults, events, advice }:
     if (tookMs <= 2 * timing.electionTimeoutMs + 1_000) continue;
     yield missing(
       `the next leader came ${seconds(tookMs)} after a fault, and ${advice.electionTimeout} is ${seconds(timing.electionTimeoutMs)}`,
-      "declare how long an election takes: faults last for at least two of them",
+      `set ${advice.electionTimeout} to the time that an election takes, because Minos lets a fault last for at least two elections`,
     );
     break;
   }

@@ -142,8 +142,8 @@ function workloadFor(system: System): string {
   const fitting = fittingWorkload(workloadsOf(system), system);
   if (fitting !== undefined) return fitting.name;
   throw new UsageError(
-    `no workload can be made of ${functions.length === 0 ? "no functions" : functions.join(", ")}`,
-    "export one of your own beside the system: docs/library.md#write-a-workload",
+    `no workload fits a client that has ${functions.length === 0 ? "no functions" : `only the functions ${functions.join(", ")}`}`,
+    "add the functions of a workload (docs/workloads.md), or export your own workload from the system's module (docs/library.md#write-a-workload)",
   );
 }
 

@@ -36,7 +36,7 @@ import {
   type CampaignWork,
   type Cell,
 } from "../../campaign/index.js";
-import { UsageError, parseDuration } from "../../common/index.js";
+import { UsageError, parseDuration, plural } from "../../common/index.js";
 import { exitCodes, ModuleError, onModuleError, parseOption, type ExitCode } from "../../run/index.js";
 import {
   givenOptions,
@@ -162,8 +162,8 @@ async function performCampaign(
   const { resume: folder } = options;
   if (options.job !== undefined && (options.shard === undefined || folder !== undefined))
     throw new UsageError(
-      "--job goes with --shard, and resumes that shard by itself",
-      "see docs/campaigns.md#use-many-machines",
+      "--job needs --shard, and cannot be combined with --resume",
+      "to resume a shard of a job, run the same command again (docs/campaigns.md#use-many-machines)",
     );
   if (folder !== undefined) return openAndPerformBatch(() => resumeCampaign(options, folder, terminal), terminal);
 
@@ -227,8 +227,8 @@ export function withCommandLineOptions(campaign: Campaign, options: CampaignOpti
   for (const name of ["seeds", "workloads", "nemeses", "mutants", "plan"] as const)
     if (options[name] !== undefined)
       throw new UsageError(
-        `--${name} does not go with a campaign file`,
-        "write it into the file, or leave the file out",
+        `--${name} cannot be combined with a campaign file`,
+        "put these values into the campaign file, or run the campaign without a file",
       );
 
   const { on } = options;
@@ -256,7 +256,7 @@ async function printRuns(
     terminal.out(`${String(index + 1).padStart(4)} ${cellTitle(cell)}`);
   }
 
-  terminal.out(`${runs.length} runs`);
+  terminal.out(plural(runs.length, "run"));
   terminal.document({ runs });
   return exitCodes.valid;
 }
@@ -279,8 +279,8 @@ async function performSingleRun(
   );
   const { plan } = prepared;
   terminal.err(
-    `campaign "${plan.name}" on ${plan.on}: ${plan.nodes} nodes in groups of ${plan.replication}, ` +
-      `${plan.time_limit_ms / 1000} s of ${plan.workload.name} under ${plan.nemesis.faults.length} faults, seed ${plan.seed}`,
+    `campaign "${plan.name}" on ${plan.on}: ${plural(plan.nodes, "node")} in groups of ${plan.replication}, ` +
+      `${plan.time_limit_ms / 1000} s of ${plan.workload.name} under ${plural(plan.nemesis.faults.length, "fault")}, seed ${plan.seed}`,
   );
   return runAndPrint({ ...prepared, freezeForMs: freezeForMs(options, plan) }, options, terminal);
 }
@@ -448,7 +448,7 @@ function parallelFrom(text: string): number | null {
   if (text === "auto") return null;
   const max = Math.max(8, cpus().length * 2);
   if (!/^\d+$/.test(text) || Number(text) < 1 || Number(text) > max)
-    throw new UsageError(`--parallel: "${text}" is neither auto nor between 1 and ${max}`);
+    throw new UsageError(`--parallel: "${text}" is neither auto nor a number from 1 to ${max}`);
   return Number(text);
 }
 

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { trialRunOf, judgeDescription } from "../check-system/trial-run.js";
 import type { Finding } from "../check-system/findings.js";
-import { UsageError } from "../../common/index.js";
+import { UsageError, plural } from "../../common/index.js";
 import { exitCodeOf, type ExitCode } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
@@ -18,7 +18,7 @@ export function registerCheckSystem(command: Command, session: Session): void {
     .description(
       "Find mistakes in your client, compose file or system module before you trust a verdict. Minos runs the system without faults and then with one fault of each kind, and says what you need to correct.",
     )
-    .argument("[system]", "A name from `minos systems`, or the path of a system module. See docs/system-module.md.")
+    .argument("[system]", "A name from `minos systems`, or a module's path. See docs/system-module.md.")
     .option(
       "--on <backend>",
       "Where the nodes run: local or docker. A compose file always runs in its own containers. (default: local)",
@@ -55,7 +55,10 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   const request = requestFrom({ replication: options["nodes"], ...options });
   const tested = file ?? sourceOf(request.flags).file;
   if (tested === undefined)
-    throw new UsageError("nothing names a system", "give --compose FILE and --client COMMAND, or a system's module");
+    throw new UsageError(
+      "minos check-system needs a system to check",
+      "add --compose FILE and --client COMMAND, or give the path of a system module",
+    );
 
   // A name such as `system.mjs` is a file in this folder, and not a system of the catalogue.
   const isBareFileName = file?.includes(".") === true && !file.includes("/");
@@ -65,10 +68,10 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   const prepared = await prepareRun(trialRunOf(system, flags), clusterSettingsFrom(options));
 
   const { plan } = prepared;
-  const size = `${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}`;
+  const size = plural(plan.nodes, "node");
   const seconds = Math.round(plan.time_limit_ms / 1000);
   terminal.err(
-    `testing ${tested} on ${size}: the boot and ${seconds} seconds of load, with ${plan.nemesis.faults.length} faults`,
+    `testing ${tested} on ${size}: the boot and ${seconds} seconds of load, with ${plural(plan.nemesis.faults.length, "fault")}`,
   );
   const result = await performRun(prepared, options.results, terminal);
 

@@ -29,7 +29,11 @@ export function registerClean(command: Command, session: Session): void {
     .action(async (options: CleanOptions) => {
       const { terminal } = session;
       if (options.older !== undefined) return removeOld(options.older, options, terminal);
-      if (options.dryRun === true) throw new UsageError("--dry-run goes with --older");
+      if (options.dryRun === true)
+        throw new UsageError(
+          "--dry-run works only together with --older",
+          "for example, add --older 7d to list the runs that are older than a week",
+        );
 
       const reports = [
         await cleanLocal(options.ended),
@@ -72,10 +76,12 @@ function removeOld(age: string, { results, dryRun = false }: CleanOptions, termi
     terminal.out(`${dryRun ? "would go" : "removed "} ${run.path}  ${megabytes(run.bytes)}`);
   }
   if (!dryRun) removeDeadLinks(results);
-  for (const path of unfinished) terminal.err(`kept     ${path}: it is not known to be over`);
+  for (const path of unfinished) terminal.err(`kept     ${path}: it may still be running`);
 
   const bytes = old.reduce((sum, run) => sum + run.bytes, 0);
-  terminal.out(`${old.length} runs and campaigns, ${megabytes(bytes)}${dryRun ? ", nothing was removed" : ""}`);
+  terminal.out(
+    `${old.length} ${old.length === 1 ? "run or campaign" : "runs and campaigns"}, ${megabytes(bytes)}${dryRun ? ", nothing was removed" : ""}`,
+  );
   terminal.document({ removed: dryRun ? [] : old, would_remove: dryRun ? old : [], kept: unfinished, bytes });
 }
 
@@ -96,7 +102,7 @@ async function cleanContainers(
 ): Promise<CleanReport> {
   const { cleanDocker, probeEngine } = await import("../../docker/index.js");
   if (!(await probeEngine(note)).works) {
-    note("no Docker engine answers; containers were not looked for");
+    note("Docker is not reachable, so Minos did not look for containers to remove");
     return { removed: [], kept: [], failed: [] };
   }
   return cleanDocker({ ended, keepImages });

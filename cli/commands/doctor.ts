@@ -161,7 +161,7 @@ async function storeFinding(): Promise<Finding> {
 
   const isSameHistory = jsonLines(first.run.events) === jsonLines(second.run.events);
   const works = isSameHistory && first.verdict.valid !== false;
-  const problem = isSameHistory ? first.verdict.summary : "one seed gave two histories";
+  const problem = isSameHistory ? first.verdict.summary : "two simulations of the same seed gave different histories";
   const detail = works ? "simulated seed 1 twice, with the same history" : problem;
   return { what: "store", works, detail, optional: false };
 }

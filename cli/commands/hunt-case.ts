@@ -16,6 +16,7 @@ import {
   type ShrinkOptions,
   type TryRun,
 } from "../../campaign/index.js";
+import { plural } from "../../common/index.js";
 import {
   allowingCode,
   knownBadOf,
@@ -107,7 +108,7 @@ async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Te
     ...found,
     keepsNodes: found.load.nodes !== undefined,
     onProgress: ({ tried, faults, operations }) =>
-      terminal.status(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
+      terminal.status(`shrinking: ${tried} tried, ${plural(faults, "fault")}, ${plural(operations, "operation")}`),
   });
   terminal.status("");
   if (shrunk === null) return original;
@@ -115,7 +116,7 @@ async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Te
   const before = sizeOf(original);
   const after = sizeOf(shrunk.judged);
   terminal.out(
-    `shrunk from ${before.faults} faults and ${before.operations} operations to ` +
+    `shrunk from ${plural(before.faults, "fault")} and ${plural(before.operations, "operation")} to ` +
       `${after.faults} and ${after.operations} in ${(shrunk.elapsedMs / 1000).toFixed(1)} s, ${shrunk.tried} tried`,
   );
   if (shrunk.isOutOfTime)

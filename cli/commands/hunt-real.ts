@@ -32,7 +32,10 @@ export const prepareRealHunt = (runOptions: Readonly<Record<string, string>>) =>
 /** Prepares a new hunt. Returns it with the fields that its folder stores about its runs. Throws UsageError. */
 export async function beginRealHunt(flags: HuntFlags) {
   if ((flags.nodeCount ?? flags.keyCount) !== undefined)
-    throw new UsageError("--node-count and --key-count go with --program", "use --nodes and --keys");
+    throw new UsageError(
+      "--node-count and --key-count work only together with --program",
+      "for any other system, use --nodes and --keys",
+    );
 
   const runOptions = runOptionsOf({ ...flags, rate: flags.rate?.toString() });
   const hunt = await prepareRealHunt(runOptions);

@@ -231,15 +231,19 @@ export function loadOf(flags: HuntFlags): HuntWork["load"] {
   const realOnly = optionsForRealNodes
     .map(flagOf)
     .find((option) => option.name() !== "on" && option.attributeName() in flags);
-  if (realOnly !== undefined) throw new UsageError(`${realOnly.long} is for a hunt on real nodes`, "add --on local");
+  if (realOnly !== undefined)
+    throw new UsageError(
+      `${realOnly.long} works only in a hunt on real nodes, and this hunt is simulated`,
+      "add --on local to hunt on real nodes, or leave the option out",
+    );
 
   // `drawsLoad` is set for a Maelstrom program, whose hunt draws the numbers of nodes, clients and keys for each run.
   const { drawsLoad, options } = sourceOf(flags);
   const { system = "store", mutant, set, nodeCount, concurrency, keyCount, nemesis, timeLimit } = flags;
   if (!drawsLoad && (nodeCount ?? concurrency ?? keyCount ?? nemesis) !== undefined)
     throw new UsageError(
-      "--node-count, --concurrency, --key-count and --nemesis go with --program",
-      "in simulation, each seed draws them; --on local makes real runs",
+      "in a simulated hunt, --node-count, --concurrency, --key-count and --nemesis work only together with --program",
+      "leave them out, so that each run chooses its own values, or add --on local to hunt on real nodes",
     );
 
   const parsed = givenOptions({ flags: { ...optionsFrom({ mutant, set, concurrency, nemesis }), system }, file: null });
@@ -281,7 +285,10 @@ async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
   if (flags.shard !== undefined && (seed === undefined || runs === null))
     throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
   if (job !== null && flags.shard === undefined)
-    throw new UsageError("--job goes with --shard", "see docs/campaigns.md#use-many-machines");
+    throw new UsageError(
+      "--job works only together with --shard",
+      "add --shard I/N, such as --shard 1/4 (docs/campaigns.md#use-many-machines)",
+    );
 
   const shard = parseShard(flags.shard, runs ?? 0);
   const firstSeed = seed ?? Math.floor(Math.random() * 2 ** 31);

@@ -55,7 +55,10 @@ async function choose<Name extends string>(
 /** Asks on the terminal. Rejects with UsageError if the user ends the input, as with Ctrl-C. */
 export const askOnTerminal: Ask = (prompt) => {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
-  const ended = new UsageError("the question got no answer; nothing was written", "give --test and --language");
+  const ended = new UsageError(
+    "the input ended before the question was answered, so nothing was written",
+    "to skip the questions, add --test and --language, as in --test store --language python",
+  );
 
   const answer = new Promise<string>((resolve, reject) => {
     lines.once("close", () => reject(ended));

@@ -62,7 +62,7 @@ async function performInit(path: string, flags: ComposeFlags, terminal: Terminal
   const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
   if (existing.length > 0) {
     const message = `${path} has ${existing.join(", ")} already; nothing was written`;
-    throw new UsageError(message, "give a directory without them");
+    throw new UsageError(message, "move these files away, or name another folder, as in: minos init my-test");
   }
 
   const roles = compose && (await findRoles(compose.options, files.size > 0, terminal));

@@ -90,22 +90,23 @@ export function registerJobs(command: Command, session: Session): void {
 
 /** Options that a worker must not get from the user, each with the reason. */
 const reserved: Readonly<Record<string, string>> = {
-  "--job": "the engine names the job",
-  "--shard": "the engine numbers the workers; see --shards",
+  "--job": "leave it out, because the generated file gives the job its name",
+  "--shard": "leave it out, because each worker gets its shard automatically; --shards sets how many there are",
   "--results": "use --volume",
   "--budget": "use --deadline",
   "--search-time": "use --deadline",
-  "--resume": "a worker resumes its shard by itself",
-  "--junit": "give it to minos merge",
-  "--sarif": "give it to minos merge",
-  "--dry-run": "it would run nothing",
-  "--seeds": "a campaign has them in its file, and a hunt takes --seed and --runs",
+  "--resume": "leave it out, because a worker resumes its shard by itself",
+  "--junit": "give this option to minos merge, which writes the results of the whole job",
+  "--sarif": "give this option to minos merge, which writes the results of the whole job",
+  "--dry-run": "leave it out, because the workers would make no runs",
+  "--seeds": "list the seeds of a campaign in its file, or give a hunt --seed and --runs",
 };
 
 /** Parses the arguments for the workers with the options of the command that they will run. */
 function parseWorkerArguments(session: Session, name: "hunt" | "campaign", args: string[]): Command {
   for (const [flag, hint] of Object.entries(reserved))
-    if (args.some((arg) => arg.split("=")[0] === flag)) throw new UsageError(`${flag} is not for workers`, hint);
+    if (args.some((arg) => arg.split("=")[0] === flag))
+      throw new UsageError(`${flag} cannot be passed to the workers`, hint);
 
   const register = name === "hunt" ? registerHunt : registerCampaign;
   const program = programOf(new Map([[name, register]]), session);
@@ -115,7 +116,10 @@ function parseWorkerArguments(session: Session, name: "hunt" | "campaign", args:
   const { operands, unknown } = command.parseOptions(args);
   const unexpected = unknown[0] ?? operands[0];
   if (unexpected !== undefined)
-    throw new UsageError(`"${unexpected}" is no option of a ${name}`, `minos ${name} --help-all lists them`);
+    throw new UsageError(
+      `"${unexpected}" is not an option of minos ${name}`,
+      `to list its options, run: minos ${name} --help-all`,
+    );
   return command;
 }
 
@@ -138,8 +142,12 @@ async function workOfHunt(command: Command) {
   const options = command.opts<Record<string, unknown>>();
   const { seed, runs, system, mutant, workload, consistency, set, timeLimit, knownBugs } = options;
   if (typeof seed !== "number" || typeof runs !== "number")
-    throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
-  if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
+    throw new UsageError(
+      "a hunt on many machines needs --seed and --runs, so that its workers can divide the seeds",
+      "add: -- --seed 1 --runs 100000",
+    );
+  if (seed + runs - 1 > largestSeed)
+    throw new UsageError(`--runs: the last seed would be above ${largestSeed}`, "lower --seed or --runs");
 
   // A module that cannot be loaded here may exist on the workers. Its system is then assumed to allow simulation.
   const isSimulated = await huntsInSimulation(command.opts()).catch(() => true);

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { readReport } from "../../campaign/index.js";
 import type { Verdict } from "../../checker/index.js";
-import { UsageError, orUsageError, parseDuration } from "../../common/index.js";
+import { UsageError, orUsageError, parseDuration, plural } from "../../common/index.js";
 import {
   mergedLogs,
   operationTime,
@@ -80,14 +80,14 @@ async function queryOf(
       sourceOf(plan).tracesMessages
         ? "in virtual time, the trace holds the standard error of the nodes"
         : "nodes of a simulated run write no logs",
-      `minos trace ${path} shows what happened inside`,
+      `to see what happened inside the nodes, run: minos trace ${path}`,
     );
 
   const known = storedNodes(directory).map(String);
   const nodes = options.node?.split(",").map((name) => name.trim()) ?? known;
   for (const node of nodes)
     if (!known.includes(node))
-      throw new UsageError(`--node: the run has no node ${node}`, `it has ${known.join(", ")}`);
+      throw new UsageError(`--node: the run has no node ${node}`, `its nodes are ${known.join(", ")}`);
 
   const windowNs = options.window * 1e6;
   const { fromNs, toNs } =
@@ -113,7 +113,11 @@ async function momentOf(
   const index = /^op:(\d+)$/.exec(text)?.[1];
   if (index !== undefined) {
     const time = await operationTime(directory, Number(index));
-    if (time === null) throw new UsageError(`--around ${text}: the run has fewer operations; the first is op:0`);
+    if (time === null)
+      throw new UsageError(
+        `--around ${text}: the run has no operation with this number`,
+        "give a lower number; the first operation is op:0",
+      );
     return { fromNs: time.callNs, toNs: time.returnNs };
   }
 
@@ -129,7 +133,11 @@ async function momentOf(
 }
 
 function storedVerdictOf(directory: RunDirectory): Verdict {
-  if (!existsSync(directory.verdictFile)) throw new UsageError(`${directory.path} has not been judged`);
+  if (!existsSync(directory.verdictFile))
+    throw new UsageError(
+      `${directory.path} has not been judged, so it has no violation to show`,
+      "judge it with minos report, or give --around a time in seconds",
+    );
   return readStoredVerdict(directory);
 }
 
@@ -137,7 +145,10 @@ function storedVerdictOf(directory: RunDirectory): Verdict {
 function violationTime({ violations }: Verdict): number {
   const times = violations.map(({ timeNs }) => timeNs).filter((timeNs) => timeNs !== null);
   if (times.length === 0)
-    throw new UsageError("--around violation: the run's verdict has no violation with a time", "give seconds instead");
+    throw new UsageError(
+      "--around violation: the run's verdict has no violation with a time",
+      "give a time in seconds instead, as in --around 12.5",
+    );
   return Math.min(...times);
 }
 
@@ -183,7 +194,7 @@ async function printLogs(directory: RunDirectory, query: LogQuery, terminal: Com
   const { lines, byRunnersClock, events } = counts;
   terminal.document({ lines, lines_by_runners_clock: byRunnersClock, events });
   const marked = byRunnersClock === 0 ? "" : `, ${byRunnersClock} of them (~) when the runner saw them`;
-  const totals = `${lines} lines of ${query.nodes.join(", ")}${marked}; ${events} events`;
+  const totals = `${plural(lines, "line")} of ${query.nodes.join(", ")}${marked}; ${plural(events, "event")}`;
   terminal.err(terminal.colors.dim(`${totals}; seconds on the runner's clock`));
 }
 

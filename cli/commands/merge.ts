@@ -64,7 +64,10 @@ async function performMerge(parts: readonly string[], options: MergeOptions, ter
   // With either option, this command first helps to finish the job, and only then merges it.
   const isLastStep = options.wait !== undefined || options.repeatStarved === true;
   if (isLastStep && parts.length > 1)
-    throw new UsageError("--wait and --repeat-starved go with the one folder of a job");
+    throw new UsageError(
+      "--wait and --repeat-starved work only with a single folder",
+      "give only the folder that the workers of the job share",
+    );
   parts.forEach(assertNoWorkerRejected);
 
   const finish = (signal: AbortSignal) => finishJob(first, options, signal, terminal);
@@ -109,7 +112,10 @@ function shardedFolderAt(path: string): BatchFolder {
   // A hunt without shards need not have a fixed set of seeds, so a summary could not show that it was killed halfway.
   // Such a folder is refused.
   if (shards === null)
-    throw new UsageError(`${path} is a whole ${work.kind}, not a shard`, `minos ${work.kind} --resume finishes it`);
+    throw new UsageError(
+      `${path} is a whole ${work.kind}, not a shard, so there is nothing to merge`,
+      `if it was interrupted, finish it with minos ${work.kind} --resume`,
+    );
   return folder;
 }
 

@@ -26,7 +26,7 @@ import {
   type ReplayFile,
   type StoredRepro,
 } from "../../campaign/index.js";
-import { UsageError } from "../../common/index.js";
+import { UsageError, plural } from "../../common/index.js";
 import {
   assertFaultsSupported,
   combineExitCodes,
@@ -163,7 +163,7 @@ function assertOptionsFit(command: Command, isRealRun: boolean): void {
   if (misplaced === undefined) return;
 
   const kind = isRealRun ? "the replay file of a simulated hunt" : "the folder of a run on real nodes";
-  throw new UsageError(`${misplaced.long} goes only with ${kind}`);
+  throw new UsageError(`${misplaced.long} works only with ${kind}`, "leave the option out to replay this run");
 }
 
 /** A replay file, with its plan and its system after the options have been applied to them. */
@@ -177,14 +177,17 @@ interface Replay {
 /** Applies the options to a replay file and its plan, and loads its system. Throws UsageError. */
 async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayFlags): Promise<Replay> {
   if (stored === undefined)
-    throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
+    throw new UsageError(
+      `${path} is not a replay file`,
+      "to repeat a stored simulated run, give its plan.json to minos run --plan",
+    );
   const { isEditedInPlace } = sourceOf(stored.plan);
 
   // Code that the file names runs only with --allow-code. `commands` has the program that the user names with
   // --program, if any. That program replaces the file's code, so no permission is needed then.
   const { options, commands } = sourceOf(flags);
   if (commands.length > 0 && !isEditedInPlace)
-    throw new UsageError(`--program: ${path} does not come from a Maelstrom program`);
+    throw new UsageError(`--program: ${path} does not come from a Maelstrom program`, "leave --program out");
   if (isEditedInPlace && flags.on !== "simulation")
     throw new UsageError(
       "the replay file of a Maelstrom program repeats only in virtual time",
@@ -209,8 +212,8 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
   if (isEditedInPlace) return { path, file, system, plan: { ...plan, system: system.name, build: system.buildHash } };
   if (system.buildHash !== plan.build && flags.anyBuild !== true) {
     throw new UsageError(
-      `${path} was made with build ${plan.build ?? "none"}, and the system's is ${system.buildHash ?? "none"}`,
-      "--any-build runs it all the same; its history may then differ",
+      `the system has changed since ${path} was written: the file is for build ${plan.build ?? "none"}, and the current build is ${system.buildHash ?? "none"}`,
+      "add --any-build to replay it anyway; the run may then differ from the recorded one",
     );
   }
   return { path, file, system, plan };
@@ -346,7 +349,7 @@ async function replayOnRealCluster(
   await assertFaultsSupported(storedTest(real, system));
 
   terminal.err(
-    `${plan.nodes} nodes on ${on}, ${real.nemesis.faults.length} faults in ${plan.time_limit_ms / 1000} s, ${repeats} tries of ${summary}`,
+    `${plural(plan.nodes, "node")} on ${on}, ${plural(real.nemesis.faults.length, "fault")} in ${plan.time_limit_ms / 1000} s, ${repeats} ${repeats === 1 ? "try" : "tries"} of ${summary}`,
   );
 
   const runs: { readonly seed: number; readonly valid: Verdict["valid"]; readonly report: string }[] = [];

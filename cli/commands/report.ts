@@ -53,8 +53,8 @@ export function registerReport(command: Command, session: Session): void {
 async function performReport(path: string, options: ReportOptions, session: Session): Promise<void> {
   const { terminal } = session;
   if (options.png !== undefined && findChromium() === null) {
-    const message = "--png needs Chromium or Chrome: there is none on PATH and none named by MINOS_CHROMIUM";
-    throw new UsageError(message, "--svg needs no browser");
+    const message = "--png needs Chromium or Chrome, and Minos found neither on PATH or in MINOS_CHROMIUM";
+    throw new UsageError(message, "install one of them, or use --svg, which needs no browser");
   }
 
   if (options.include !== undefined && options.issue === undefined)
@@ -116,14 +116,22 @@ function writeEdn({ events, verdict }: ReportInput, file: string, terminal: Term
 function runAt(path: string) {
   if (path === "-") return null;
   const stats = statSync(path, { throwIfNoEntry: false });
-  if (stats === undefined) throw new UsageError(`there is no ${path}`, "give a run's directory or a history's file");
-  if (path.endsWith("replay.json")) throw new UsageError(`${path} is no run yet`, `first run: minos replay ${path}`);
+  if (stats === undefined)
+    throw new UsageError(`${path} does not exist`, "give the folder of a run, such as store/latest, or a history file");
+  if (path.endsWith("replay.json"))
+    throw new UsageError(
+      `${path} is a replay file, and a report needs a stored run`,
+      `make that run first: minos replay ${path}`,
+    );
 
   const directory = runDirectoryAt(stats.isDirectory() ? path : dirname(path));
   const isOwnHistory = stats.isDirectory() || resolve(path) === directory.historyFile;
   if (isOwnHistory && [directory.planFile, directory.verdictFile].some((file) => existsSync(file))) return directory;
   if (!stats.isDirectory() || holdsCobraLogs(path)) return null;
-  throw new UsageError(`${path} is not a run: it has no plan.json`, "give a folder below store/, or a file");
+  throw new UsageError(
+    `${path} is not a run: it has no plan.json`,
+    "give the folder of a single run, such as store/latest, or a history file",
+  );
 }
 
 /** Judges a recorded history, and writes its page. If the file cannot be judged, `input` is null. */

@@ -22,7 +22,7 @@ export function registerServe(command: Command, session: Session): void {
       if (!existsSync(options.results))
         throw new UsageError(
           `there is no results folder ${options.results}`,
-          "minos run makes one; --results names another folder",
+          "make a run first with minos run, or name another folder with --results",
         );
       assertResultsFolder(options.results);
 
@@ -32,7 +32,10 @@ export function registerServe(command: Command, session: Session): void {
       const server = await serveResults({ resultsFolder: options.results, port: options.port, onError }).catch(
         (error: unknown) => {
           if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
-          throw new UsageError(`port ${options.port} is taken`, "--port names another, and 0 any that is free");
+          throw new UsageError(
+            `port ${options.port} is taken`,
+            "choose another one with --port, or let --port 0 take any free port",
+          );
         },
       );
 

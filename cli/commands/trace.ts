@@ -48,7 +48,7 @@ function parseTimeNs(text: string, flag: string): number {
 function filterOf(options: TraceOptions): TraceFilter {
   const fromNs = options.from === undefined ? -Infinity : parseTimeNs(options.from, "--from");
   const toNs = options.to === undefined ? Infinity : parseTimeNs(options.to, "--to");
-  if (fromNs > toNs) throw new UsageError("--from is after --to");
+  if (fromNs > toNs) throw new UsageError("--from is after --to", "give the earlier time to --from");
   return { ...options, fromNs, toNs, nodes: options.node?.split(",").map((name) => name.trim()) ?? [] };
 }
 
@@ -57,11 +57,18 @@ export function printTrace(directory: RunDirectory, options: TraceOptions, termi
   const filter = filterOf(options);
   const trace = readTrace(directory);
   if (trace === null)
-    throw new UsageError(`${directory.path} has no trace.jsonl`, "only simulated runs and programs have a trace");
+    throw new UsageError(
+      `${directory.path} has no trace.jsonl`,
+      "only simulated runs and Maelstrom programs have a trace; for this run, use minos logs",
+    );
 
   const known = new Set(trace.events.map(({ node }) => node));
   for (const node of filter.nodes ?? [])
-    if (!known.has(node)) throw new UsageError(`--node: the trace knows no node ${node}`);
+    if (!known.has(node))
+      throw new UsageError(
+        `--node: the trace has no node ${node}`,
+        `its nodes are ${[...known].filter(Boolean).join(", ")}`,
+      );
 
   const { dropped } = trace.header;
   // A trace has a limited size. The trace of real Maelstrom programs (`opaque`, because Minos cannot see inside them)

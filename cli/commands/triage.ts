@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { ResultsIndex, triage, type TriageGroup } from "../../campaign/index.js";
 import { rerunOfStored } from "../../plan/index.js";
-import { UsageError } from "../../common/index.js";
+import { UsageError, plural } from "../../common/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { assertResultsFolder, resultsOption } from "../options.js";
@@ -26,7 +26,11 @@ export function registerTriage(command: Command, session: Session): void {
 const isOpen = ({ state }: TriageGroup): boolean => state === "new" || state === "ongoing";
 
 async function performTriage(resultsFolder: string, terminal: Terminal): Promise<ExitCode> {
-  if (!existsSync(resultsFolder)) throw new UsageError(`there is no results folder ${resultsFolder}`);
+  if (!existsSync(resultsFolder))
+    throw new UsageError(
+      `there is no results folder ${resultsFolder}`,
+      "make a run first with minos run, or name another folder with --results",
+    );
   assertResultsFolder(resultsFolder);
 
   const { runs, leftOut } = await new ResultsIndex(resultsFolder).forTriage();
@@ -39,14 +43,15 @@ async function performTriage(resultsFolder: string, terminal: Terminal): Promise
     damage: valid === null ? null : summary,
   }));
   for (const { path, damage } of skipped) {
-    if (damage === null) terminal.out(`unjudged ${path}: it is under way or was killed; minos report judges it`);
+    if (damage === null)
+      terminal.out(`unjudged ${path}: this run is still going or was killed; minos report judges what it has recorded`);
     else terminal.out(`damaged  ${path}: ${damage}`);
   }
 
   const gap = groups.length === 0 ? "" : "\n";
-  const found = groups.length === 0 ? "no violation" : `${groups.length} different violations`;
+  const found = groups.length === 0 ? "no violation" : plural(groups.length, "different violation");
   const more = skipped.length === 0 ? "" : `; ${skipped.length} more left out`;
-  terminal.out(`${gap}${runs.length} runs in ${resultsFolder}: ${found}${more}`);
+  terminal.out(`${gap}${plural(runs.length, "run")} in ${resultsFolder}: ${found}${more}`);
   terminal.document({ runs: runs.length, groups, left_out: skipped });
 
   if (groups.some(isOpen)) return exitCodes.violation;
@@ -61,7 +66,7 @@ function printGroup(group: TriageGroup, terminal: Terminal): void {
   const { bold, red, dim } = terminal.colors;
   const label = isOpen(group) ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
 
-  terminal.out(`${label} ${fingerprint}  in ${subject}, ${count} times`);
+  terminal.out(`${label} ${fingerprint}  in ${subject}, ${plural(count, "time")}`);
   terminal.out(`  ${cheapest.message}`);
   const counts = `this build ${now.shown} of ${now.runs} runs, earlier ones ${before.shown} of ${before.runs}`;
   terminal.out(dim(`  ${counts}; first ${first}, last ${last}`));

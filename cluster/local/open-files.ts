@@ -2,6 +2,7 @@
 // would look unavailable.
 import { spawnSync } from "node:child_process";
 import { ClusterError } from "../index.js";
+import { plural } from "../../common/index.js";
 
 /** The size of a run: its numbers of nodes and of clients. */
 type Size = { readonly nodes: number; readonly concurrency: number };
@@ -31,7 +32,7 @@ export function assertEnoughOpenFiles(size: Size, allowed = openFilesAllowed()):
   const needed = openFilesNeeded(size);
   if (allowed === null || allowed >= needed) return;
   throw new ClusterError(
-    `${allowed} files may be open at a time, and a run of ${size.nodes} nodes and ${size.concurrency} clients needs ${needed}`,
+    `this process may have only ${allowed} files open at a time, but a run of ${plural(size.nodes, "node")} and ${plural(size.concurrency, "client")} needs ${needed}`,
     "raise the limit, e.g. ulimit -n 4096",
   );
 }

@@ -48,6 +48,6 @@ test("a port with a listener is not free", async () => {
 });
 
 test("more ports than there are is a clear error that claims nothing", async () => {
-  await expect(leasePorts(100_000)).rejects.toThrow(/only \d+ of 100000 ports could be had/);
+  await expect(leasePorts(100_000)).rejects.toThrow(/only \d+ of the 100000 ports that this run needs are free/);
   expect(readdirSync(join(privateFolder(), "ports"))).toEqual([]);
 });

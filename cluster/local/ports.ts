@@ -52,8 +52,8 @@ export async function leasePorts(count: number) {
   if (ports.length < count) {
     release();
     throw new ClusterError(
-      `only ${ports.length} of ${count} ports could be had between ${range.from} and ${range.to} on 127.0.0.1`,
-      "end other campaigns, or run `minos clean` if they are dead",
+      `only ${ports.length} of the ${count} ports that this run needs are free between ${range.from} and ${range.to} on 127.0.0.1`,
+      "wait for other runs of Minos to end, or run `minos clean` if some were killed",
     );
   }
   return { ports: ports.slice(0, count), release };

@@ -59,7 +59,10 @@ export class RealVersions implements Versions {
         throw new SystemFailed(`${node} does not say which version it runs: ${messageOf(error)}`);
       });
       if (version === first.version)
-        throw new UsageError(`--upgrade-to: ${node} runs ${version} already`, "start the nodes in another version");
+        throw new UsageError(
+          `--upgrade-to: ${node} runs ${version} already`,
+          "start the nodes with an older version, or upgrade to another one",
+        );
     }
   }
 

@@ -25,7 +25,10 @@ export function simulation(): Backend {
       const { system } = options;
       const deterministic = await system.deterministic?.();
       if (deterministic === undefined)
-        throw new ClusterError(`${system.name} cannot be simulated`, "its description has no `deterministic` nodes");
+        throw new ClusterError(
+          `${system.name} cannot be simulated`,
+          "use --on local, or give its module `deterministic` nodes (docs/simulation.md)",
+        );
 
       return new WorldCluster({ ...options, deterministic, trace: new Trace(deterministic) });
     },

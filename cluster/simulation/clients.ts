@@ -141,7 +141,10 @@ interface RepeatedRequest {
 const maxRepeatedRequests = 64;
 
 const brokenClientError = (message: string): SystemFailed =>
-  new SystemFailed(message, "this says nothing about the system: correct its client (docs/simulation.md)");
+  new SystemFailed(
+    message,
+    "the error is in the system's client, and says nothing about the system itself: correct the client (docs/simulation.md)",
+  );
 
 /**
  * Runs a client's code. If that throws, the client is in an unknown state and the simulation cannot go on, so this

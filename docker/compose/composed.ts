@@ -69,7 +69,7 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
   if (client === undefined && options.system === undefined)
     throw new UsageError(
       "--compose needs a client",
-      `add --client COMMAND; \`minos init --compose ${file} --language python\` writes one`,
+      `add --client COMMAND; if you have no client yet, \`minos init --compose ${file} --language python\` writes one`,
     );
 
   const project = await readProject(options.file, options, settings);
@@ -162,7 +162,7 @@ export function assertAdminActionsFit(offered: DescribedClient["admin_actions"],
     const peers = roles.nodes.filter((node) => tiers.includes(system.services?.[node]));
     if (peers.some((node) => !nodes.includes(node)))
       throw new UsageError(
-        `${errorPrefix}its nodes must be whole tiers`,
+        `${errorPrefix}its nodes must be whole tiers, which are the sets of services that run the same program`,
         `list ${peers.join(", ")}, or set x-minos.tiers`,
       );
     if (needsLeader[on] && system.electsLeaders === false)

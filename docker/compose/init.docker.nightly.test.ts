@@ -26,7 +26,7 @@ await describeWithCompose("the roles of a compose file", () => {
       faults: { partition: null, "power-cut": expect.any(String) as unknown },
     };
     expect(await dry()).toMatchObject(expected);
-    expect((await minos(["init"], { cwd })).err).toContain("the guess rests on the file alone");
+    expect((await minos(["init"], { cwd })).err).toContain("guessed the roles from the file alone");
     expect(await dry()).toMatchObject(expected);
     const file = join(cwd, "compose.minos.yml");
     expect(readFileSync(file, "utf8")).toContain('- "console" # named like a dashboard');

@@ -40,13 +40,14 @@ export async function writeRoles(
   const path = minosFileOf(project.file);
   const { nodes, serve, exclude } = extensionOf(project.model, project.file);
   const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
-  if (existsSync(path)) return [...describeRoles(project.roles), `kept     ${path}; delete it to guess again`];
+  if (existsSync(path))
+    return [...describeRoles(project.roles), `kept     ${path}; delete it to let Minos guess the roles again`];
   if (hasStatedRoles) return [...describeRoles(project.roles), "kept     your x-minos"];
 
   const described = await describeProjectClient(project, client ?? "", {});
   const observations = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
     if (!(error instanceof ClusterError) || progress.signal.aborted) throw error;
-    const note = `the guess rests on the file alone: ${error.message}`;
+    const note = `Minos guessed the roles from the file alone, without watching the services: ${error.message}`;
     progress.onProgress?.([note, error.hint ?? []].flat().join("; "));
     return {};
   });

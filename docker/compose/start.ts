@@ -223,7 +223,7 @@ async function explainFailedStart(start: StartOptions, errors: readonly string[]
     if (Status === "created" && refusal !== "")
       return new ClusterError(
         `the engine could not start ${found.name}: ${refusal}`,
-        `check it in ${start.project.file}`,
+        `check this service in ${start.project.file}`,
       );
     if (Status === "exited" && ExitCode !== 0) return failureOf(start, found, ExitCode);
   }

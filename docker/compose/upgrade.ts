@@ -14,7 +14,7 @@ export const upgradeToImage =
   (image) => {
     if (new Set(roles.nodes.map((node) => model.services[node]?.image)).size > 1)
       throw new UsageError(
-        `the nodes have different images: ${roles.nodes.join(", ")}`,
+        `--upgrade-to needs nodes that all have the same image, but these nodes have different images: ${roles.nodes.join(", ")}`,
         "name the services of one image with --targets",
       );
     const alsoUnknown = system.runningVersion === undefined ? "the version of the program in it, nor " : "";

@@ -4,6 +4,7 @@
 // how far the file's times can be trusted, and notices transactions that may have committed without saying what they
 // write. With such a transaction, a read of a value that nobody wrote proves no bug, so the file is refused instead.
 import { AscendingClock, linesOrTimesAdvice } from "../jepsen/clock.js";
+import { plural } from "../../common/index.js";
 import { noProcess, Pairing, type Client } from "../jepsen/pairing.js";
 import { MalformedHistory } from "../malformed.js";
 import type { Outcome } from "../operation.js";
@@ -160,7 +161,7 @@ export class JepsenPairing {
   #complete(client: Client, called: Steps, outcome: Outcome, { steps, index }: JepsenEvent, position: number): void {
     const { open } = client;
     if (outcome === "ok" && steps.count < called.count)
-      throw new MalformedHistory(`the call has ${called.count} steps, and its answer has ${steps.count}`);
+      throw new MalformedHistory(`the call has ${plural(called.count, "step")}, and its answer has ${steps.count}`);
     // A :fail or an :info may list fewer steps than its call, and a call may list fewer than its completion.
     const fullerSteps = steps.count < called.count ? called : steps;
     if (!fullerSteps.include(fullerSteps === steps ? called : steps))

@@ -17,7 +17,8 @@ const modelsWithRealTime: readonly string[] = ["linearizable", "strict-serializa
 export function whyConvergenceIsUnused(asked: Asked, recorded = "linearizable"): string | null {
   const { convergence, consistency = recorded } = asked;
   if (convergence === undefined) return null;
-  if (consistency === "eventual") return "consistency eventual promises only convergence: leave out --convergence off";
+  if (consistency === "eventual")
+    return "--consistency eventual promises only convergence, so nothing would be left to check: leave out --convergence off";
   if (!modelsWithRealTime.includes(consistency)) return null;
   return "--convergence off applies only to a --consistency that allows stale reads: name one, or leave it out";
 }

@@ -52,17 +52,16 @@ export interface SetupAdvice {
 export const moduleAdvice: SetupAdvice = {
   subject: "the description",
   indeterminateOutcome: "info",
-  neverAnswered: "correct the client, or set `onlyLeaderServes`",
+  neverAnswered: "correct the client; if only the leader answers requests, set `onlyLeaderServes`",
   answeredWhileDown:
-    "let the client speak to the address that `connect` is given; if its library fails over by itself, set `clientsRoute`",
+    "let the client connect only to the address that `connect` gets; if its library switches to other nodes by itself, set `clientsRoute`",
   lateOutcome: "end each operation after its `timeoutMs`, with `info` if it was sent",
-  brokenClient: "let `invoke` catch what goes wrong, and answer `fail` only where nothing can have happened",
+  brokenClient: "let `invoke` catch every error, and answer `fail` only if the operation cannot have happened",
   malformedAnswers: "docs/system-module.md says what each function answers",
   electionTimeout: "`timing.electionTimeoutMs`",
   bootTimeout: "`timing.bootTimeoutMs`",
-  noStatus: "correct `status`: it is asked several times a second, and has a second to answer",
-  statusWhileDown:
-    "let `status` ask the node itself, at the address that it is given, and remember nothing between two calls",
+  noStatus: "correct `status`, which Minos calls several times a second and which must answer within a second",
+  statusWhileDown: "let `status` ask the node itself, at the address that it is given, and do not cache the answer",
   noLeader: "`electsLeaders` is true, and no status named a `leader`",
   nameLeader: "name the leader in each group of `status`",
   stopTimeout: "`timing.stopTimeoutMs`",
@@ -70,12 +69,12 @@ export const moduleAdvice: SetupAdvice = {
   nodesDependOnEachOther: false,
   withoutStatus: null,
   faults: {
-    kill: "let `status` say `ready` when the node serves again; `timing.bootTimeoutMs` is how long that may take",
+    kill: "let `status` report `ready` once the node serves again; if the node needs longer, raise `timing.bootTimeoutMs`",
     terminate:
-      "`timing.stopTimeoutMs` is how long the system may take to stop, `timing.bootTimeoutMs` to be ready again",
-    pause: "see the node's log: it has to go on, and to be `ready`, after it was stopped for a while",
+      "if the node needs longer to stop, raise `timing.stopTimeoutMs`; if it needs longer to be ready again, raise `timing.bootTimeoutMs`",
+    pause: "read the node's log: after a pause, the node must continue and report `ready` again",
     partition:
-      "let nodes dial their peers at the addresses in `peers`, and talk all the time: a link that carries nothing shows no cut",
+      "let the nodes connect to each other at the addresses in `peers`; Minos can confirm a cut only on a link that carries traffic",
   },
 };
 
@@ -101,19 +100,20 @@ export const composeAdvice: Partial<SetupAdvice> = {
   ],
   electionTimeout: "`x-minos.election_timeout`",
   bootTimeout: "`x-minos.boot_timeout`",
-  noStatus: "correct the service's healthcheck, or the client's `status`, which has a second to answer",
-  statusWhileDown: "let the client's `status` ask the node of `open`, and no other",
+  noStatus: "correct the service's healthcheck, or the client's `status`, which must answer within a second",
+  statusWhileDown: "let the client's `status` ask only the node that `open` has named",
   noLeader: "the client has `status`, and it never named a `leader`",
   nameLeader: "answer with the leader's name or address, or take `status` out of `functions`",
   // A slow stop does no harm, because a kill follows it.
   stopTimeout: null,
   unexpectedExit:
-    "; if it is a job, list it in `x-minos.exclude`; if it ends by design when something fails, in `x-minos.may_exit`",
+    "; if it is a job, list it in `x-minos.exclude`; if it ends by design when something fails, list it in `x-minos.may_exit`",
   faults: {
     kill: "the service must start again on its old data, and be healthy within `x-minos.boot_timeout`",
     terminate:
       "the service must end on its stop signal, start again on its old data, and be healthy within `x-minos.boot_timeout`",
-    pause: "see the service's log: it has to go on, and to be healthy, after it was stopped for a while",
-    partition: "list in `x-minos.nodes` the services that talk to each other: a link that carries nothing shows no cut",
+    pause: "read the service's log: after a pause, the service must continue and become healthy again",
+    partition:
+      "list in `x-minos.nodes` the services that talk to each other; Minos can confirm a cut only on a link that carries traffic",
   },
 };

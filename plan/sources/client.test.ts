@@ -3,11 +3,11 @@ import { folderWith } from "../../cli/testing/perform.js";
 import { exitCodes } from "../../run/index.js";
 
 test.each([
-  [[], "or add --nemesis none to load and judge a system that already runs"],
+  [[], "to test a system that already runs, without faults, add --nemesis none"],
   [["--nemesis", "kill"], "add --compose FILE or --system NAME"],
   [["--nemesis", "none", "--on", "local"], "--client names no system to start there"],
-  [["--system", "store", "--on", "simulation"], "a simulation has no addresses"],
-  [["--program", "node.py"], "the clients of --program speak Maelstrom's protocol"],
+  [["--system", "store", "--on", "simulation"], "cannot be used in a simulation"],
+  [["--program", "node.py"], "--program cannot be combined with --client"],
 ])("--client with %j is refused before it starts", async (args, message) => {
   const { code, err } = await folderWith({}).minos("run", "--client", "never-started", ...args);
   expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining(message)]);

@@ -18,7 +18,10 @@ import type { SystemChoice, SystemSource } from "./source.js";
  */
 async function askClient(client: string, { on, settings }: SystemChoice) {
   if (on === "simulation")
-    throw new UsageError("--client: a simulation has no addresses that a client could dial", "use --on local");
+    throw new UsageError(
+      "--client needs real nodes to connect to, so it cannot be used in a simulation",
+      "use --on local",
+    );
 
   const pairs = parseSettingPairs(settings);
   const description = await describeClient(client, { environment: Object.fromEntries(pairs) });
@@ -67,7 +70,7 @@ export const runningSource = (client: string, choice: SystemChoice): SystemSourc
     if (nemesis === "none") return;
     throw new UsageError(
       "--client names no system that Minos could start and inject faults into",
-      "add --compose FILE or --system NAME; or add --nemesis none to load and judge a system that already runs",
+      "add --compose FILE or --system NAME, so that Minos can start your system; to test a system that already runs, without faults, add --nemesis none",
     );
   },
   describe: ({ workload }) => `${workload.name} on a system that already runs, with the client "${client}":`,
@@ -89,7 +92,7 @@ async function loadRunningSystem(client: string, choice: SystemChoice): Promise<
       throw unknownName("setting of the client", unknownSetting, described.settings, "--set: ");
     throw new UsageError(
       `--set ${unknownSetting}: the client declares no settings`,
-      "list them in its answer to describe",
+      'list the setting under "settings" in the client\'s answer to describe (docs/clients.md)',
     );
   }
 

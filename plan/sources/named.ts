@@ -40,7 +40,10 @@ export function namedSource(choice: SystemChoice): SystemSource {
   // Only the systems of the catalogue have versions, so the others refuse `--system-version`.
   const withoutVersions = (load: SystemSource["load"]) => async () => {
     if (choice.system_version === undefined) return load();
-    throw new UsageError(`${name} has no versions to choose from`, "`minos systems` lists those that do");
+    throw new UsageError(
+      `${name} has no versions to choose from`,
+      "leave --system-version out; it works only for the systems that `minos systems` lists",
+    );
   };
 
   if (name === "store") return { ...common, needs: [], load: withoutVersions(() => store({ settings })) };

@@ -216,9 +216,9 @@ test.each([
   [{ versions: ["3.9.."] }, "entry 1: versions.0: expected 3.9.4, 3.8..3.9 or unversioned"],
   [{ versions: [">=3.9"] }, "entry 1: versions.0: expected 3.9.4, 3.8..3.9 or unversioned"],
   [{ log: "*Exception***" }, "entry 1: log: expected 12 or more characters of one line, besides each *"],
-  [{ log: undefined }, "entry 1 needs log, assertion, classes or causes"],
+  [{ log: undefined }, "entry 1 needs one of the fields log, assertion, classes or causes"],
   [{ causes: ["nodes-starved"] }, "expected a cause in the system"],
-  [{ error: "read-only" }, "entry 1: error goes with causes"],
+  [{ error: "read-only" }, 'entry 1: the field "error" works only together with the field "causes"'],
   [{ line: "x" }, "entry 1: line: no such field"],
   [{ within: "10" }, 'entry 1: within: "10" is not a duration'],
 ])("the entry %j is refused", (fields, message) => {

@@ -19,7 +19,10 @@ export function convergenceOf(test: CompleteTest): Pick<Plan, "convergence"> {
 
   const consistency = test.consistency ?? test.system.defaults?.consistency;
   if (consistency !== "eventual") return { convergence: "off" };
-  throw new UsageError("consistency eventual promises only convergence", "use --convergence on, or another model");
+  throw new UsageError(
+    "consistency eventual promises only convergence, so --convergence off would leave nothing to check",
+    "leave out --convergence off, or choose another --consistency",
+  );
 }
 
 /**
@@ -52,7 +55,10 @@ export function consistencyOf(workload: Workload, system: System, requested?: st
   const { defaults = {} } = system;
   if ("isolation" in defaults) throw new UsageError("system.defaults.isolation: unknown field", 'write "consistency"');
   if (checker.level !== undefined && requested !== undefined && requested !== checker.level)
-    throw new UsageError(`--consistency: the checker of the workload ${name} requires ${checker.level}`);
+    throw new UsageError(
+      `--consistency: the checker of the workload ${name} requires ${checker.level}`,
+      "leave --consistency out, or choose another --workload",
+    );
 
   const stated = checker.level ?? requested ?? defaults.consistency;
   const model = stated === undefined ? "linearizable" : consistencyNamed(stated);
@@ -85,7 +91,7 @@ export function consistencyOf(workload: Workload, system: System, requested?: st
   const isClaimIrrelevant = hasUserChecker || (!isWeaker(model) && isAboutOtherFunctions) || model === defaultIsolation;
   if (requested === undefined && isClaimIrrelevant) return {};
 
-  const mismatch = isWeaker(model) ? "needs more" : "has no transactions";
+  const mismatch = isWeaker(model) ? "needs a stronger consistency model" : "has no transactions";
   const fittingWorkload = isWeaker(model) ? "read-write" : "list-append";
   const hint = `use --workload ${fittingWorkload}, or another --consistency (docs/models.md#consistency-models)`;
   throw new UsageError(`consistency ${model}: the workload ${name} ${mismatch}`, hint);

@@ -80,9 +80,12 @@ function readBugs(path: string, isAccepted: boolean): KnownBug[] {
     const { system, log, assertion, error, within } = output;
     const hasCauses = output.causes.length > 0;
     const classes = output.classes ?? (log === undefined || hasCauses ? [] : ["crash"]);
-    if (error !== undefined && !hasCauses) throw refusal(`${label}: error goes with causes`);
+    if (error !== undefined && !hasCauses)
+      throw refusal(`${label}: the field "error" works only together with the field "causes"`);
     if (assertion === undefined && classes.length === 0 && !hasCauses)
-      throw refusal(`${label} needs log, assertion, classes or causes`);
+      throw refusal(
+        `${label} needs one of the fields log, assertion, classes or causes, so that Minos can recognise the bug`,
+      );
 
     const line = log === undefined ? null : new RegExp(regexSourceOfGlob(log));
     const errorPattern = error === undefined ? null : new RegExp(regexSourceOfGlob(error));

@@ -34,8 +34,11 @@ test.each<readonly [object, string]>([
   [{ load: { timeLimitMs: 30 } }, "test.load.timeLimitMs: expected a number from 1000 to"],
   [{ load: { options: { bursts: 2 } } }, "bursts"],
   [{ load: { ratePerS: "most" } }, 'test.load.ratePerS: expected a number from 0.1 to 100000, or "max"'],
-  [{ load: { ratePerS: "max" } }, "--rate max: in virtual time, no processor sets a limit"],
-  [{ load: { ratePerS: 50_000, timeLimitMs: 600_000 } }, "ask for 30000000 operations, and one run holds 22500000"],
+  [{ load: { ratePerS: "max" } }, "--rate max needs real nodes"],
+  [
+    { load: { ratePerS: 50_000, timeLimitMs: 600_000 } },
+    "ask for 30000000 operations, but one run holds at most 22500000",
+  ],
   [{ requirements: { operations: 1 } }, "test.requirements.operations: expected only the fields"],
   [{ nodes: 2.5 }, "test.nodes: expected a whole number from 1 to 30"],
   [{ name: "../elsewhere" }, "test.name: expected lower-case letters"],
@@ -58,7 +61,9 @@ test.each<readonly [object, string]>([
 
 test("run refuses an unknown option, and a field that a prepared test would ignore", async () => {
   await expect(run(baseTest, { folder: "runs" } as object)).rejects.toThrow('unknown option of a run "folder"');
-  await expect(run({ ...(await prepare(baseTest)), seed: 5 })).rejects.toThrow("test.seed: a test with a plan runs as");
+  await expect(run({ ...(await prepare(baseTest)), seed: 5 })).rejects.toThrow(
+    "test.seed cannot be combined with a plan",
+  );
   const renamed = { ...baseTest.workload, name: "other" };
   await expect(run({ ...(await prepare(baseTest)), workload: renamed })).rejects.toThrow(
     "workload register, not other",

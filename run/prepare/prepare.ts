@@ -151,7 +151,7 @@ function withCompleteParts(test: Test): CompleteTest {
 function assertSizeFits(test: CompleteTest, { nodes, replication, concurrency }: PlanNumbers): void {
   const { system } = test;
   const problem = system.refuses(nodes, replication);
-  if (problem !== null) throw new UsageError(problem, `nodes ${nodes}, replication ${replication}`);
+  if (problem !== null) throw new UsageError(problem, `this run has --nodes ${nodes} and --replication ${replication}`);
 
   const serverCount = serverCountOf(test);
   const hasDuplicateServers = new Set(system.servers).size < (system.servers?.length ?? 0);
@@ -162,7 +162,7 @@ function assertSizeFits(test: CompleteTest, { nodes, replication, concurrency }:
     const servers = serverCount === nodes ? "nodes" : "nodes that get clients";
     throw new UsageError(
       `--concurrency: ${concurrency} is less than the ${serverCount} ${servers}`,
-      "each node needs a thread of its own for the final reads",
+      `each node needs a client thread of its own for the final reads, so use at least --concurrency ${serverCount}`,
     );
   }
 }
@@ -171,7 +171,7 @@ function assertSizeFits(test: CompleteTest, { nodes, replication, concurrency }:
 function assertRateFits({ on }: CompleteTest, { rate_per_s: ratePerS, time_limit_ms: timeLimitMs }: PlanNumbers): void {
   if (ratePerS === "max" && on.isVirtual === true)
     throw new UsageError(
-      "--rate max: in virtual time, no processor sets a limit",
+      "--rate max needs real nodes, because a simulation has no highest rate",
       "give a number, or run real nodes with --on local",
     );
 
@@ -179,7 +179,7 @@ function assertRateFits({ on }: CompleteTest, { rate_per_s: ratePerS, time_limit
   const operationCount = ratePerS === "max" ? 0 : Math.round((ratePerS * timeLimitMs) / 1000);
   if (operationCount > maxPlannedOperations)
     throw new UsageError(
-      `--rate and --time-limit ask for ${operationCount} operations, and one run holds ${maxPlannedOperations}`,
+      `--rate and --time-limit ask for ${operationCount} operations, but one run holds at most ${maxPlannedOperations}`,
       "lower one of them, use --rate max, or make several runs with minos campaign",
     );
 }
@@ -321,7 +321,7 @@ export async function assertFaultsSupported(test: PreparedTest): Promise<void> {
   if (reasons.length > 0)
     throw new UsageError(
       `--on ${test.on.name} cannot inject all faults of this run: ${[...new Set(reasons)].join("; ")}`,
-      "see docs/faults.md",
+      "choose other faults with --nemesis, or another backend with --on; docs/faults.md says where each fault works",
     );
 }
 
@@ -339,7 +339,10 @@ function assertHasFaults(
     );
   if (drawn.length === 0 && nemesis.name !== "none") {
     const asks = test.nemesis === undefined ? "by default a run has faults" : "the plan asks for faults";
-    throw new UsageError(`${asks} (${nemesis.name}), but ${orRefusal(whyNone)}`, "--nemesis none runs without faults");
+    throw new UsageError(
+      `${asks} (${nemesis.name}), but ${orRefusal(whyNone)}`,
+      "to run without faults, add --nemesis none",
+    );
   }
 }
 
@@ -525,6 +528,6 @@ export function assertFunctionsSupported(workload: Workload, system: System): vo
   const lacks = system.clientCommand === undefined ? `${system.name} lacks` : "the client's answer to describe lacks";
   throw new UsageError(
     `the workload ${workload.name} calls ${lacking.join(", ")}, which ${lacks}`,
-    `choose a workload that calls only ${system.functions.join(", ")}`,
+    `add the missing functions to the client, or choose a --workload that calls only ${system.functions.join(", ")}`,
   );
 }

@@ -232,7 +232,7 @@ function assertMeasurable({ requirements = {}, workload }: CompleteTest, planned
   const withoutReads = partsOf(workload).find((part) => needsReads(part) && part.reads?.length === 0);
   if (planned.isPaced && withoutReads !== undefined)
     throw new UsageError(
-      `paced faults, as in deep, need reads after each fault, and ${withoutReads.name} has none`,
+      `these faults wait until the system answers reads again, but the workload ${withoutReads.name} has no reads`,
       "give the workload a function in `reads`, or use --nemesis crash-point",
     );
 }

@@ -52,7 +52,8 @@ export function assertCanShare(test: SharedTest & Pick<CompleteTest, "workload">
   const why = parts === undefined ? null : whyNotTogether(parts, test);
   if (why === null) return;
 
-  const hint = "give each a run of its own, or see docs/workloads.md#several-workloads-at-once";
+  const hint =
+    "test each workload in a run of its own; docs/workloads.md#several-workloads-at-once says which can run together";
   throw new UsageError(`the workloads ${name} cannot share a cluster: ${why}`, hint);
 }
 

@@ -39,5 +39,8 @@ export async function assertSpeedFits(test: SizedTest, speed = 1): Promise<void>
 
   const { factor, why } = await highestSpeed(test);
   if (speed > factor)
-    throw new UsageError(`--speed ${speed}: the highest speed is ${factor}, because ${why}`, "see docs/speed.md");
+    throw new UsageError(
+      `--speed ${speed}: the highest speed is ${factor}, because ${why}`,
+      "lower --speed, or see docs/speed.md for what allows a higher one",
+    );
 }

@@ -191,7 +191,11 @@ export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
   const overruled = Object.keys(testSchema.entries).find(
     (name) => name in test && !["system", "on", "workload"].includes(name),
   );
-  if (overruled !== undefined) throw new UsageError(`test.${overruled}: a test with a plan runs as that plan says`);
+  if (overruled !== undefined)
+    throw new UsageError(
+      `test.${overruled} cannot be combined with a plan, which already decides it`,
+      "leave the field out, or change it in the plan",
+    );
 
   const { plan, workload } = test as PreparedTest;
   assertSpelling(test);

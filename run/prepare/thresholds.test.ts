@@ -28,7 +28,9 @@ test("no seed overrules a setting of the store", async () => {
 
 test("a threshold that no node would get is refused", () => {
   expect(() => thresholdsOf({ ...baseTest, thresholds: "snapshots=3" }, 1)).toThrow("threshold of store");
-  expect(() => thresholdsOf({ ...baseTest, on: simulation(), thresholds: "piece-entries=3" }, 1)).toThrow("has none");
+  expect(() => thresholdsOf({ ...baseTest, on: simulation(), thresholds: "piece-entries=3" }, 1)).toThrow(
+    "has no thresholds",
+  );
 });
 
 const withGroups: CompleteTest = { ...baseTest, system: { ...baseTest.system, thresholds: { groups: [8] } } };

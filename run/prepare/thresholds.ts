@@ -25,7 +25,10 @@ export function thresholdsOf(
   const unknown = Object.keys(stated).find((name) => !names.includes(name));
   if (unknown !== undefined)
     throw names.length === 0
-      ? new UsageError(`--thresholds: ${system.name} has none on ${on.name}`, "see docs/deep.md#small-thresholds")
+      ? new UsageError(
+          `--thresholds: ${system.name} has no thresholds that Minos can set on ${on.name}`,
+          "leave the option out, or declare them (docs/deep.md#small-thresholds)",
+        )
       : unknownName(`threshold of ${system.name}`, unknown, names, "--thresholds: ");
 
   const { maxGroups, why } = groupLimitOf(test);

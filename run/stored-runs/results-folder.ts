@@ -59,7 +59,12 @@ export function runDirectoryAt(path: string): RunDirectory {
 export function runWithHistoryAt(path: string): RunDirectory {
   const directory = runDirectoryAt(path);
   if (existsSync(directory.historyFile)) return directory;
-  throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
+  if (!existsSync(path))
+    throw new UsageError(`${path} does not exist`, "give the folder of a stored run, or make one with: minos run");
+  throw new UsageError(
+    `${path} is not a run: it has no history.jsonl`,
+    "give the folder of a single run, such as store/latest",
+  );
 }
 
 /**

@@ -128,7 +128,7 @@ export function readStoredVerdict({ historyFile, verdictFile }: RunDirectory): V
     return { ...verdict, warnings: [...verdict.warnings, warning] };
   }
   if (verdict.historySha256 !== withStoredFile(historyFile, () => sha256Of(historyFile)))
-    throw new DamagedFile(historyFile, "has changed since the run was judged", "minos report judges it again");
+    throw new DamagedFile(historyFile, "has changed since the run was judged", "run minos report to judge it again");
   return verdict;
 }
 

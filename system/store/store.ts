@@ -83,7 +83,7 @@ export async function store({ settings, ...unknownOptions }: StoreOptions = {}):
       if (patchedCode === shippedCode) {
         throw new UsageError(
           `the bug ${bugName}: the patch of ${patch.file} changes nothing in the simulated code`,
-          "try it on real nodes, with: minos run --on local",
+          "try it on real nodes instead: minos run --on local",
         );
       }
       return patched.deterministic().catch(blamePatch);
@@ -157,7 +157,7 @@ function readPatch(path: string): Patch {
     return v.parse(patchSchema, JSON.parse(readBounded(path, maxBytesOf.document).toString()));
   } catch (error) {
     const reason = v.isValiError(error) ? 'expected {"file": …, "find": …, "replace": …}' : messageOf(error);
-    throw new UsageError(`the patch ${path} cannot be read: ${reason}`, "docs/simulation.md shows one");
+    throw new UsageError(`the patch ${path} cannot be read: ${reason}`, "docs/simulation.md shows how a patch looks");
   }
 }
 

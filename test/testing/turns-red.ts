@@ -52,7 +52,7 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const [first, message, fault, replay, report, bisect] = ended.out.split("\n");
       expect(first).toMatch(new RegExp(`^VIOLATION {2}${violationClass} \\(.+\\) in ${name}: .*\\.$`));
       expect(message).toMatch(/\w+ .*\./);
-      expect(fault).toMatch(/^fault {4}.+; the schedule: \d+ operations on \d nodes/);
+      expect(fault).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes?/);
       expect(replay).toBe(`replay   minos replay store/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace("report   ", "") ?? ""))).toBe(true);
       expect(bisect).toBe(`bisect   minos bisect store/ci/${name}.replay.json --good LAST_GOOD_COMMIT`);

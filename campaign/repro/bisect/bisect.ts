@@ -10,6 +10,7 @@
 //
 // The numbers are chosen so that the answer is wrong with a probability of at most 1 %.
 import { chanceOfMissing, cleanRunsNeeded, rateLowerBound, wilson, type Interval, type Rate } from "../rates.js";
+import { plural } from "../../../common/index.js";
 import {
   allRuns,
   noRuns,
@@ -366,7 +367,7 @@ class Bisection {
     const { other, unknown } = suspect.tally;
     const example = suspect.results.find(({ valid }) => valid !== true)?.summary.split("\n")[0] ?? "";
     suspect.state = "untestable";
-    suspect.reason = `${other} runs showed another failure and ${unknown} gave no verdict, as: ${example}`;
+    suspect.reason = `${plural(other, "run")} showed another failure and ${unknown} gave no verdict, as: ${example}`;
   }
 
   /** Builds a commit, and runs seeds on it. If it cannot be built or run, marks it as untestable and returns false. */

@@ -37,7 +37,7 @@ export class Repository {
     } catch (error) {
       throw new UsageError(
         `${absolute} is not in a git repository: ${messageOf(error)}`,
-        "--repository names a folder of one",
+        "name a folder of your repository with --repository",
       );
     }
   }
@@ -66,7 +66,7 @@ export class Repository {
     if (commit !== null) return commit;
     throw new UsageError(
       `${option} ${name}: ${this.root} has no such commit`,
-      "a shallow clone lacks old ones: git fetch --unshallow",
+      "check the name; if the clone is shallow, fetch its older commits with: git fetch --unshallow",
     );
   }
 
@@ -76,7 +76,11 @@ export class Repository {
    * list begins with the newest of them that is an ancestor of `good`.
    */
   async commitsBetween(good: Commit, bad: Commit): Promise<readonly Commit[]> {
-    if (good.hash === bad.hash) throw new UsageError("--good and --bad are the same commit");
+    if (good.hash === bad.hash)
+      throw new UsageError(
+        "--good and --bad are the same commit",
+        "give --good an older commit that does not have the failure",
+      );
 
     const base = await this.#commitBy(["merge-base", good.hash, bad.hash]);
     if (base?.hash !== good.hash)
@@ -89,7 +93,11 @@ export class Repository {
 
     const args = ["log", "--first-parent", "--reverse", `--max-count=${maxCommits + 1}`, commitFormat];
     const since = parseCommits(await this.#git([...args, `${good.hash}..${bad.hash}`]));
-    if (since.length > maxCommits) throw new UsageError(`more than ${maxCommits} commits lie between them`);
+    if (since.length > maxCommits)
+      throw new UsageError(
+        `more than ${maxCommits} commits lie between --good and --bad`,
+        "give --good a more recent commit",
+      );
     const parent = await this.find(`${since[0]?.hash ?? bad.hash}^1`);
     return [parent ?? good, ...since];
   }

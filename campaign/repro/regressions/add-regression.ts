@@ -106,8 +106,8 @@ function createRegression(repro: StoredRepro, input: MakeInput, knownBad: string
   if (knownBad !== null) return createWithKnownBad(repro, input, knownBad);
   if (input.measure === undefined && !isSimulated(plan)) return createWithoutKnownBad(repro, input);
   throw new UsageError(
-    `${path} names no mutant: nothing would show that the regression can still see its bug`,
-    "fix the system, and give a patch that reverts the fix: --known-bad PATCH.json (docs/ci.md)",
+    `${path} needs a build that still has the bug, so that Minos can confirm that the regression detects it`,
+    "fix the system, and then add --known-bad PATCH.json with a patch that reverts the fix (docs/ci.md)",
   );
 }
 

@@ -64,7 +64,7 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
     await repeater.measure();
   }
   if (signal.aborted)
-    throw new UsageError("interrupted: no regression was added", "the same command goes on from here");
+    throw new UsageError("interrupted: no regression was added", "run the same command again to continue");
 
   const draft = draftOf(search, repro.path);
   if (knownBad !== null) await assertCurrentBuildPasses(draft, repro.path, options);
@@ -99,8 +99,8 @@ function draftOf(search: Search, path: string) {
   if (checkMs > maxCheckMs) {
     const seen = `${measured.failures} of ${plural(measured.trials, "trial")} of ${path} reproduce its violation`;
     throw new UsageError(
-      `${seen}, so a fix would need ${clean.trials} clean trials, which take about ${formatDuration(checkMs)}`,
-      `${shrinkCommandOf(find, path)} makes the failure more frequent; the same minos ci add measures on`,
+      `${seen}, so a fix would need ${plural(clean.trials, "clean trial")}, which would take about ${formatDuration(checkMs)}`,
+      `make the failure more frequent with ${shrinkCommandOf(find, path)}, or run the same minos ci add again to measure longer`,
     );
   }
 
@@ -134,13 +134,13 @@ function neverFailedError({ attempts, isReproduced }: Search, path: string): Usa
   if (isReproduced)
     return new UsageError(
       `the violation of ${path} came again, but too seldom in ${trials} to measure its rate`,
-      "the same command measures on, and --budget gives it more time",
+      "run the same command again to measure longer, and give it more time with --budget",
     );
 
   const last = attempts.findLast(({ end }) => end !== "clean");
   return new UsageError(
-    `none of ${trials} of ${path} reproduces its violation${last === undefined ? "" : `; one run ended so: ${last.summary}`}`,
-    "if the bug is fixed already, add the run in a checkout that still has it; else the same command tries on",
+    `none of ${trials} of ${path} reproduces its violation${last === undefined ? "" : `; one run ended with: ${last.summary}`}`,
+    "if the bug is fixed already, add the run in a checkout that still has it; otherwise run the same command again to keep trying",
   );
 }
 
@@ -154,7 +154,7 @@ async function assertCurrentBuildPasses({ file, run }: ReturnType<typeof draftOf
   throw new UsageError(
     `the system does not pass ${path}: ${reasonOf(outcome)}`,
     outcome.kind === "violated"
-      ? `fix it first: a regression shows that a bug has not come back; the report: ${outcome.report ?? "none"}`
-      : "a run that leaves the system without a verdict shows nothing",
+      ? `fix the bug first, because a regression with a known-bad build must pass when it is added; the report is ${outcome.report ?? "none"}`
+      : "a regression needs a run that is valid on the current build; remove the cause above, or add another run",
   );
 }

@@ -3,6 +3,7 @@
 // not pass.
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
+import { plural } from "../../../common/index.js";
 import { allowingCode, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
@@ -155,7 +156,7 @@ function countsOf(results: readonly CiResult[]): string {
 function describePart(part: Part, outcomes: readonly Outcome[]): string {
   if (part !== "regressions" && part !== "canary") {
     const runs = outcomes.reduce((sum, outcome) => sum + ("runs" in outcome ? (outcome.runs ?? 0) : 0), 0);
-    return `${runs} ${part}`;
+    return `${runs} ${runs === 1 ? part.replace("seeds", "seed") : part}`;
   }
 
   const byKind: string[] = [];
@@ -163,8 +164,9 @@ function describePart(part: Part, outcomes: readonly Outcome[]): string {
     const count = outcomes.filter((outcome) => outcome.kind === kind).length;
     if (count > 0) byKind.push(`${count} ${kind}`);
   }
-  const noun = part === "canary" ? "canaries" : part;
-  return `${outcomes.length} ${noun}: ${byKind.join(", ")}`;
+  const canaries = outcomes.length === 1 ? "1 canary" : `${outcomes.length} canaries`;
+  const total = part === "canary" ? canaries : plural(outcomes.length, "regression");
+  return `${total}: ${byKind.join(", ")}`;
 }
 
 /** Formats a share as `25 %`, and a small one with a decimal, as in `2.5 %`. */
@@ -174,8 +176,8 @@ function percent(share: number): string {
 }
 
 function unknownLine({ share, allowed }: UnknownShare): string {
-  const rule = allowed === 0 ? "none may be (--allow-unknown)" : `up to ${percent(allowed)} may be (--allow-unknown)`;
-  return `unknown  ${percent(share)} of it without a verdict; ${rule}`;
+  const rule = allowed === 0 ? "--allow-unknown permits none" : `--allow-unknown permits up to ${percent(allowed)}`;
+  return `unknown  ${percent(share)} of the runs have no verdict; ${rule}`;
 }
 
 function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
@@ -191,13 +193,13 @@ function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "vio
   if (simulation !== null) lines.push(`fault    ${faultLine(violation.timeNs ?? null, simulation)}`);
   lines.push(`${rerunLabel} ${rerunCommandOf(result) ?? ""}`);
   if (reportFile !== null || simulation !== null)
-    lines.push(`report   ${reportFile ?? "none could be written; the line above gives one"}`);
+    lines.push(`report   ${reportFile ?? "no report could be written; the command in the line above writes one"}`);
   if (bisect !== null) lines.push(`bisect   ${bisect}`);
   return [...lines, ...remarks.map((remark) => `seen     ${remark}`)];
 }
 
 function faultLine(timeNs: number | null, { plan, verdict, run }: JudgedSimulation): string {
-  const size = `${verdict.counts.operations} operations on ${plan.nodes} nodes, ${run.faults} faults`;
+  const size = `${plural(verdict.counts.operations, "operation")} on ${plural(plan.nodes, "node")}, ${plural(run.faults, "fault")}`;
   return `${faultInForce(timeNs, run.events) ?? directedFaults(plan)}; the schedule: ${size}`;
 }
 
@@ -245,18 +247,19 @@ function passedLines(results: readonly CiResult[], countLine: string): readonly 
   // it still detects its bug. Its run was only repeated, so it is counted apart, and gets a line of its own.
   const onlyRepeated = passed.filter(({ check }) => check.lacksKnownBad === true);
   const detecting = passedRegressions - onlyRepeated.length;
-  const whichDetect =
-    onlyRepeated.length === 0
-      ? "each of these regressions still detects its"
-      : `${detecting} regressions still detect their`;
-  const canaries = passedCanaries === 0 ? "" : `, and ${passedCanaries} canaries were detected`;
+  const allDetect =
+    detecting === 1 ? "this regression still detects its" : "each of these regressions still detects its";
+  const someDetect = detecting === 1 ? "1 regression still detects its" : `${detecting} regressions still detect their`;
+  const whichDetect = onlyRepeated.length === 0 ? allDetect : someDetect;
+  const canariesWere = passedCanaries === 1 ? "1 canary was" : `${passedCanaries} canaries were`;
+  const canaries = passedCanaries === 0 ? "" : `, and ${canariesWere} detected`;
   const hasOnlyRepeats = onlyRepeated.length > 0 && detecting === 0;
   const whatLooksFurther = detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look";
 
   return [
     // The heading is not "VALID". A valid verdict promises a minimum of operations and faults, which these short runs
     // need not reach.
-    `PASSED   ${passedRegressions} regressions in ${took}, no violation`,
+    `PASSED   ${plural(passedRegressions, "regression")} in ${took}, no violation`,
     countLine,
     ...(hasOnlyRepeats ? [] : [`checked  ${whichDetect} known-bad build${canaries}`]),
     ...onlyRepeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),

@@ -182,7 +182,7 @@ export async function createPerformanceRegression(
   if (changeOf(bad, now, band) !== "slower")
     throw new UsageError(
       `${knownBad} is not clearly slower: ${knownBadText}, and the system ${currentText}`,
-      `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
+      `the difference must be at least ${percent(2 * band)}, or the regression could not tell it from noise`,
     );
   return {
     ...formatFields,

@@ -168,7 +168,7 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
 
   const reason = context.signal.aborted
     ? "interrupted"
-    : `${series.unknownRuns} runs had no verdict: ${reasonOf(last)}`;
+    : `${plural(series.unknownRuns, "run")} had no verdict: ${reasonOf(last)}`;
   const why = `only ${counted.trials} of ${wanted.trials} clean trials; ${reason}`;
   return { kind: last.kind === "starved" ? "starved" : "undecided", why, runs: runs.length };
 }

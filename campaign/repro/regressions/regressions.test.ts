@@ -89,7 +89,7 @@ test("every format shows a violation's class, sentence, faults and replay line, 
   expect(exitCodeOfCi(results)).toBe(1);
   const lines = ciLines(results);
   expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence \(.+\) in m13/);
-  expect(lines[2]).toMatch(/^fault {4}.+; the schedule: \d+ operations on \d nodes, \d+ faults$/);
+  expect(lines[2]).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes, \d+ faults?$/);
   expect(lines.slice(3, 6)).toEqual([
     "replay   minos replay store/ci/m13.replay.json",
     "report   store/hunt/1/report.html",

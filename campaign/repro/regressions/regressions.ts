@@ -123,7 +123,7 @@ export function readRegressions(root: string): readonly Regression[] {
   if (names.length === 0)
     throw new UsageError(
       `there are no regressions in ${root}`,
-      "minos ci add RUN keeps a failing run as the first one; minos run and minos campaign look for one (docs/ci.md)",
+      "a regression is a failed run that you keep (docs/ci.md); find one with a hunt, and keep it with: minos ci add RUN",
     );
   return names.map((name) => readRegression(root, name));
 }
@@ -144,7 +144,7 @@ function readRegression(root: string, name: string): Regression {
     const [issue] = parsed.issues;
     throw new UsageError(
       `${path} is not a valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
-      "docs/ci.md shows one of each kind",
+      "docs/ci.md describes the fields of each kind of regression",
     );
   }
 
@@ -193,9 +193,13 @@ export function writeRegression(folder: string, { file, run }: RegressionDraft, 
 
 /** Throws UsageError for a name that is taken or not fit for a folder. */
 export function regressionFolder(root: string, name: string): string {
-  if (!namePattern.test(name)) throw new UsageError(`"${name}": small letters, digits and - only, at most 80`);
+  if (!namePattern.test(name))
+    throw new UsageError(
+      `"${name}" cannot be the name of a regression`,
+      "give --name up to 80 lower-case letters, digits and dashes",
+    );
   const folder = join(root, name);
-  if (existsSync(folder)) throw new UsageError(`${folder} exists already`, "--name gives it another name");
+  if (existsSync(folder)) throw new UsageError(`${folder} exists already`, "choose another name with --name");
   return folder;
 }
 

@@ -6,7 +6,7 @@
 // such as a node receiving a snapshot, and both builds must still reach these events. If a build does not, the
 // regression is ineffective, and `renewRegression` can hunt for a new schedule.
 import { relative } from "node:path";
-import { messageOf, UsageError } from "../../../common/index.js";
+import { messageOf, UsageError, plural } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { Trace } from "../../../cluster/simulation/index.js";
 import { finalReadsOption, listOption, type Plan } from "../../../run/index.js";
@@ -206,19 +206,26 @@ export async function createScheduleRegression(from: string, plan: Plan, knownBa
     throw new UsageError(
       `the system does not pass ${from}: ${verdict.summary}`,
       verdict.valid === false
-        ? "fix it first: a regression shows that a bug has not come back"
-        : "a schedule that leaves the system without a verdict shows nothing; take another seed",
+        ? "fix the bug first, because this regression must pass when it is added"
+        : "a regression needs a run that is valid on the current build; hunt with another seed, and add that run",
     );
 
   const bad = await tryPlan(plan, knownBad);
   const { valid, violations, summary } = bad.judged.verdict;
-  if (valid !== false) throw new UsageError(`${knownBad} is not detected by ${from}: ${summary}`);
+  if (valid !== false)
+    throw new UsageError(
+      `${knownBad} is not detected by ${from}: ${summary}`,
+      "name a build that fails in this run with --known-bad",
+    );
   const tookMs = processorMsSince(cpu);
 
   const quiet = await tryPlan(withoutFaults(plan), null);
   const events = eventsToReach(current.events, bad.events, quiet.events);
   if (Object.keys(events).length === 0)
-    throw new UsageError(`${from} reaches no event that both builds have in common`);
+    throw new UsageError(
+      `${from} reaches no event that both builds have in common, so Minos could not tell later whether it still tests the bug`,
+      "hunt with another seed, and add that run",
+    );
 
   const replay = replayOf(bad.judged);
   // Store a module's path relative to the working directory, because an absolute one would work only here.
@@ -271,20 +278,21 @@ export async function renewRegression(regression: ScheduleRegression, options: R
   let runs = 0;
   const onRun = (): void => {
     runs += 1;
-    onProgress(`${name}: ${runs} runs`);
+    onProgress(`${name}: ${plural(runs, "run")}`);
   };
   const found = await findViolation(huntFromBase(base), seeds, huntMs, signal, onRun);
   if (found === null)
     throw new UsageError(
       `${name}: ${storedKnownBad} is not detected in ${seconds(huntMs)}`,
-      "give it more --search-time",
+      "search longer with a larger --search-time",
     );
 
   const { plan } = found;
   const shrunk = await shrinkSimulation({
     ...found,
     limitMs: shrinkMs,
-    onProgress: ({ tried }) => onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${tried} tries`),
+    onProgress: ({ tried }) =>
+      onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${tried} ${tried === 1 ? "try" : "tries"}`),
   });
   const small = { ...(shrunk?.judged.plan ?? plan), system: replay.plan.system };
   const renewed = await createScheduleRegression(`seed ${plan.seed}`, small, knownBad);

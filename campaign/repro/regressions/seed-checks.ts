@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { simulateAndJudge } from "../../../plan/index.js";
+import { plural } from "../../../common/index.js";
 import { noRequirements } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { isOnlySmall, smallRunCodes, suspicionOf, type RunSummary } from "../../batch/run-summary.js";
@@ -129,7 +130,7 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
   const missing = seeds.count === maxSeeds ? 0 : seeds.count - runs;
   return {
     kind: "passed",
-    why: `${runs} runs, seeds ${seeds.first} to ${seeds.first + runs - 1}, no violation`,
+    why: `${plural(runs, "run")}, seeds ${seeds.first} to ${seeds.first + runs - 1}, no violation`,
     runs,
     ...(missing <= 0 ? {} : { leftOut: `the budget ended before ${missing} of ${seeds.count} seeds` }),
   };
@@ -149,13 +150,13 @@ async function shrinkToOutcome(found: Omit<ShrinkOptions, "onProgress">, runs: n
 
   const [violation] = simulation.verdict.violations;
   if (violation === undefined) throw new Error(`seed ${plan.seed} showed a violation, and not again`);
-  const size = `${original.run.faults} faults and ${original.verdict.counts.operations} operations`;
+  const size = `${plural(original.run.faults, "fault")} and ${plural(original.verdict.counts.operations, "operation")}`;
   const smaller = shrunk === null ? "not made smaller: no time was left" : `made smaller from ${size}`;
   return {
     kind: "violated",
     violation,
     simulation,
     runs,
-    remarks: [`found at seed ${plan.seed} in ${runs} runs; ${smaller}`],
+    remarks: [`found at seed ${plan.seed} in ${plural(runs, "run")}; ${smaller}`],
   };
 }

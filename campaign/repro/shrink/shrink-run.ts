@@ -67,7 +67,7 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   orUsageError(
     "the run's folder cannot be written",
     () => mkdirSync(folder, { recursive: true }),
-    "shrink a copy of it",
+    "copy the folder to a place that you can write to, and shrink the copy",
   );
 
   const journal = shrinkJournalOf(find);

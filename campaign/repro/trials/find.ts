@@ -70,9 +70,15 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
   const { path, plan, summary, violations = [] } = repro;
   assertViolation(repro);
   if (isVirtualBackend(plan.on))
-    throw new UsageError(`${path} is a simulated run`, "minos hunt shrinks the simulated runs that it finds");
+    throw new UsageError(
+      `${path} is a simulated run, and this command needs a run on real nodes`,
+      "minos hunt shrinks the simulated runs that it finds",
+    );
   if (existsSync(join(path, "regression.json")))
-    throw new UsageError(`${path} is a regression, and no stored run`, `${commandOfRegression(path)} repeats it`);
+    throw new UsageError(
+      `${path} is a regression, and this command needs a stored run`,
+      `to repeat the regression, run: ${commandOfRegression(path)}`,
+    );
 
   // Resolve links first: the path may be `store/latest`, which moves with every new run.
   const directory = runDirectoryAt(realpathSync(path));

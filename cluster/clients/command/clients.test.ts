@@ -95,7 +95,7 @@ describe("an operation", () => {
     ["put", 1, { ok: true }, 'put answers "ok":null'],
     ["cas", { expected: 1, new: 2 }, { ok: true }, 'cas answers "ok":{"status"'],
     ["transaction", [["r", "k1", null]], { ok: [3] }, 'no answer to the step ["r","k1",null]'],
-    ["transaction", [["r", "k1", null]], { ok: null }, "answers its 1 steps"],
+    ["transaction", [["r", "k1", null]], { ok: null }, "answers its 1 step,"],
   ])("%s %j with the answer %j is unknown, and ends the run", async (name, input, answer, message) => {
     const { client, events } = await serving(() => answer);
     const { outcome, error } = await perform(client, name, input);

@@ -4,6 +4,7 @@
 // value that nobody wrote. So Minos remembers which JSON types were written to each key. If a read has another type,
 // and its value was never written to any key, the client has made a mistake and the run is unknown.
 import { firstProblem, type ClientRequest, type Signatures } from "../../index.js";
+import { plural } from "../../../common/index.js";
 import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
 import type { OutputCheck } from "./conversation.js";
 import { printable } from "./protocol.js";
@@ -106,7 +107,7 @@ export class Outputs {
 
     return (output) => {
       if (!isList(output) || output.length !== steps.length)
-        return `but a transaction answers its ${steps.length} steps, with the value of each read filled in`;
+        return `but a transaction answers its ${plural(steps.length, "step")}, with the value of each read filled in`;
       return firstProblem(steps, (step, index) => this.#problemOfStep(step, output[index]));
     };
   }

@@ -30,7 +30,7 @@ export interface Asked {
 }
 
 /** A hint for the user, which ends messages about a client's mistakes. */
-export const seeProtocol = "docs/clients.md has the protocol";
+export const seeProtocol = "docs/clients.md describes what a client must read and answer";
 /** The longest line that a client may write, in characters. */
 export const maxLineLength = 16 * 2 ** 20;
 /** How many characters of a client's line a message quotes by default. */

@@ -7,7 +7,8 @@ import type { RunProcesses } from "../../local/index.js";
 
 /** Throws UsageError on Windows, which has neither the shell nor the process groups. */
 export function assertShellAvailable(): void {
-  if (process.platform === "win32") throw new UsageError("--client needs Linux or macOS", "use WSL");
+  if (process.platform === "win32")
+    throw new UsageError("--client needs Linux or macOS", "on Windows, run Minos in WSL");
 }
 
 /**

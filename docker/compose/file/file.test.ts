@@ -75,7 +75,7 @@ describe("roles", () => {
     [{ node: ["db"] }, /x-minos\.node: expected only the fields nodes, serve/],
     [{ serve: "app" }, /x-minos\.serve: expected a list/],
     [{ serve: ["web"] }, /x-minos\.serve: unknown service "web"; use app, db/],
-    [{ nodes: ["db"], exclude: ["db"] }, /db cannot both get faults and be left alone/],
+    [{ nodes: ["db"], exclude: ["db"] }, /db is listed to get faults, but it is also excluded/],
     [{ nodes: [] }, /no service gets faults/],
     [{ client: "app" }, /app has several replicas/],
     [{ election_timeout: "2" }, /"2" is not a duration/],
@@ -119,7 +119,7 @@ describe("safety", () => {
 
   test("nothing allows a service of a provider", () => {
     const model = modelOf({ db: { provider: { type: "cloud" } } });
-    expect(() => assertSafe(model, "c.yml", allowances)).toThrow(/a provider makes db/);
+    expect(() => assertSafe(model, "c.yml", allowances)).toThrow(/a provider creates the service db/);
   });
 
   test("a run shares no name and no port with the user's project, and all that it makes has its labels", () => {

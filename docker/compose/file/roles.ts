@@ -117,7 +117,10 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const isOverruled = (choice.targets === undefined) !== (choice.exclude === undefined);
   const contradicted = statedNodes?.find((name) => name === client || (!isOverruled && excluded.includes(name)));
   if (contradicted !== undefined)
-    throw new UsageError(`${file}: ${contradicted} cannot both get faults and be left alone`, extensionHint);
+    throw new UsageError(
+      `${file}: ${contradicted} is listed to get faults, but it is also excluded or runs the client`,
+      extensionHint,
+    );
 
   // The nodes that the user has stated, without those that `--exclude` takes away. Undefined if Minos must guess them.
   const targets = statedNodes?.filter((name) => choice.exclude === undefined || !excluded.includes(name));
@@ -136,7 +139,7 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   if (unreachable !== undefined)
     throw new UsageError(
       `${file}: no client can reach ${unreachable}, which has no network`,
-      "name others with --serve",
+      "name the services that clients should connect to with --serve",
     );
 
   const reasonOf = (name: NodeName): string => {
@@ -173,7 +176,10 @@ function clientOf({ client }: Extension, file: string, resolve: ResolveNames): N
 
   const containers = resolve([client], `${file}: x-minos.client`) ?? [];
   if (containers.length > 1)
-    throw new UsageError(`${file}: x-minos.client: ${client} has several replicas`, extensionHint);
+    throw new UsageError(
+      `${file}: x-minos.client: ${client} has several replicas, but the client needs a service with exactly one`,
+      extensionHint,
+    );
   return containers[0] ?? null;
 }
 

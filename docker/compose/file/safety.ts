@@ -29,8 +29,8 @@ export function assertSafe(model: Model, file: string, allowed: readonly Allowan
   const provided = Object.keys(model.services).find((name) => model.services[name]?.["provider"] !== undefined);
   if (provided !== undefined)
     throw new UsageError(
-      `${file}: a provider makes ${provided} outside of the engine, and Minos could not remove it`,
-      "give the service an image, or a profile that keeps it out",
+      `${file}: a provider creates the service ${provided} outside of Docker, where Minos could not remove it after the run`,
+      "give the service an image instead, or a profile so that it does not start",
     );
 
   const risks = Object.entries(model.services)
@@ -64,7 +64,8 @@ function mountRisksOf(name: string, service: Service, model: Model): readonly Ri
   const deviceRisks = specialPaths.map((path): Risk => ({
     needs: "sockets-and-devices",
     description: `${name} mounts the socket or device ${path}`,
-    instead: ":ro does not protect it, so in compose.minos.yml take it away, or give that service a profile",
+    instead:
+      "take this mount away in compose.minos.yml (:ro does not protect it), or give the service a profile so that it does not start",
   }));
 
   // With `volumes_from` or `ipc`, a service can use the volumes or the /dev/shm of a container outside the project.

@@ -21,7 +21,9 @@ test("a system gets nothing that it cannot take", () => {
     system: systemWith({ needsSurvivor: true }),
   }).faults;
   expect(JSON.stringify(drawn)).not.toMatch(/member-shrink|"by":"name"/);
-  expect(() => members.draw(1, { ...limits, capabilities: unable("change-members") })).toThrow("cannot do it");
+  expect(() => members.draw(1, { ...limits, capabilities: unable("change-members") })).toThrow(
+    "cannot change the members",
+  );
 });
 
 test("a time limit that the faults cannot fill is refused", () => {

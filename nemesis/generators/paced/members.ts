@@ -44,7 +44,10 @@ export const members = {
 /** Draws more faults than the time limit has room for. Throws UnsupportedFault if the members cannot change. */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const capability = limits.capabilities["change-members"];
-  if (!capability.able) throw new UnsupportedFault(`--nemesis members: the cluster cannot do it: ${capability.reason}`);
+  if (!capability.able)
+    throw new UnsupportedFault(
+      `--nemesis members: Minos cannot change the members of this cluster: ${capability.reason}`,
+    );
 
   const groups = limits.groups.filter((group) => group.members.length >= 3);
   const count = Math.max(requiredFaults, faultCountToFillRun("members", limits, minMsPerFault));

@@ -37,7 +37,9 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const { upgradeTo: versions = [], nodes, groups, capabilities, timeLimitMs, system } = limits;
   if (versions.length === 0) throw new Error("--nemesis upgrade needs a version: add --upgrade-to VERSION");
   if (!capabilities.upgrade.able)
-    throw new UnsupportedFault(`--upgrade-to: the cluster cannot do it: ${capabilities.upgrade.reason}`);
+    throw new UnsupportedFault(
+      `--upgrade-to: Minos cannot upgrade the nodes of this cluster: ${capabilities.upgrade.reason}`,
+    );
   if (system.needsSurvivor === true && groups.some(({ members }) => members.length < 3))
     throw new Error("an upgrade stops nodes, and this system needs survivors: give each group three or more");
 

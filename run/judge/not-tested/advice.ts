@@ -49,7 +49,7 @@ const hasCrashPoints = ({ system, replicas, can }: Facts): boolean =>
 const hasLeaderToReplace = ({ replicas, can }: Facts): boolean => replicas >= 3 && can("replace-leader");
 
 const durabilityNote =
-  "deep and hunts cut power only with `x-minos.claims_durability: true`, or `claimsDurability` in a module";
+  "the preset deep and hunts cut the power only if you set `x-minos.claims_durability: true`, or `claimsDurability` in a module";
 
 /**
  * For each entry that can have advice, its remedy, or null if it does not apply. The most valuable entry comes first:
