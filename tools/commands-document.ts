@@ -145,7 +145,7 @@ If a command has many options, \`--help\` shows only the common ones, and \`--he
 npx --no-install minos run --help
 \`\`\`
 
-The examples on this page write \`minos\` for \`npx --no-install minos\`. The [glossary](README.md#glossary) explains
+The examples on this page write \`minos\` for \`npx --no-install minos\`. The [glossary](glossary.md) explains
 terms such as *history*, *workload* and *seed*.
 
 ${table(["command", "what it does", "guide"], overview)}
