@@ -10,7 +10,7 @@ import { ServiceRelay } from "./service-relay.js";
 const host = "127.0.0.1";
 const transaction = ["BEGIN", "INSERT", "COMMIT"];
 
-async function relayThatBreaksBy(breakage: Breakage) {
+async function relayThatBreaksBy(breakage: Breakage, caller = host) {
   /** The requests that have reached the server. */
   const received: string[] = [];
   const server = createServer((socket) => {
@@ -23,7 +23,7 @@ async function relayThatBreaksBy(breakage: Breakage) {
   await once(server.listen(0, host), "listening");
 
   const relay = new ServiceRelay([breakage], createRandom(1));
-  const port = await relay.listen({ host, port: (server.address() as AddressInfo).port }, host);
+  const port = await relay.listen({ host, port: (server.address() as AddressInfo).port }, host, caller);
   onTestFinished(() => {
     relay.close();
     server.close();
@@ -108,4 +108,11 @@ test("when the fault has ended, the relay closes its connections", async () => {
   await Promise.all([relay.drain(), once(socket, "close")]);
 
   expect(relay.breaks).toEqual([]);
+});
+
+test("nobody but the calling node reaches the server through the relay", async () => {
+  const { received, dial } = await relayThatBreaksBy("answer-lost", "192.0.2.1");
+
+  expect(await isAnswered(dial(), "BEGIN")).toBe(false);
+  expect(received).toEqual([]);
 });

@@ -86,9 +86,15 @@ export class ServiceRelay {
     setMaxListeners(0, this.#ended.signal);
   }
 
-  /** Listens on a free port of `host`, forwards to `target`, and returns that port. */
-  async listen(target: Address, host: string): Promise<number> {
-    const listener = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => this.#accept(socket, target));
+  /**
+   * Listens on a free port of `host`, forwards the connections from the address `caller` to `target`, and returns that
+   * port. It closes all other connections, because containers of other projects can reach a network's gateway too.
+   */
+  async listen(target: Address, host: string, caller: string): Promise<number> {
+    const listener = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
+      if (socket.remoteAddress === caller) this.#accept(socket, target);
+      else socket.destroy();
+    });
     this.#listeners.push(listener);
     await once(listener.listen(0, host), "listening");
     return (listener.address() as AddressInfo).port;

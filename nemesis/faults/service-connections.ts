@@ -5,7 +5,7 @@
 // exist at its start are reset, so that a pool opens them again through the relay. At its end, the relay closes them
 // in a pause. So no relay stands between two nodes while any other fault is on.
 import { linkName, partOf, ServiceRelay } from "../../cluster/index.js";
-import type { Breakage, DirectedLink, NodeName, RelayedBreak } from "../../cluster/index.js";
+import type { Breakage, DirectedLink, NodeName } from "../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../common/index.js";
 import type { BrokenRequests } from "../../history/index.js";
 import type { Action } from "./actions.js";
@@ -19,14 +19,20 @@ const breakagesOf: Readonly<Record<ConnectionFault, readonly Breakage[]>> = {
   "silent-connections": ["request-withheld", "answer-withheld"],
 };
 
-/**
- * Finds a usual command of SQL or Redis at the start of a request, after the header of its protocol. Only these words
- * enter the history, because the other bytes may be secrets.
- */
-const commandPattern = /^.{0,24}?(BEGIN|COMMIT|ROLLBACK|SELECT|INSERT|UPDATE|DELETE|MULTI|EVALSHA)\b/is;
+/** A request of Redis is a list of strings, and the first of them names the command. */
+const redisCommand = /^\*\d+\r\n\$\d+\r\n([a-z]+)\r\n/i;
+/** A statement of SQL follows a short header, which depends on the database. */
+const sqlCommand = /^.{0,24}?(BEGIN|COMMIT|ROLLBACK|SELECT|INSERT|UPDATE|DELETE)\b/is;
 
-const commandIn = ({ bytes }: RelayedBreak): string | undefined =>
-  commandPattern.exec(bytes.toString("latin1", 0, 64))?.[1]?.toUpperCase();
+/**
+ * Returns the command with which a request of Redis or SQL begins. Only this word enters the history, because the other
+ * bytes may be secrets.
+ */
+export function commandIn(request: Buffer): string | undefined {
+  const start = request.toString("latin1", 0, 64);
+  const match = redisCommand.exec(start) ?? sqlCommand.exec(start);
+  return match?.[1]?.toUpperCase();
+}
 
 interface RelayedLink {
   readonly link: DirectedLink;
@@ -78,7 +84,7 @@ function brokenRequestsOf(relayed: readonly RelayedLink[]): readonly BrokenReque
   const byKey = new Map<string, BrokenRequests>();
   for (const { link, relay } of relayed) {
     for (const broken of relay.breaks) {
-      const command = commandIn(broken);
+      const command = commandIn(broken.bytes);
       const alike = { link: linkName(link), how: broken.how, request: broken.request, ...(command && { command }) };
       const key = JSON.stringify(alike);
       byKey.set(key, { ...alike, count: (byKey.get(key)?.count ?? 0) + 1 });

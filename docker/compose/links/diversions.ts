@@ -70,9 +70,10 @@ export class Diversions implements ServiceConnections {
     for (const [name, { IPAddress: host, Gateway: gateway }] of Object.entries(
       callee?.NetworkSettings.Networks ?? {},
     )) {
-      if (!(name in callerNetworks) || gateway === "") continue;
+      const caller = callerNetworks[name]?.IPAddress;
+      if (caller === undefined || gateway === "") continue;
 
-      const pairOf = async (port: number) => `${port}:${await relay.listen({ host, port }, gateway)}`;
+      const pairOf = async (port: number) => `${port}:${await relay.listen({ host, port }, gateway, caller)}`;
       const redirection = [host, gateway, ...(await allOrFirstError(ports.map(pairOf)))];
       await filter.request("redirect", ...redirection);
       diversion.redirections.push(redirection);
