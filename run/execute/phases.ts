@@ -71,11 +71,13 @@ export interface PhasesResult {
 /** Performs all phases. Returns null if the run ended before its final reads. */
 export async function performPhases(options: PhasesOptions): Promise<PhasesResult | null> {
   const { recorder, recording, run, groups, statusOf, nowNs, interrupted, writtenOnce } = options;
+  const declared = run.setup?.declared;
   const settling = new Settling({
     nodes: options.nodes,
     groups,
     groupOfKey: (key) => options.system.groupOfKey(key, groups()),
-    reads: run.setup?.declared?.reads,
+    reads: declared?.reads,
+    onlyWrites: declared?.reads.length === 0 && declared.finalReads.length === 0,
     afterReturnMs: options.system.timing.loadAfterReturnMs ?? defaultLoadAfterReturnMs,
   });
   const unsubscribe = recorder.subscribe((event) => settling.see(event));

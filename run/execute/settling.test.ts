@@ -8,12 +8,13 @@ import { nodeEvent } from "../../history/testing/node-events.js";
 const second = 1e9;
 const nodes = nodeNames(2);
 
-function settling() {
+function settling(onlyWrites = false) {
   const heard = new Settling({
     nodes,
     groups: () => [{ group: 0, members: nodes }],
     groupOfKey: () => 0,
     afterReturnMs: 5_000,
+    onlyWrites,
   });
   let process = 0;
   const ask = (
@@ -85,4 +86,26 @@ test("a node that starts again by design after the final heal does not prolong t
   heard.see({ type: "phase", time: 2 * second, phase: "quiet" });
   start(3);
   expect(heard.countsFromNs).toBe(6 * second);
+});
+
+test.each([
+  ["a fault of the clients' connections needs no load after it", "clients", false, null],
+  ["a fault of the connections between services needs load after it", "services", false, 8 * second],
+  ["a workload without any read needs load after each fault", "clients", true, 8 * second],
+])("%s", (_, of, onlyWrites, countsFromNs) => {
+  const { heard } = settling(onlyWrites);
+  const spec = { kind: "lost-answers", of };
+
+  heard.see({
+    type: "fault",
+    time: 3 * second,
+    fault: 0,
+    stage: "confirmed-off",
+    kind: spec.kind,
+    spec,
+    targets: [],
+    evidence: {},
+  });
+
+  expect(heard.countsFromNs).toBe(countsFromNs);
 });

@@ -4,7 +4,8 @@
 // acknowledged. So the load goes on for a while after the last node has returned, and only later requests count.
 import { isRefusedCas, keysWritten } from "../../checker/index.js";
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
-import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../../history/index.js";
+import { fieldOf } from "../../history/index.js";
+import type { CompleteEvent, FaultEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../../history/index.js";
 import { isConnectionFault } from "../../nemesis/index.js";
 
 export interface SettlingOptions {
@@ -13,6 +14,8 @@ export interface SettlingOptions {
   readonly groupOfKey: (key: JsonValue) => number;
   /** The functions that change nothing, if the workload declares them. */
   readonly reads?: readonly string[] | undefined;
+  /** Whether the workload reads nothing, not even at its end. Only its load can then show that the system serves. */
+  readonly onlyWrites?: boolean;
   /** How long clients continue after the last node returns. */
   readonly afterReturnMs: number;
 }
@@ -66,9 +69,17 @@ export class Settling {
     else if (event.type === "node" && event.what === "started" && !this.#isQuiet) this.returned(event.time);
     // A fault whose end was not confirmed counts as ended too. If it is still on, the final heal tries again.
     else if (event.type === "fault" && (event.stage === "confirmed-off" || event.stage === "unconfirmed")) {
-      // A fault of the clients' connections takes no node away, so it needs no time to settle.
-      if (!isConnectionFault(event.kind)) this.returned(event.time);
+      if (this.#needsLoadAfter(event)) this.returned(event.time);
     }
+  }
+
+  /**
+   * A fault of the clients' connections takes no node away, so it needs no time to settle, and the final reads show that
+   * the system serves. A service whose connections were broken does need that time, to fill its pools again.
+   */
+  #needsLoadAfter({ kind, spec }: FaultEvent): boolean {
+    const isOfClients = isConnectionFault(kind) && fieldOf(spec, "of") !== "services";
+    return !isOfClients || this.options.onlyWrites === true;
   }
 
   /**
