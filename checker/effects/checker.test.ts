@@ -50,6 +50,12 @@ test("a repeat after a lost answer is told with both calls, and with the advice 
   ]);
 });
 
+test("a repeat of an undisturbed call is not blamed on a lost answer", () => {
+  const { violations } = checker.check(runWith([{}, {}, { ids: [second] }]));
+
+  expect(violations?.[0]?.message).toContain("Minos did not disturb the first call");
+});
+
 test("an id that shares its idempotency key with another one is lost, and the message says why", () => {
   const { violations } = checker.check(runWith([{}, { ids: [second], result: "repeat" }]));
 

@@ -48,7 +48,10 @@ function remedyOf(first: TimedCall, second: TimedCall): string {
 
   const firstKey = first.idempotency_key;
   const secondKey = second.idempotency_key;
-  if (firstKey === undefined || secondKey === undefined)
+  const lacksKey = firstKey === undefined || secondKey === undefined;
+  if (lacksKey && first.trouble === undefined)
+    return "Minos did not disturb the first call, so look for what made the application repeat its work, such as a crash or a failed commit. If a repeat cannot be ruled out, exactly once needs an idempotency key: send the same header Idempotency-Key with each try.";
+  if (lacksKey)
     return "A caller without an answer cannot know whether its call was carried out, so exactly once needs an idempotency key: send the same header Idempotency-Key with each try.";
   if (firstKey === secondKey)
     return "The calls had the same idempotency key, but the service was told to ignore keys. Exactly once needs a service that honours them.";
