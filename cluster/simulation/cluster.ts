@@ -96,7 +96,10 @@ export class SimulatedCluster implements Cluster {
       // Run the events of the next millisecond, and then one more event. Time advances only by running an event, so
       // without that extra one the loop would never get past a millisecond in which nothing happens.
       world.runUntil(world.queue.nowNs + 1e6);
-      if (!world.queue.step()) throw new SystemFailed("the nodes wait for nothing and are not ready");
+      if (!world.queue.step())
+        throw new SystemFailed(
+          "the nodes will never be ready, because they have no timer set and no message on its way",
+        );
     }
 
     const details = { simulation: `seed ${world.options.seed}`, settings: describeSettings(world.settings) };

@@ -112,7 +112,7 @@ export class StatusWatch {
     const knownGroups = this.groups().length;
     if (knownGroups < expectedGroups)
       throw new SystemFailed(
-        `only ${knownGroups} of ${expectedGroups} groups were known ${limitMs} ms after boot`,
+        `${limitMs} ms after the boot, the nodes had reported only ${knownGroups} of ${expectedGroups} groups in their status`,
         hint,
       );
     return leaderless();
