@@ -135,7 +135,7 @@ export function confidenceLines(summary: Summary, medium: "terminal" | "page" = 
     const totals = [
       ...inconclusivePart(hunt),
       `${formatCount(hunt.operations)} operations`,
-      `${formatCount(hunt.faults)} faults`,
+      `${formatCount(hunt.faults)} ${hunt.faults === 1 ? "fault" : "faults"}`,
     ];
     const reach = isForPage ? [] : reachLines(reached);
     return [`from seed ${hunt.first_seed}: ${totals.join(", ")}`, ...reach, ...covered, ...warnings];

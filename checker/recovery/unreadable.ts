@@ -194,6 +194,6 @@ export function warnOfOverwrittenErrors(run: RecoveringRun): readonly string[] {
   const reads = hidden.flatMap((index) => history.at(index) ?? []);
   const keys = [...new Map(reads.map(({ key }) => [canonical(key), key])).values()];
   return [
-    `After a restart, a node that served other requests answered no read of ${describeKeys(keys)} until the load wrote there again${withCommonestError(reads)}. The old values may have been lost.`,
+    `After a restart, a node that served other requests answered no read of ${describeKeys(keys)} until the load wrote there again${withCommonestError(reads)}. Either these keys were only out of service for a while, or the node had lost their values. The history cannot tell which.`,
   ];
 }
