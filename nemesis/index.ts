@@ -15,6 +15,7 @@ export * from "./executors/confirming.js";
 export * from "./generators/index.js";
 export { toleratedKinds } from "./faults/clocks.js";
 export { ampleTimeLimitMs, drawSchedule, whyNoFaults, type HuntNemesis, type Nemesis } from "./generators/nemesis.js";
+export { timeForElectionMs } from "./generators/trials/candidates.js";
 export { minLargeGroup } from "./generators/trials/draw.js";
 export { familyNames } from "./generators/trials/families.js";
 export type { FaultFamily } from "./generators/trials/family.js";

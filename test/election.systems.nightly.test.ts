@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { entryNamed } from "../plan/index.js";
 import { describeInstalled } from "../system/testing/installed.js";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, lenientPlan, minos, temporaryFolder } from "./testing/minos.js";
 
 async function run(...flags: readonly string[]) {
   const client = `python3 ${resolve("examples/etcd-election.py")}`;
@@ -14,6 +14,13 @@ async function run(...flags: readonly string[]) {
 await describeInstalled(await entryNamed("etcd"), "an election on etcd", () => {
   test("is valid under the faults of its candidates", { timeout: 180_000 }, async () => {
     expect(await run("--time-limit", "30s")).toMatchObject({ valid: true });
+  });
+
+  test("is valid if its leaders are paused for longer than their lease", { timeout: 180_000 }, async () => {
+    const pause = { kind: "client-pause", target: { by: "all" }, for_ms: 3_500 };
+    const faults = [2_000, 7_000, 12_000, 17_000].map((atMs) => ({ ...pause, at_ms: atMs }));
+
+    expect(await run(...lenientPlan({ time_limit_ms: 23_000, faults }))).toMatchObject({ valid: true });
   });
 
   test("is unknown without a fault, because the lead never passes on", { timeout: 180_000 }, async () => {

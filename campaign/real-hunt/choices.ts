@@ -4,7 +4,7 @@
 // them in turn.
 import { defaultIsolation, implies, isolationLevelNamed } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
-import { exploredFamilies, timingOf } from "../../nemesis/index.js";
+import { exploredFamilies, timeForElectionMs, timingOf } from "../../nemesis/index.js";
 import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
 import {
   highestSpeed,
@@ -104,7 +104,8 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
   };
 }
 
-function timeLimitsFor({ plan, system }: PreparedTest, options: OptionValues, speed: number): RealHunt["timeLimits"] {
+function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: number): RealHunt["timeLimits"] {
+  const { plan, system, workload } = prepared;
   // Paced faults begin whenever the system serves again, and so fit any time limit. Faults at fixed times need the
   // limit for which they were scheduled, so the hunt must keep it.
   const fixedMs = options.time_limit_ms ?? (timingOf(plan.nemesis) === "paced" ? null : plan.time_limit_ms);
@@ -113,12 +114,13 @@ function timeLimitsFor({ plan, system }: PreparedTest, options: OptionValues, sp
   // The times of the prepared system are those of the plan's speed.
   const electionTimeoutMs = (system.timing.electionTimeoutMs * (plan.speed ?? 1)) / speed;
   const neededMs = Math.min(maxTimeLimitMs, Math.round(electionTimeoutsPerRun * electionTimeoutMs));
+  const forLeasesMs = timeForElectionMs(workload.leaseMsOf?.(plan.workload.options));
   return {
-    minMs: Math.max(minTimeLimitMs, Math.round(neededMs / 2)),
-    defaultMs: Math.max(usualTimeLimitMs, neededMs),
-    maxMs: maxTimeLimitMs,
+    minMs: Math.max(minTimeLimitMs, Math.round(neededMs / 2), Math.round(forLeasesMs / 2)),
+    defaultMs: Math.max(usualTimeLimitMs, neededMs, forLeasesMs),
+    maxMs: Math.max(maxTimeLimitMs, forLeasesMs),
     // A single node has no elections to wait for, and few families.
-    singleNodeMs: minTimeLimitMs,
+    singleNodeMs: Math.max(minTimeLimitMs, forLeasesMs),
   };
 }
 

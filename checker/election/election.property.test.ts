@@ -69,7 +69,8 @@ test("the checker finds a violation exactly if some three answers overlap, and t
 
   for (let seed = 1; seed <= count; seed += 1) {
     const drawn = drawAnswers(createRandom(seed));
-    const answers = drawn.filter(({ outcome }) => outcome === "ok");
+    // A question that has failed ends a tenure, as a no does.
+    const answers = drawn.map((answer) => (answer.outcome === "ok" ? answer : { ...answer, tenure: null }));
 
     const isViolation = judged(historyOf(drawn)).valid === false;
 

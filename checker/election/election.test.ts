@@ -64,6 +64,15 @@ test("a restarted candidate that counts from 1 again has two tenures", () => {
   expect(valid).toBe(true);
 });
 
+test("a service that was down, and then counts from 1 again, has two tenures", () => {
+  const down = answering(0, null, 1_000, 3_000).map((answer): Answer => ({ ...answer, outcome: "fail" }));
+  const service = [...answering(0, 1, 0, 1_000), ...down, ...answering(0, 1, 3_000, 4_000)];
+
+  const { valid } = judge([...service, ...answering(1, 1, 1_500, 2_500)]);
+
+  expect(valid).toBe(true);
+});
+
 test.each([0, true, "1"])("the answer %j is no number of a tenure", (tenure) => {
   expect(judge(answering(0, tenure, 0, 100)).unknown).toMatchObject([{ code: "malformed" }]);
 });

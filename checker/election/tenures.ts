@@ -7,7 +7,8 @@
 //   answers of one candidate   null   1   1   1   null   2   2   3
 //   tenures                          |---------|        |-----| |-|
 //
-// A tenure also ends with its session (history/session.ts), because a restarted candidate may count from 1 again.
+// A restarted candidate may count from 1 again. So a tenure also ends with its session (history/session.ts), and with a
+// question that fails, which is all that a client sees of the restart of a service whose belief it passes on.
 import { fieldOf, sessionOf, type JsonValue, type Operation } from "../../history/index.js";
 
 /** The function by which a candidate is asked. Its input is `{lease_ms}`. */
@@ -57,7 +58,6 @@ export function tenuresIn(operations: Iterable<Operation>): readonly Tenure[] {
   const current = new Map<number, Tenure>();
 
   for (const operation of operations) {
-    if (operation.outcome !== "ok") continue;
     const { process } = operation;
     if (!isYes(operation)) {
       current.delete(process);

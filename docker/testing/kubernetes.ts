@@ -14,7 +14,7 @@ const networkPlugins = "/usr/lib/cni";
 const readyWithinMs = 90_000;
 
 /** docker/prepare.sh puts only the kubelet on PATH, so that it hides no kubectl of the user. The others lie beside it. */
-const programsFolder = (): string => dirname(realpathSync(findProgram("kubelet") ?? "/"));
+export const programsFolder = (): string => dirname(realpathSync(findProgram("kubelet") ?? "/"));
 
 /** A sentence that says why no Kubernetes can start here, or null. */
 export function whatKubernetesLacks(): string | null {

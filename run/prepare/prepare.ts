@@ -33,6 +33,7 @@ import {
   needsOf,
   parseFaults,
   schedule,
+  timeForElectionMs,
   storedSchedule,
   whyNoFaults,
   type HuntNemesis,
@@ -424,10 +425,13 @@ function numbersOf(test: CompleteTest): PlanNumbers {
   const sharedKeys = Math.max(optionTable.keys.default, Math.ceil(defaultOf("keys") / partsOf(test.workload).length));
   const preferredKeys = prefers?.keys ?? Math.min(defaultOf("keys"), sharedKeys, test.nemesis?.maxKeys ?? Infinity);
 
+  const leaseMs = test.workload.leaseMsOf?.(load.options ?? {});
+  const defaultTimeLimitMs = Math.max(defaultOf("time_limit_ms"), timeForElectionMs(leaseMs));
+
   return {
     ...size,
     seed,
-    time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? defaultOf("time_limit_ms"),
+    time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? defaultTimeLimitMs,
     rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? optionTable.rate_per_s.default,
     concurrency: load.concurrency ?? defaultConcurrencyOf(test),
     keys: load.keys ?? Math.max(preferredKeys, minKeys),

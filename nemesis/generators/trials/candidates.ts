@@ -26,6 +26,15 @@ const quietInLeases = 1.25;
 /** This share of the faults that close a connection hit only one request. */
 const shareOfSingleRequests = 0.5;
 
+/** The longest trial fits into this many leases. */
+const trialInLeases = Math.ceil(3 * longestInLeases + 2 * quietInLeases);
+
+/**
+ * The least time that a run of an election needs by default, or 0 without a lease. No fault may last longer than its run,
+ * so in a much shorter run no stall would outlast the lease, and no other family would have its turn.
+ */
+export const timeForElectionMs = (leaseMs: number | undefined): number => Math.ceil(trialInLeases * (leaseMs || 0));
+
 export function faultsOfCandidates({ limits, group, random, turn }: TrialContext): readonly Fault[] {
   const { leaseMs, timeLimitMs } = limits;
   if (leaseMs === undefined) return [];
