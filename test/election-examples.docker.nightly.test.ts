@@ -39,16 +39,16 @@ describeUnless(
   hasApiServer ? null : "there is no kube-apiserver; run docker/prepare.sh --kubernetes",
   "client-go",
   () => {
-    test("has two leaders during a stall with ReleaseOnCancel, and only one without it", async () => {
+    test("has two leaders during a stall with ReleaseOnCancel, and only one with a short deadline", async () => {
       const cwd = await built("client-go", "go build -o candidate .");
       const environment = { PATH: [process.env["PATH"], programsFolder()].join(delimiter) };
       const args = ["run", "--system", "./api-server.mjs", "--client", "./candidate", "--plan", "stall.yaml"];
 
       const releasing = await minos([...args, "--set", "RELEASE_ON_CANCEL=true"], { cwd, environment });
-      const plain = await minos(args, { cwd, environment });
+      const repaired = await minos([...args, "--set", "SHORT_DEADLINE=true"], { cwd, environment });
 
       expect(releasing.out, releasing.err).toMatch(twoLeaders);
-      expect(plain.code, plain.out + plain.err).toBe(0);
+      expect(repaired.code, repaired.out + repaired.err).toBe(0);
     }, 900_000);
   },
 );

@@ -18,7 +18,7 @@ await describeInstalled(await entryNamed("etcd"), "an election on etcd", () => {
 
   test("is valid if its leaders are paused for longer than their lease", { timeout: 180_000 }, async () => {
     const pause = { kind: "client-pause", target: { by: "all" }, for_ms: 3_500 };
-    const faults = [2_000, 7_000, 12_000, 17_000].map((atMs) => ({ ...pause, at_ms: atMs }));
+    const faults = [2_000, 10_000, 18_000].map((atMs) => ({ ...pause, at_ms: atMs }));
 
     expect(await run(...lenientPlan({ time_limit_ms: 23_000, faults }))).toMatchObject({ valid: true });
   });

@@ -380,8 +380,8 @@ export const causes = {
     code: "vacuous",
     meaning: "In a test of an election, the lead never passed from one candidate to another.",
     advice:
-      "use faults that depose the leader, such as `--nemesis explore,candidates`; set the workload's option " +
-      "`lease_ms` to the lease that your library really uses",
+      "use faults that depose the leader: `--nemesis explore,candidates`, or `minos hunt` if the library runs inside a " +
+      "service; set the workload's option `lease_ms` to the lease that your library really uses",
   },
   "leader-kept": {
     owner: "setup",

@@ -92,8 +92,11 @@ const breakagesOf: Readonly<Record<ConnectionFault, readonly Breakage[]>> = {
   "silent-connections": ["request-withheld", "answer-withheld", "answer-withheld", "answer-withheld"],
 };
 
-/** A break hits one of the next requests. A renewal may take several, such as BEGIN, UPDATE and COMMIT. */
-const requestsToHit = [1, 1, 2, 3];
+/**
+ * A break hits one of the next requests. A renewal may take several, such as a read and a write, or BEGIN, UPDATE and
+ * COMMIT. Its last request matters most, and that is the first one only if every request is a whole renewal.
+ */
+const requestsToHit = [1, 2, 2, 3];
 /**
  * If a silence begins with an answer, that answer alone arrives after a share of the lease in this range. A library that
  * counts its lease from the answer, and not from its request, then leads for that much too long.

@@ -42,6 +42,11 @@ func compete(address, name string, lease time.Duration) {
 		TLSClientConfig: rest.TLSClientConfig{Insecure: true},
 	})
 
+	renewDeadline := lease * 10 / 15
+	if os.Getenv("SHORT_DEADLINE") == "true" {
+		renewDeadline = lease * 5 / 15
+	}
+
 	for number := 1; ; number++ {
 		leaderelection.RunOrDie(context.Background(), leaderelection.LeaderElectionConfig{
 			Lock: &resourcelock.LeaseLock{
@@ -50,7 +55,7 @@ func compete(address, name string, lease time.Duration) {
 				LockConfig: resourcelock.ResourceLockConfig{Identity: fmt.Sprint(os.Getpid(), "-", number)},
 			},
 			LeaseDuration:   lease,
-			RenewDeadline:   lease * 10 / 15,
+			RenewDeadline:   renewDeadline,
 			RetryPeriod:     lease * 2 / 15,
 			ReleaseOnCancel: os.Getenv("RELEASE_ON_CANCEL") == "true",
 			Callbacks: leaderelection.LeaderCallbacks{
@@ -76,7 +81,8 @@ func main() {
 		case "describe":
 			// A Lease holds whole seconds, so a much shorter one would be distorted.
 			workload := map[string]any{"name": "election", "options": map[string]int{"lease_ms": 6000}}
-			output = map[string]any{"functions": []string{"leads"}, "settings": []string{"RELEASE_ON_CANCEL"}, "workload": workload}
+			settings := []string{"RELEASE_ON_CANCEL", "SHORT_DEADLINE"}
+			output = map[string]any{"functions": []string{"leads"}, "settings": settings, "workload": workload}
 		case "open":
 			address = fmt.Sprint(next.Nodes[next.Node], ":", next.Ports[next.Node])
 		case "leads":
