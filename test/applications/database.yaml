@@ -1,0 +1,12 @@
+# The database of each application of this folder. The application mounts its own schema.
+services:
+  db:
+    image: ${IMAGE_PREFIX:-}postgres:15
+    # PostgreSQL refuses to start if a kill has left its lock file empty. No other server can hold this container's volume.
+    command: [sh, -c, 'rm -f "$$PGDATA/postmaster.pid"; exec docker-entrypoint.sh postgres']
+    environment: { POSTGRES_USER: app, POSTGRES_PASSWORD: example }
+    volumes: ["/var/lib/postgresql/data"]
+    healthcheck:
+      test: ["CMD", "pg_isready", "--host", "127.0.0.1", "--username", "app"]
+      interval: 1s
+      retries: 60
