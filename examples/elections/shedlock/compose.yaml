@@ -3,6 +3,8 @@ services:
   db:
     image: ${IMAGE_PREFIX:-}postgres:15
     restart: unless-stopped
+    # PostgreSQL refuses to start if a kill has left its lock file empty. No other server can hold this container's volume.
+    command: [sh, -c, 'rm -f "$$PGDATA/postmaster.pid"; exec docker-entrypoint.sh postgres']
     environment: { POSTGRES_USER: app, POSTGRES_PASSWORD: example }
     volumes: ["db:/var/lib/postgresql/data"]
     healthcheck:

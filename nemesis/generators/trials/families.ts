@@ -122,7 +122,7 @@ export const families: readonly Family[] = [
   { name: "disk-limits", weight: 1, slowsRun: true, draw: fullOrSlowDisk },
   { name: "clients", weight: 0.3, draw: faultOfClients },
   { name: "connections", weight: 1, slowsRun: true, drawsPerTrial: 2, draw: brokenConnections },
-  { name: "service-connections", weight: 12, drawsPerTrial: 4, draw: brokenServiceConnections },
+  { name: "service-connections", weight: 30, drawsPerTrial: 4, draw: brokenServiceConnections },
   { name: "candidates", weight: 40, opensEachRun: true, draw: faultsOfCandidates },
   { name: "clocks", weight: 1, slowsRun: true, draw: wrongClocks },
   { name: "outside-service", weight: 16, drawsPerTrial: 3, opensEachRun: true, draw: troubleOfOutsideService },
