@@ -10,6 +10,7 @@ import { loadCommands } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
 import { optionsFrom } from "../cli/run-options.js";
 import { createTerminal } from "../cli/terminal.js";
+import { anchorOf } from "../site/pages.js";
 
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
 const textOf = (page: string): string => readFileSync(page, "utf8");
@@ -106,14 +107,6 @@ test.each(pages.filter((page) => !pagesWithoutTask.has(page)))("%s begins with a
   expect(/^```(.*)$/m.exec(textOf(page))?.[1]).toBe("sh"),
 );
 
-/** A heading's address, as GitHub makes it. */
-const anchorOf = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
-    .trim()
-    .replaceAll(/\s/g, "-");
-
 /** A page without its blocks of code. */
 const proseOf = (page: string): string => textOf(page).replaceAll(codeBlock, "");
 
@@ -132,9 +125,10 @@ const exists = (path: string, anchor?: string): boolean =>
 
 const made = new Set(["node_modules", "dist", "store", "coverage", ".cache", ".git"]);
 const source = readdirSync(".").filter((name) => !made.has(name));
+const isGenerated = (name: string): boolean => ["node_modules", "dist", ".cache", ".temp"].includes(name);
 const filesBelow = (path: string): readonly string[] =>
   lstatSync(path).isDirectory()
-    ? readdirSync(path).flatMap((name) => (name === "node_modules" ? [] : filesBelow(join(path, name))))
+    ? readdirSync(path).flatMap((name) => (isGenerated(name) ? [] : filesBelow(join(path, name))))
     : [path];
 const files = source.flatMap(filesBelow);
 

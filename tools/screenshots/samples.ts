@@ -1,0 +1,93 @@
+// Makes the real runs whose reports docs/samples.md links. They want an idle machine.
+//
+// A report shows the seed and the faults of its run, and we publish nothing that makes a program crash or hang. So a run
+// in which that has happened is refused, even if it shows the bug.
+import { readFileSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { readStoredVerdict, runDirectoryAt } from "../../run/index.js";
+import { filled } from "../filled.js";
+import { huntRows } from "../yardstick/hunt-rows.js";
+import { performHunt } from "../yardstick/hunts.js";
+import { evidenceOf } from "../yardstick/results.js";
+import { minosScript, type Files, type Project } from "./project.js";
+import { animatedSvg, linesOf, record } from "./recording.js";
+import { changedReport, inflatedReport } from "./report-text.js";
+
+/**
+ * The report of a run, without the paths of this machine. Throws if the run has a violation of another class than the
+ * expected one, such as a crash or a system that did not recover, or if it is unknown.
+ */
+function sampleOf(project: Project, runFolder: string, expectedClass: string, workingFolder?: string): string {
+  const { valid, violations, summary } = readStoredVerdict(runDirectoryAt(runFolder));
+  if (valid === "unknown" || violations.some((violation) => violation.class !== expectedClass))
+    throw new Error(`the run in ${runFolder} has another result than "${expectedClass}", so try again: ${summary}`);
+
+  const original = project.textOf(join(runFolder, "report.html"));
+  const report = changedReport(original, (text) => project.withoutLocalPaths(text, workingFolder));
+  project.assertNoLocalPaths(inflatedReport(report));
+  return report;
+}
+
+/** Breaks the lines of an output at about 100 columns, so that README needs no scrolling. */
+const wrapped = (text: string): string => text.replaceAll(/(?=.{101})(.{1,100}) /g, "$1\n  ");
+
+/** Hunts in etcd until it shows its published bug. That gives a report, a picture, and the output that README shows. */
+export async function etcdSample(project: Project): Promise<Files> {
+  const row = huntRows.find(({ name }) => name === "etcd-20418");
+  if (row === undefined || !readFileSync("README.md", "utf8").includes(`minos hunt ${row.options}`))
+    throw new Error("README lacks the yardstick's hunt for etcd-20418");
+
+  await performHunt(row, project.path("store"), new AbortController().signal);
+  const printed = project.textOf("store.log");
+
+  // The summary describes only the first run of each find.
+  for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n.*\n(?: +in .*\n)?) +report (.*)$/gm)) {
+    const directory = runDirectoryAt(dirname(report));
+    if (row.bug?.symptom.isReproduced(evidenceOf(directory, readStoredVerdict(directory))) !== true) continue;
+
+    const sample = sampleOf(project, directory.path, "stale read");
+    project.minos(`report ${directory.path} --svg run.svg --png run.png`);
+    project.assertNoLocalPaths(find + project.textOf("run.svg"));
+
+    return {
+      "docs/samples/etcd-20418.html": sample,
+      "docs/images/etcd-20418.png": readFileSync(project.path("run.png")),
+      "README.md": filled("README.md", { output: `\`\`\`\n${wrapped(find)}\`\`\`` }),
+    };
+  }
+  throw new Error(`the hunt has not found the bug of etcd, so try again:\n${printed}`);
+}
+
+/** Hunts in the example's payment service. That gives the page of the hunt, the reports that it links, and the recording. */
+export async function paymentsSample(project: Project): Promise<Files> {
+  const folder = project.path("examples/compose/payments");
+  const args = 'hunt --compose compose.yaml --client "python3 client.py" --set BUG=double --runs 2';
+  const { exitCode, output } = await record(`"${process.execPath}" "${minosScript}" ${args}`, folder);
+
+  const lines = linesOf(output).map((line) => ({ ...line, text: project.withoutLocalPaths(line.text, folder) }));
+  const printed = lines.flatMap(({ text, untilMs }) => (untilMs === null ? text : [])).join("\n");
+  if (exitCode !== 1) throw new Error(`the hunt in the payment service has found nothing:\n${printed}`);
+
+  const huntFolder = realpathSync(join(folder, "store/hunts/latest"));
+  let page = project.withoutLocalPaths(project.textOf(join(huntFolder, "summary.html")), folder);
+  const files: Record<string, string> = {
+    "docs/images/hunt.svg": animatedSvg(`npx --no-install minos ${args}`, lines),
+  };
+
+  // The page links its first find first. The reports get names that stay the same when the hunt is made again.
+  const links = new Set(page.match(/(?<=href=")[^"]+\/report\.html(?=")/g));
+  for (const [index, link] of [...links].entries()) {
+    const name = index === 0 ? "payments.html" : `payments-${index + 1}.html`;
+    files[`docs/samples/${name}`] = sampleOf(project, join(huntFolder, dirname(link)), "duplicate effect", folder);
+    page = page.replaceAll(`href="${link}"`, `href="${name}"`);
+  }
+
+  return { ...files, "docs/samples/payments-hunt.html": page };
+}
+
+/** Asks PostgreSQL for more than its level "repeatable read" promises. */
+export function writeSkewSample(project: Project): Files {
+  project.minos("run --system postgresql --set isolation=repeatable-read --consistency serializable", 1);
+  const runFolder = realpathSync(project.path("store/latest"));
+  return { "docs/samples/write-skew.html": sampleOf(project, runFolder, "G2-item") };
+}
