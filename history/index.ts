@@ -67,3 +67,4 @@ export * from "./workload-history.js";
 export * from "./workload-keys.js";
 export { deliveries, effectIds, serviceTroubles } from "./effects.js";
 export type { Delivery, EffectsAwaited, EffectsPromise, ServiceCall, ServiceTrouble } from "./effects.js";
+export { timeOfStop } from "./stops.js";

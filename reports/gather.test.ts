@@ -50,8 +50,17 @@ test("a fault that was never seen, never ended or never carried out is not shown
     stage(2, "requested", 5),
     stage(2, "confirmed-on", 6),
     stage(3, "requested", 7),
+    stage(4, "requested", 8),
+    stage(4, "confirmed-on", 9),
+    stage(4, "unconfirmed", 10),
   ]);
-  expect(records.map((record) => record.state)).toEqual(["unconfirmed", "skipped", "still on", "unconfirmed"]);
+  expect(records.map((record) => record.state)).toEqual([
+    "unconfirmed",
+    "skipped",
+    "still on",
+    "unconfirmed",
+    "end unconfirmed",
+  ]);
 });
 
 test("a fault has the description from its first event, and its kind as title if the history has none", () => {

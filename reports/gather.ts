@@ -30,7 +30,8 @@ export function endOf(events: Iterable<HistoryEvent>): TimeNs {
 function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
   const stages = new Set(events.map((event) => event.stage));
   if (stages.has("void")) return "skipped";
-  if (stages.has("unconfirmed") || !stages.has("confirmed-on")) return "unconfirmed";
+  if (!stages.has("confirmed-on")) return "unconfirmed";
+  if (stages.has("unconfirmed")) return "end unconfirmed";
   return stages.has("confirmed-off") ? "confirmed" : "still on";
 }
 

@@ -50,7 +50,8 @@ test("it names the promise, the last fault, the images, and the unacknowledged w
     "The promise that was tested: linearizable. Each operation appears to take effect at one moment",
     "At 6.000 s, Minos took n1 down with SIGKILL for 1.88 s.",
     "- images: garage:2.2.0\n",
-    "1. At 6.000 s: kill n1. At 7.880 s: Started again: n1.\n- kill: Kills the target with SIGKILL.\n",
+    "- Fault 0, at 6.000 s: kill n1. At 7.880 s: Started again: n1.\n",
+    "- kill: Kills the target with SIGKILL.\n",
     '| 2 | 2.0000 s | 3.0000 s | process 1 on n1 | "k" | put 2 | indeterminate |',
     '| 4 | 8.0000 s | 9.0000 s | process 3 on n1 | "k" | get | 1 (wrong) |',
   ])
@@ -76,7 +77,7 @@ test("of many faults it lists those closest to a crash, and a log cannot become 
   expect(text).toContain("no node ends or panics by itself");
   expect(text).toContain("It says \\<b>\\@all\\</b> \\| \\`no\\`.");
   expect(text).toContain("Faults until the violation: 26. These came closest to it.");
-  expect(text.match(/(?<=^\d+\. At )\d+/gm)?.join()).toBe("14,15,16,17,18,19,20,21,22,23,24,25");
+  expect(text.match(/(?<=^- Fault )\d+/gm)?.join()).toBe("14,15,16,17,18,19,20,21,22,23,24,25");
   expect(text).toContain("\n    25.100 s n1 ```\n    25.200 s n1 dial db://app:***@db\n");
   expect(text).not.toContain("## Operations");
 });
@@ -112,6 +113,24 @@ test("writes that their clients have abandoned are told and listed, although the
 
   expect(text).toContain("3 requests on k (put) got no definite answer meanwhile");
   expect(text.match(/\| put \d \| indeterminate \|/g)).toHaveLength(3);
+});
+
+test("the opening names the system with the version that the run has recorded", () => {
+  const more = { plan: { ...plan, system: "etcd" }, environment: { system: { version: "3.5.16" } } };
+
+  const text = textOf([put("k", 1, 0), put("k", 2, 2), get("k", 1, 8)], [], undefined, more);
+
+  expect(text).toContain("It has tested etcd 3.5.16.");
+});
+
+test.each([
+  [[7, 101, 7], "[… 20 others, 7, … 1 other, 7 (again)]"],
+  [[101], "[… 21 others] without 7"],
+])("a long list that ends in %j is shortened to what the violation is about", (end, shown) => {
+  const ids = [...Array.from({ length: 20 }, (_, index) => 200 + index), ...end];
+  const found = { ...systemViolation("duplicate effect", "effects", "client", 3 * second, ""), operations: [0, 1] };
+
+  expect(textOf([put("k", 7, 0), get("k", ids, 2)], [], found)).toContain(`| ${shown} |`);
 });
 
 test("transactions come with the reason for each edge of their cycle", () => {

@@ -11,7 +11,7 @@ import { withoutTimestamp } from "./logs/line.js";
 import { isRecorded } from "./payload.js";
 import { sentencesOf, type Story } from "./story/story.js";
 import { kindsOf, nameOf } from "./verdict-labels.js";
-import { outageOf, planPhrases, promiseOf, versionsOf } from "./viewer/src/facts.js";
+import { outageOf, planPhrases, promiseOf, testedSystemOf, versionsOf } from "./viewer/src/facts.js";
 import { faultsDuring, targetText, type Span } from "./viewer/src/faults.js";
 import { letter, plural, seconds } from "./viewer/src/format.js";
 import { describeOperation } from "./viewer/src/describe-operation.js";
@@ -55,8 +55,8 @@ const oneLine = (text: string): string => text.replaceAll(/\p{Cc}+/gu, " ");
 /** A heading with its paragraphs, or nothing if all of them are empty. */
 const section = (title: string, parts: readonly string[]) => (parts.some(Boolean) ? [`## ${title}`, ...parts] : []);
 
-export const markdownList = (items: readonly string[], isNumbered = false): string =>
-  items.map((item, index) => `${isNumbered ? `${index + 1}.` : "-"} ${escapeMarkdown(item)}`).join("\n");
+export const markdownList = (items: readonly string[]): string =>
+  items.map((item) => `- ${escapeMarkdown(item)}`).join("\n");
 
 /** The paragraphs about the run's first violation, or none if it has no violation. `kinds` describes each kind of fault. */
 export function issueParagraphs(input: ReportInput, kinds: FaultKinds): readonly string[] {
@@ -79,11 +79,13 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds): readonly
   const titleSuffix = faultKinds === "" ? "" : ` (faults: ${escapeMarkdown(faultKinds)})`;
   const told = sentencesOf(story).join(" ");
   const findings = kindsOf(verdict).join(", ");
+  const system = testedSystemOf(run);
+  const tested = system === null ? "" : ` It has tested ${system}.`;
 
   return [
     `# Violation: ${escapeMarkdown(nameOf(violation))}${titleSuffix}`,
     escapeMarkdown(told),
-    escapeMarkdown(`Minos, a fault-injection tester, found: ${findings}. ${promiseOf(run, violation)}`),
+    escapeMarkdown(`Minos, a fault-injection tester, found: ${findings}.${tested} ${promiseOf(run, violation)}`),
     escapeMarkdown(documented && `The system documents this: ${documented.message} ${documented.source}`),
     escapeMarkdown(known && `Known bug: ${known.title} ${known.link}`),
     ...section("Leads", describeLeads(story)),
@@ -105,6 +107,14 @@ function describeLeads({ leads }: Story): readonly string[] {
   ];
 }
 
+/** What the list of faults says about one that Minos has not seen both begin and end. */
+const doubtsByState = {
+  "still on": "It lasted until the end of the run.",
+  "end unconfirmed": "It took effect, but Minos did not see its target recover.",
+  unconfirmed: "Minos did not see it take effect.",
+  skipped: "It was skipped.",
+} as const;
+
 /**
  * Lists the faults that came closest to `momentsNs`, the times of the violation and of its operations, and says what
  * each kind of fault does.
@@ -118,18 +128,23 @@ function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKind
 
   const closest = earlierFaults.toSorted((a, b) => distance(a) - distance(b)).slice(0, maxListed);
   const shown = earlierFaults.filter((fault) => closest.includes(fault));
-  const steps = shown.map(({ fromNs, toNs, record: { title, begins, ends, state, targets } }) => {
-    const end = state === "confirmed" ? `At ${seconds(toNs)}: ${ends}.` : `It was ${state}.`;
+  const steps = shown.map(({ fromNs, toNs, record: { fault, title, begins, ends, state, targets } }) => {
+    const end = state === "confirmed" ? `At ${seconds(toNs)}: ${ends}.` : doubtsByState[state];
     const action = begins === title ? `${title} (${targetText(targets)})` : begins;
     const titleNote = action.includes(title) ? "" : ` [${title}]`;
-    return `At ${seconds(fromNs)}: ${action}${titleNote}. ${end}`;
+    return `Fault ${fault}, at ${seconds(fromNs)}: ${action}${titleNote}. ${end}`;
   });
 
   const shownKinds = [...kinds].filter(([kind]) => shown.some(({ record }) => record.kind === kind));
   const meanings = shownKinds.map(([kind, { description }]) => `${kind}: ${description.replaceAll(minosOnlyText, "")}`);
   const selectionNote = earlierFaults.length > maxListed ? " These came closest to it." : "";
   const lead = `Faults until the violation: ${earlierFaults.length}.${selectionNote}`;
-  return [`${lead} Times count from the start of the load.`, markdownList(steps, true), markdownList(meanings)];
+  return [
+    `${lead} Their numbers begin at 0, and times count from the start of the load.`,
+    markdownList(steps),
+    meanings.length === 0 ? "" : "This is what each kind of fault does:",
+    markdownList(meanings),
+  ];
 }
 
 /**

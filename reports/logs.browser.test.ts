@@ -36,6 +36,22 @@ describeInBrowser("the logs in a browser", ({ open }) => {
     }
   });
 
+  test("the first screen names the system and its version, also on a phone", async () => {
+    const plan = { ...run.plan, system: "etcd", system_version: "3.5.16" };
+
+    const page = await open({ ...run, plan }, { width: 390, height: 844 });
+
+    expect(await page.locator(".masthead .system").innerText()).toBe("etcd 3.5.16 (bug=M14)");
+  });
+
+  test("the heading claims no order among the kinds of violations", async () => {
+    const violations = run.verdict.violations.flatMap((found) => [found, { ...found, name: "lost write" }]);
+
+    const page = await open({ ...run, verdict: { ...run.verdict, violations } });
+
+    expect(await page.locator("h1").innerText()).toBe("Violation: stale read, and also lost write");
+  });
+
   test("all lines are there as text, a burst is folded, and a click unfolds it", async () => {
     const page = await openWithLogs();
     expect(await linesOf(page)).toEqual([...(logs[0]?.lines ?? []), "WARN lease is older than its term", burst[0]]);
@@ -52,6 +68,14 @@ describeInBrowser("the logs in a browser", ({ open }) => {
     await page.getByLabel("Search the logs").fill("REQUEST 47");
 
     await expect.poll(() => linesOf(page)).toEqual(["INFO request 47 took 3500 ms"]);
+  });
+
+  test("a search shows each of its hits, also if they differ only in their numbers", async () => {
+    const page = await openWithLogs();
+
+    await page.getByLabel("Search the logs").fill("took 3500");
+
+    await expect.poll(() => linesOf(page)).toEqual(burst);
   });
 
   test("the filters for the level and for the node apply together, and keep the faults", async () => {

@@ -81,9 +81,10 @@ export interface FaultRecord {
   readonly confirmedOffNs: TimeNs | null;
   /**
    * `confirmed`: Minos saw the fault begin and end at its target. `still on`: it saw only the beginning.
-   * `unconfirmed`: it could not confirm that the fault began or ended. `skipped`: the fault was never carried out.
+   * `end unconfirmed`: it saw the beginning, and waited in vain for the end, as when a node never comes back.
+   * `unconfirmed`: it could not confirm that the fault began. `skipped`: the fault was never carried out.
    */
-  readonly state: "confirmed" | "still on" | "unconfirmed" | "skipped";
+  readonly state: "confirmed" | "still on" | "end unconfirmed" | "unconfirmed" | "skipped";
   /** One entry for each event of the fault, with what Minos observed at that stage. */
   readonly evidence: readonly { readonly stage: string; readonly timeNs: TimeNs; readonly evidence: JsonValue }[];
 }

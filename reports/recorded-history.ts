@@ -97,6 +97,7 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
       violations: verdict.violations.map((violation) => ({
         ...violation,
         timeNs: violation.timeNs === null ? null : toPageNs(violation.timeNs),
+        ...(violation.happenedByNs !== undefined && { happenedByNs: toPageNs(violation.happenedByNs) }),
       })),
     },
     rerun,

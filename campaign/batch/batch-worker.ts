@@ -136,6 +136,7 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     const violations = verdict.violations.map((violation) => ({
       ...withoutProof(violation),
       ...(figures.reached !== undefined && { timeNs: violation.timeNs }),
+      ...(violation.happenedByNs !== undefined && { happenedByNs: violation.happenedByNs }),
     }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };

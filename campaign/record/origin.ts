@@ -27,7 +27,7 @@ export const findAtSpeedOf = ({ unknown = [] }: Pick<EndedRun, "unknown">): Unkn
 /** The origin of a run's violation, suspicion or find at speed. Null if it has none, or has not said what it reached. */
 export function originOf(run: EndedRun): Origin | null {
   const violation = decisiveViolationOf(run);
-  if (violation !== undefined) return originAt(run, violation.timeNs, violation.workload);
+  if (violation !== undefined) return originAt(run, violation.happenedByNs ?? violation.timeNs, violation.workload);
 
   const reason = suspicionOf(run) ?? findAtSpeedOf(run);
   return reason === undefined ? null : originOfReason(run, reason);

@@ -139,10 +139,15 @@ export interface Violation {
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a crash: the line of the node's log that most likely says why. Absent if the node gave no reason. */
   readonly logLine?: string;
-  /** The trial in which the violation became certain (docs/faults.md#trials). Its cause may lie in an earlier one. */
+  /** The trial of `happenedByNs`, or else of `timeNs` (docs/faults.md#trials). The cause may lie in an earlier one. */
   readonly trial?: { readonly trial: number; readonly family: string };
   /** When the violation became certain. The report jumps to this time. */
   readonly timeNs: number | null;
+  /**
+   * When the damage was probably done, if that was long before `timeNs`. A lost effect is certain only at the end of the
+   * run, but it was due when the ids after it had their effects. This time guides the reader, and proves nothing.
+   */
+  readonly happenedByNs?: number;
   /** `class/checker/shape`, such as "unavailable/catch-up/replica". Repeats of one bug have equal fingerprints. */
   readonly fingerprint: string;
 }

@@ -63,6 +63,19 @@ test("an id that shares its idempotency key with another one is lost, and the me
   expect(violations?.[0]?.message).toContain("had the idempotency key of an earlier call");
 });
 
+test("a lost id was due when the id after it had its effect, long before its loss was certain", () => {
+  const { violations } = checker.check(runWith([{ ids: [second] }]));
+
+  expect(violations).toMatchObject([{ timeNs: 40 * secondNs, happenedByNs: 2 * secondNs }]);
+  expect(violations?.[0]?.message).toContain("A later id on its key had its effect by 2.000 s.");
+});
+
+test("an id was not lost before the last call that named it", () => {
+  const { violations } = checker.check(runWith([{ ids: [second] }, { result: "repeat" }]));
+
+  expect(violations).toMatchObject([{ happenedByNs: 3 * secondNs }]);
+});
+
 test("one call that names several ids is an effect of each, and a number that nobody submitted is ignored", () => {
   expect(checker.check(runWith([{ ids: [first, 1_200_000_000, second] }])).valid).toBe(true);
 });

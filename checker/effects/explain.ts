@@ -5,6 +5,7 @@ import type { Operation, RunnerEvent } from "../../history/index.js";
 import { violationAt, type Violation, type ViolationClass } from "../common/verdict.js";
 import { seconds, type Clock } from "../explain/moments.js";
 import { clientOf, describeWith } from "../objects/common.js";
+import { overtakingOf, type Overtaking } from "./overtaking.js";
 import type { Effects, EffectSequence, MissingEffect, Occurrence, Submission, TimedCall } from "./submissions.js";
 
 export const modelName = "effects";
@@ -56,6 +57,12 @@ function remedyOf(first: TimedCall, second: TimedCall): string {
   if (firstKey === secondKey)
     return "The calls had the same idempotency key, but the service was told to ignore keys. Exactly once needs a service that honours them.";
   return `The calls had different idempotency keys, "${firstKey}" and "${secondKey}". Exactly once needs the same key for each try of one id.`;
+}
+
+function describeOvertaking({ count, timeNs }: Overtaking): string {
+  return count === 1
+    ? `A later id on its key had its effect by ${seconds(timeNs)}.`
+    : `Of ${count} ids that followed it on its key, most had their effects by ${seconds(timeNs)}.`;
 }
 
 export class Explainer {
@@ -120,7 +127,12 @@ export class Explainer {
   }
 
   /** `awaited` tells how long the run has waited. The history of another tool has no such event. */
-  lost({ submission, listing }: MissingEffect, awaited: RunnerEvent<"effects-awaited"> | undefined): Violation {
+  lost(missing: MissingEffect, awaited: RunnerEvent<"effects-awaited"> | undefined): Violation {
+    const { submission, listing } = missing;
+    const overtaking = overtakingOf(this.effects, missing);
+    // The history of another tool may count lines, which must not be told as seconds.
+    const overtaken = overtaking === null || awaited === undefined ? "" : ` ${describeOvertaking(overtaking)}`;
+
     const lastCall = this.effects.calls.findLast(({ ids }) => ids.includes(Number(submission.id)));
     const bound = formatDuration(awaited?.detail.bound_ms ?? 0);
     const wait =
@@ -132,11 +144,22 @@ export class Explainer {
       return `The last call that named it was ${describeCall(lastCall)}${lastCall.result === "repeat" ? ", and had the idempotency key of an earlier call" : ""}.`;
     };
     const message = (at: At): string =>
-      `${describeSubmits(submission, at)} It never had an effect. ${evidenceOf(at)}${wait}`;
+      `${describeSubmits(submission, at)} It never had an effect. ${evidenceOf(at)}${overtaken}${wait}`;
 
     const hint = `If the application may take longer than ${bound} to try again, raise --recovery-bound.`;
     const timeNs = listing === null ? awaited?.time : undefined;
-    return this.#violation("lost effect", submission.submits, listing, timeNs, message, awaited ? [hint] : []);
+    const violation = this.#violation(
+      "lost effect",
+      submission.submits,
+      listing,
+      timeNs,
+      message,
+      awaited ? [hint] : [],
+    );
+    if (overtaking === null) return violation;
+
+    // An application that still tried to cause the effect had not lost the id yet.
+    return { ...violation, happenedByNs: Math.max(overtaking.timeNs, lastCall?.timeNs ?? 0) };
   }
 
   #listed(listing: Operation | null, at: At): string {

@@ -116,7 +116,7 @@ function markEntry(mark: MarkRecord): LogEntry | [] {
       return ofNode(`has failed the assertion "${mark.detail.id}"`);
     case "leader-change": {
       const { from, to, group } = mark.detail;
-      return ofNode(`${from === to ? "was elected again" : `has replaced ${from}`} as the leader of group ${group}`);
+      return ofNode(`is now known to lead group ${group} ${from === to ? "in a new term" : `in place of ${from}`}`);
     }
     case "protocol-error":
       return eventAt(timeNs, mark.detail.message, { node, kind, level: "error" });

@@ -1,7 +1,8 @@
 // Says which role each node had, what the cluster did after the faults, and whether the machine kept up. All of it
-// comes from the statuses that Minos has polled, so a time may be late by the fraction of a second between two polls.
+// comes from the statuses that Minos has polled, so a time may be late, and a short term of a leader may be missing.
 import type { GroupRecord, LeaderRecord, MarkRecord, NodeLane } from "../payload.js";
 import { duration, seconds } from "../viewer/src/format.js";
+import { leaderTerms } from "../viewer/src/leader-terms.js";
 import { listed } from "./phrases.js";
 import type { Scene } from "./scene.js";
 
@@ -46,18 +47,34 @@ export function describeRoles({ run, fromNs }: Scene, group: GroupRecord | null)
 const electionsIn = (scene: Scene, group: GroupRecord | null): readonly Mark<"leader-change">[] =>
   marksIn(scene, "leader-change").filter(({ detail }) => detail.group === group?.group && detail.from !== detail.to);
 
-/** The elections, the snapshots and the crashes of the scene. */
-export function describeReaction(scene: Scene, group: GroupRecord | null): readonly string[] {
-  const sentences: string[] = [];
+/** Any election leaves a shorter time without a leader, which is not worth a sentence. */
+const minLeaderlessNs = 1e9;
 
+/** Says when the polls first showed the last leader of the scene. It may have been elected well before that. */
+function describeElections(scene: Scene, group: GroupRecord | null): readonly string[] {
   const elections = electionsIn(scene, group);
   const last = elections.at(-1);
-  if (last !== undefined) {
-    const elected = `${last.detail.to} was elected at ${seconds(last.timeNs)}`;
-    sentences.push(
-      elections.length === 1 ? `${elected}.` : `The leader changed ${elections.length} times; ${elected}.`,
-    );
-  }
+  if (group === null || last === undefined) return [];
+
+  // The leader's own status may show its term a few polls before the change is recorded.
+  const terms = leaderTerms([group], scene.run.endNs).filter(({ fromNs }) => fromNs <= last.timeNs);
+  const ownTerm = terms.findLast(({ node, fromNs }) => node === last.detail.to && fromNs >= scene.fromNs);
+  const seenNs = ownTerm?.fromNs ?? last.timeNs;
+  const seen = `${last.detail.to} was first seen leading at ${seconds(seenNs)}.`;
+  const change = elections.length === 1 ? seen : `Minos saw the leader change ${elections.length} times; ${seen}`;
+
+  const earlierEndsNs = terms.filter((term) => term !== ownTerm).map(({ toNs }) => toNs);
+  const leaderlessNs = earlierEndsNs.length === 0 ? 0 : seenNs - Math.max(...earlierEndsNs);
+  if (leaderlessNs < minLeaderlessNs) return [change];
+  return [
+    change,
+    `The status polls showed no leader for ${duration(leaderlessNs)} before that, but they can miss a short term.`,
+  ];
+}
+
+/** The elections, the snapshots and the crashes of the scene. */
+export function describeReaction(scene: Scene, group: GroupRecord | null): readonly string[] {
+  const sentences = [...describeElections(scene, group)];
 
   const receivers = scene.run.payload.marks.flatMap(({ what, detail }) => {
     if (what !== "transition" || detail.kind !== "snapshot-transfer") return [];

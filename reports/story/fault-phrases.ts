@@ -1,11 +1,12 @@
 // Says what Minos did to the system, as in "At 5.000 s, Minos paused n1 for 500 ms and delayed the messages to n1 by
 // 900 ms for 4.80 s." Each length is the measured one, from the request of a fault to the request of its end.
 import { groupBy } from "../../checker/index.js";
-import { fieldOf, type JsonValue } from "../../history/index.js";
+import { fieldOf, timeOfStop, type JsonValue } from "../../history/index.js";
 import { byName } from "../order.js";
 import { isRecorded } from "../payload.js";
 import { singledOut, type FaultSpan } from "../viewer/src/faults.js";
 import { duration, plural, seconds } from "../viewer/src/format.js";
+import type { Run } from "../viewer/src/run.js";
 import { listed } from "./phrases.js";
 import { endOf, startOf, type Disturbance, type Scene } from "./scene.js";
 import { serviceConnectionsPhrase } from "./service-connections.js";
@@ -212,21 +213,23 @@ function toldTogether(faults: readonly FaultSpan[]): readonly (readonly FaultSpa
 /** A sentence tells at most this many faults of a sequence, which are its last ones. */
 const maxPhrases = 4;
 
-/** These faults wait for their moment, which lies somewhere between their request and their confirmation. */
+/** These faults wait for their moment, which lies somewhere between their request and the exit of their nodes. */
 const waitingKinds: ReadonlySet<string> = new Set(["crash-point", "kill-after", "power-cut"]);
 
-function describeStart(faults: Disturbance): string {
-  const { kind = "", confirmedOnNs = null } = faults[0]?.record ?? {};
-  const start = seconds(startOf(faults));
-  return waitingKinds.has(kind) && confirmedOnNs !== null
-    ? `Between ${start} and ${seconds(confirmedOnNs)}`
-    : `At ${start}`;
+function describeStart(run: Run, faults: Disturbance): string {
+  const { kind = "", targets = [], confirmedOnNs: confirmedNs = null } = faults[0]?.record ?? {};
+  const requestedNs = startOf(faults);
+  if (!waitingKinds.has(kind) || confirmedNs === null) return `At ${seconds(requestedNs)}`;
+
+  const events = run.payload.marks.map(({ timeNs, node, what }) => ({ time: timeNs, node, what }));
+  const stopNs = timeOfStop({ targets, requestedNs, confirmedNs }, events);
+  return `Between ${seconds(requestedNs)} and ${seconds(stopNs)}`;
 }
 
 /** Faults that begin within this time of each other are told with one time. */
 const sameStartNs = 3e8;
 
-function describeDisturbance(disturbance: Disturbance): string {
+function describeDisturbance(run: Run, disturbance: Disturbance): string {
   const told = toldTogether(disturbance).slice(-maxPhrases);
   const untoldCount = disturbance.length - told.flat().length;
   const after = untoldCount === 0 ? "" : `, after ${plural(untoldCount, "other fault")} in quick succession`;
@@ -236,7 +239,7 @@ function describeDisturbance(disturbance: Disturbance): string {
   const timedPhrases = told.map((faults) =>
     startOf(faults) - firstNs > sameStartNs ? `at ${seconds(startOf(faults))} ${phraseOf(faults)}` : phraseOf(faults),
   );
-  return `${describeStart(told.flat())}${after}, Minos ${listed(timedPhrases)}.`;
+  return `${describeStart(run, told.flat())}${after}, Minos ${listed(timedPhrases)}.`;
 }
 
 /** The sentences about the faults of a scene. */
@@ -245,9 +248,10 @@ export function describeFaults({ run, disturbances, later, backgrounds }: Scene)
   if (disturbances.length + backgrounds.length === 0)
     return isRecorded(run.payload.plan) ? [] : ["Minos had injected no fault."];
 
-  const sentences = disturbances.map(describeDisturbance);
+  const sentences = disturbances.map((disturbance) => describeDisturbance(run, disturbance));
   if (later.length > 0) sentences.push(`It injected ${plural(later.flat().length, "more fault")} after that.`);
-  if (backgrounds.length > 0)
-    sentences.push(`In the background, Minos ${listed(backgrounds.map((fault) => phraseOf([fault])))}.`);
+
+  const inBackground = backgrounds.map((fault) => `at ${seconds(fault.fromNs)} ${phraseOf([fault])}`);
+  if (inBackground.length > 0) sentences.push(`In the background, Minos ${listed(inBackground)}.`);
   return sentences;
 }

@@ -39,6 +39,8 @@ interface Occurrences {
   readonly inScene: LogEntry[];
   /** The periods before the scene in which it occurred. Period 0 ends at the first fault, and each fault begins one. */
   readonly periods: Set<number>;
+  /** How often it occurred after the scene. */
+  laterCount: number;
 }
 
 /** `incompleteKinds` are too frequent to be leads, and their missing lines would make them look rare. */
@@ -56,7 +58,9 @@ export function leadsOf(
   );
 
   // Among kinds that are equally rare, the severe ones come first, then those of the node that gave the wrong answer,
-  // and then those closest to the violation.
+  // and then those closest to the violation. A scene early in a run has no earlier faults to compare with, and all kinds
+  // are new there. The rest of the run then tells which of them are rare.
+  const laterCountOf = ({ laterCount }: Occurrences): number => (scene.earlier.length === 0 ? laterCount : 0);
   const severityOf = ({ inScene }: Occurrences): number => logLevels.indexOf(inScene[0]?.level ?? "info");
   const isOfCulprit = ({ inScene }: Occurrences): boolean => inScene.some(({ node }) => node === scene.culprit?.node);
   const distanceNsOf = ({ inScene }: Occurrences): number =>
@@ -65,6 +69,7 @@ export function leadsOf(
   const ranked = unusual.toSorted(
     (first, second) =>
       first.periods.size - second.periods.size ||
+      laterCountOf(first) - laterCountOf(second) ||
       severityOf(second) - severityOf(first) ||
       Number(isOfCulprit(second)) - Number(isOfCulprit(first)) ||
       distanceNsOf(first) - distanceNsOf(second),
@@ -78,13 +83,13 @@ function occurrencesByKind({ earlier, fromNs, toNs }: Scene, entries: readonly L
 
   for (const entry of entries) {
     const { timeNs, kind, text } = entry;
-    if (timeNs > toNs + aftermathNs) break;
     // An indented line, such as a frame of a stack trace, means nothing without the line above it.
     if (kind === null || !/^\S/.test(text)) continue;
 
-    const { inScene, periods } = getOrCreate(byKind, kind, () => ({ inScene: [], periods: new Set<number>() }));
-    if (timeNs >= fromNs) inScene.push(entry);
-    else periods.add(countWhile(startsNs.length, (index) => (startsNs[index] ?? 0) <= timeNs));
+    const occurrences = getOrCreate(byKind, kind, () => ({ inScene: [], periods: new Set<number>(), laterCount: 0 }));
+    if (timeNs > toNs + aftermathNs) occurrences.laterCount += 1;
+    else if (timeNs >= fromNs) occurrences.inScene.push(entry);
+    else occurrences.periods.add(countWhile(startsNs.length, (index) => (startsNs[index] ?? 0) <= timeNs));
   }
   return byKind;
 }

@@ -10,6 +10,9 @@
 //
 // The steps of a sequence overlap and belong together. So the unit here is the *disturbance*, which is a single fault,
 // or all faults of one series.
+//
+// A lost effect has no wrong answer. Its scene reaches from the submit until the effect was due. The faults that came
+// first after the submit matter most, so each fault counts by itself there, even if it is a step of a long series.
 import { groupBy, type Violation } from "../../checker/index.js";
 import { fieldOf } from "../../history/index.js";
 import { isOnKey, outcomeOk } from "../encoding/columns.js";
@@ -19,7 +22,7 @@ import { operationOf, type NamedOperation, type Run } from "../viewer/src/run.js
 
 export type Disturbance = readonly FaultSpan[];
 
-/** The span reaches from the first fault that is told to the moment at which the violation was certain. */
+/** The span reaches from the first fault that is told to the moment by which the violation had happened. */
 export interface Scene extends Span {
   readonly run: Run;
   readonly violation: Violation;
@@ -38,6 +41,8 @@ export interface Scene extends Span {
 }
 
 const maxDisturbances = 3;
+/** A further disturbance is told only if the story then has no more faults than this. */
+const maxToldFaults = 4;
 /** Without a fault, the scene begins this long before the violation. */
 const leadInNs = 2e9;
 
@@ -48,7 +53,9 @@ const isBackground = ({ record }: FaultSpan): boolean => fieldOf(record.spec, "b
 
 export function sceneOf(run: Run, violation: Violation): Scene {
   const span = spanOf(run, violation);
-  const row = violation.class === "unavailable" ? undefined : (violation.culprit ?? violation.operations.at(-1));
+  const isLostEffect = violation.class === "lost effect";
+  const isAboutAnswer = violation.class !== "unavailable" && !isLostEffect;
+  const row = isAboutAnswer ? (violation.culprit ?? violation.operations.at(-1)) : undefined;
   const culprit = row === undefined ? null : operationOf(run, row);
   const foundKey = violation.key === null ? -1 : run.operations.keys.indexOf(JSON.stringify(violation.key));
   const keyIndex = foundKey < 0 ? null : foundKey;
@@ -60,11 +67,11 @@ export function sceneOf(run: Run, violation: Violation): Scene {
   // If backgrounds are all that has happened, they are the story.
   const foreground = begun.every(isBackground) ? begun : begun.filter((fault) => !isBackground(fault));
   const backgrounds = begun.filter((fault) => !foreground.includes(fault));
-  const all = [...groupBy(foreground, ({ record }) => fieldOf(record.spec, "series") ?? record.fault).values()];
+  const all = isLostEffect ? foreground.map((fault) => [fault]) : groupedBySeries(foreground);
   const sinceLastWell = all.filter((disturbance) => endOf(disturbance) >= lastWellNs);
   const suspects = sinceLastWell.length > 0 ? sinceLastWell : all.slice(-1);
 
-  const disturbances = suspects.slice(0, maxDisturbances);
+  const disturbances = firstFew(suspects);
   const fromNs = disturbances.length === 0 ? Math.max(0, span.fromNs - leadInNs) : startOf(disturbances[0] ?? []);
   return {
     run,
@@ -75,9 +82,21 @@ export function sceneOf(run: Run, violation: Violation): Scene {
     toNs: span.toNs,
     disturbances,
     earlier: all.filter((disturbance) => !suspects.includes(disturbance) && startOf(disturbance) < fromNs),
-    later: suspects.slice(maxDisturbances),
-    backgrounds: faultsDuring(backgrounds, fromNs, span.toNs),
+    later: suspects.slice(disturbances.length),
+    backgrounds: faultsDuring(backgrounds, Math.min(fromNs, span.fromNs), span.toNs),
   };
+}
+
+const groupedBySeries = (faults: readonly FaultSpan[]): readonly Disturbance[] => [
+  ...groupBy(faults, ({ record }) => fieldOf(record.spec, "series") ?? record.fault).values(),
+];
+
+/** The first disturbance, and as many of the next ones as a reader can take in. */
+function firstFew(disturbances: readonly Disturbance[]): readonly Disturbance[] {
+  const faultCountUpTo = (index: number): number => disturbances.slice(0, index + 1).flat().length;
+  return disturbances
+    .slice(0, maxDisturbances)
+    .filter((_, index) => index === 0 || faultCountUpTo(index) <= maxToldFaults);
 }
 
 /** The call of the last operation on the key that the same node had answered before `row` was called, or null. */

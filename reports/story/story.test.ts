@@ -8,6 +8,7 @@ import { decodeReport } from "../decode-report.js";
 import type { NodeLog } from "../logs/table.js";
 import type { ReportStatusSample } from "../nodes.js";
 import { sampleRun } from "../testing/sample-run.js";
+import { storyDrawingOf } from "../viewer/src/story-drawing.js";
 import { describeFurtherViolations } from "../verdict-labels.js";
 import { sentencesOf } from "./story.js";
 
@@ -55,9 +56,10 @@ function storyOfStaleRead({ others = [], status = [], logs = [], violation }: Sc
   const plain = judged(events);
   const verdict: Verdict = { ...plain, violations: plain.violations.map((found) => ({ ...found, ...violation })) };
 
-  const { story } = decodeReport({ plan, environment: null, events, verdict, rerun: "", status, logs });
+  const { run, story } = decodeReport({ plan, environment: null, events, verdict, rerun: "", status, logs });
   if (story === null) throw new Error("the run has no violation");
-  return { ...story, text: sentencesOf(story).join(" ") };
+  const picture = JSON.stringify(storyDrawingOf(run, story)?.shapes(600) ?? null);
+  return { ...story, text: sentencesOf(story).join(" "), picture };
 }
 
 test("the story tells the roles, the fault, the election and the wrong answer, in that order", () => {
@@ -69,7 +71,7 @@ test("the story tells the roles, the fault, the election and the wrong answer, i
     [
       "n1 was the leader, and n2 and n3 followed it.",
       "At 45.000 s, Minos paused n1 for 3.00 s.",
-      "n3 was elected at 46.000 s.",
+      "n3 was first seen leading at 46.000 s.",
       "n1, the replaced leader, returned an old value of k at 51.000 s.",
       "A write through n3 had replaced that value 2.00 s before the read began.",
       "The last status of n1 still said that it was the leader.",
@@ -93,7 +95,7 @@ test("an election in another group than that of the key is no part of the story"
   });
 
   expect(text).toMatch(/^n2 was the leader of group 1/);
-  expect(text).not.toMatch(/elected|replaced leader/);
+  expect(text).not.toMatch(/seen leading|replaced leader/);
 });
 
 test("only the faults since the last right answer are told", () => {
@@ -132,7 +134,7 @@ test("a leader that is elected again is not called replaced", () => {
   const again = { ...election(46), node: "n1", detail: { group: 0, from: "n1", to: "n1" } } as NodeEvent;
 
   expect(storyOfStaleRead({ others: [...pause(0, 45, 48), again], status }).text).not.toMatch(
-    /elected|replaced leader/,
+    /seen leading|replaced leader/,
   );
 });
 
@@ -165,6 +167,56 @@ test("a fault between services is told with its links, and with the commands tha
   expect(storyOfStaleRead({ others }).text).toContain(
     "dropped 3 answers on the connections from n2 and n3 to n1 for 1.00 s (at COMMIT, among others)",
   );
+});
+
+test("a lost effect is told with the first faults after its submit, and ends when it was due", () => {
+  const churn = { kind: "pause", series: "churn" };
+  const others = [30, 41, 42, 43, 44, 45, 49].flatMap((from, number) => fault(number, churn, ["n1"], from, from + 0.5));
+  const violation = { class: "lost effect", operations: [0], happenedByNs: 46 * second } as const;
+
+  const { faults, fromNs, toNs, text } = storyOfStaleRead({ others, violation });
+
+  expect({ faults, fromNs, toNs }).toEqual({ faults: [1, 2, 3], fromNs: 40 * second, toNs: 46 * second });
+  expect(text).toContain("It injected 2 more faults after that.");
+});
+
+test("of several long series only one is told, and the wrong answer comes before a long account of faults", () => {
+  const links = ["n1>n2", "n2>n1", "n1>n3", "n3>n1"];
+  const others = Array.from({ length: 12 }, (_, number) => {
+    const from = 42 + number / 2;
+    return fault(number, { kind: "partition", series: `churn ${Math.floor(number / 6)}` }, links, from, from + 0.25);
+  });
+
+  const { text } = storyOfStaleRead({ others: others.flat() });
+
+  expect(text).toMatch(/^n1 returned an old value.*It injected 6 more faults after that\.$/);
+});
+
+test("a power cut is dated by the exit of its node, and not by its later confirmation", () => {
+  const cut = fault(0, { kind: "power-cut" }, ["n1"], 45, 48).map((event) =>
+    event.stage === "confirmed-on" ? { ...event, time: 47 * second } : event,
+  );
+  const detail = { code: null, signal: "SIGKILL", log_tail: [] };
+  const exit: NodeEvent = { type: "node", time: 46 * second, node: "n1", what: "exited", expected: true, detail };
+
+  expect(storyOfStaleRead({ others: [...cut, exit] }).text).toContain("Between 45.000 s and 46.000 s, Minos cut");
+});
+
+test("a new leader is dated by its own first claim, and a long time without a leader is told as uncertain", () => {
+  const silence = { time_ns: 45 * second, node: "n1", status: null } as ReportStatusSample;
+  const status = [...members.map((node) => sample(1, node, "n1")), silence, sample(48, "n3", "n3")];
+
+  expect(storyOfStaleRead({ others: [...pause(0, 45, 48), election(49)], status }).text).toContain(
+    "n3 was first seen leading at 48.000 s. The status polls showed no leader for 3.00 s before that, but they can miss a short term.",
+  );
+});
+
+test("the picture calls a node a follower only if it names a leader", () => {
+  const following = members.map((node) => sample(1, node, "n1"));
+  const leaderless = following.map((each) => ({ ...each, status: { groups: [{ group: 0, members }] } }));
+
+  expect(storyOfStaleRead({ status: following }).picture).toContain("follower");
+  expect(storyOfStaleRead({ status: leaderless as unknown as ReportStatusSample[] }).picture).not.toContain("follower");
 });
 
 test("a background is told if there was no other fault", () => {
@@ -215,6 +267,15 @@ test("a line that follows every fault is no lead, and the rarest line comes firs
     "INFO new 1: n1 logged this 2 times, first at 47.000 s. It had followed 0 of 3 earlier faults.",
     "WARN seldom: n1 logged this at 46.000 s. It had followed 1 of 3 earlier faults.",
   ]);
+});
+
+test("without earlier faults, a line that the rest of the run seldom has comes first", () => {
+  const lines = ["INFO dropped a batch", "WARN no connection", "WARN no connection"];
+  const logs = [{ node: "n1", lines, timesNs: [46, 47, 60].map((time) => time * second) }];
+
+  const { leads } = storyOfStaleRead({ others: pause(0, 45, 48), logs });
+
+  expect(leads.map(({ text }) => text)).toEqual(["INFO dropped a batch", "WARN no connection"]);
 });
 
 test("a kind whose earlier lines the report has left out is no lead", () => {

@@ -1,11 +1,11 @@
 // Tells the *story* of a run's first violation: a few plain sentences on what led to it. For example:
 //
-//   n1 was the leader, and n2 and n3 followed it. At 5.000 s, Minos paused n1 for 3.50 s. n2 was elected at 6.400 s.
-//   n1, the replaced leader, returned an old value of k16. A write through n2 had replaced that value 1.99 s before
-//   the read began.
+//   n1 was the leader, and n2 and n3 followed it. At 5.000 s, Minos paused n1 for 3.50 s. n2 was first seen leading
+//   at 6.400 s. n1, the replaced leader, returned an old value of k16. A write through n2 had replaced that value
+//   1.99 s before the read began.
 //
 // The page, the picture, the Markdown, the terminal and the page of a hunt all show this one story. It states only what
-// was recorded, in the order in which it happened, and never says that one thing has caused another.
+// was recorded, and never says that one thing has caused another.
 import type { Violation } from "../../checker/index.js";
 import { logEntriesOf, type LogTable } from "../logs/entries.js";
 import { outageOf } from "../viewer/src/facts.js";
@@ -22,6 +22,8 @@ export interface Story extends Span {
   readonly circumstances: readonly string[];
   /** Which answer was wrong, or what else broke. */
   readonly outcome: readonly string[];
+  /** True if the circumstances are so long that the outcome is told before them. */
+  readonly opensWithOutcome: boolean;
   /** What else a reader should know, such as indeterminate writes on the same key, or an overloaded machine. */
   readonly remarks: readonly string[];
   /** The log lines and events that set this time apart from the rest of the run, the most unusual first. */
@@ -35,11 +37,11 @@ export interface Story extends Span {
 }
 
 /** The sentences of a story in their order, without its leads. */
-export const sentencesOf = ({ circumstances, outcome, remarks }: Story): readonly string[] => [
-  ...circumstances,
-  ...outcome,
-  ...remarks,
-];
+export const sentencesOf = ({ circumstances, outcome, opensWithOutcome, remarks }: Story): readonly string[] =>
+  opensWithOutcome ? [...outcome, ...circumstances, ...remarks] : [...circumstances, ...outcome, ...remarks];
+
+/** This many characters fill about ten lines on a phone. More would push the outcome off its first screen. */
+const maxOpeningLength = 360;
 
 /** Null if the run has no violation. */
 export function storyOf(run: Run, logs: LogTable): Story | null {
@@ -49,11 +51,13 @@ export function storyOf(run: Run, logs: LogTable): Story | null {
   const scene = sceneOf(run, violation);
   const group = groupOf(scene);
   const indeterminateWrites = indeterminateWritesOf(scene);
+  const circumstances = [...describeRoles(scene, group), ...describeFaults(scene), ...describeReaction(scene, group)];
 
   return {
     fromNs: scene.fromNs,
     toNs: scene.toNs,
-    circumstances: [...describeRoles(scene, group), ...describeFaults(scene), ...describeReaction(scene, group)],
+    circumstances,
+    opensWithOutcome: circumstances.join(" ").length > maxOpeningLength,
     outcome: [...describeWrongAnswer(scene, group), outageOf(run, violation)?.message ?? []].flat(),
     remarks: [
       ...describeIndeterminate(scene, indeterminateWrites),

@@ -67,7 +67,7 @@ const annotations: readonly Annotation[] = [
       return withDocumentation(verdict, weaknesses ?? [], faults);
     },
   },
-  // The trial in which the violation showed.
+  // The trial in which the violation happened.
   { apply: (verdict, { history }) => withTrials(verdict, history) },
   // The group that holds the key, so that the report tells of the right leader.
   { apply: withGroups },
@@ -88,10 +88,12 @@ export function annotate(verdict: Verdict, run: AnnotatedRun): Verdict {
 
 const hasClientCommand = ({ system }: PreparedTest): boolean => system.clientCommand !== undefined;
 
-function withTrials(verdict: Verdict, history: History): Verdict {
+/** Names in each violation the trial in which it happened. */
+export function withTrials(verdict: Verdict, history: History): Verdict {
   const trials = trialsOf(history.others);
   const violations = verdict.violations.map((violation) => {
-    const found = violation.timeNs === null ? null : trialAt(trials, violation.timeNs);
+    const timeNs = violation.happenedByNs ?? violation.timeNs;
+    const found = timeNs === null ? null : trialAt(trials, timeNs);
     return found === null ? violation : { ...violation, trial: { trial: found.trial, family: found.family } };
   });
   return { ...verdict, violations };

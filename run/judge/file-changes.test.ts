@@ -37,6 +37,14 @@ test("a violation names the last cut before it, the file, its unsynced bytes and
   );
 });
 
+test("a cut is dated by the exit of its node, which comes before its confirmation", () => {
+  const request = { ...cut(4), time: 2e9, stage: "requested" } as HistoryEvent;
+  const detail = { code: null, signal: "SIGKILL", log_tail: [] };
+  const exit: HistoryEvent = { type: "node", time: 3e9, node: "n1", what: "exited", expected: true, detail };
+
+  expect(causeIn([request, exit, cut(4, "dropped")])).toMatch(/^Possible cause: fault 4, at 3\.000 s/);
+});
+
 test("a failed call is named too, and so is a crash point at which no byte was lost", () => {
   const atPoint = (files: readonly FileChange[]) => [fault(4, { nodes: { n1: { crash_point: "sync log.#", files } } })];
   expect(causeIn(atPoint([change("sync-failed")]))).toContain("n1 got an error from its sync of 23 bytes");

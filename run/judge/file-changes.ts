@@ -3,7 +3,7 @@
 // it, as in "n1 had not synced its write of 42 bytes at byte 4096 of wal/1.log, and the cut dropped it".
 import { seconds, type Checker, type Verdict, type Violation } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
-import type { FaultEvent, FileChange, History, HistoryEvent } from "../../history/index.js";
+import { timeOfStop, type FaultEvent, type FileChange, type History, type HistoryEvent } from "../../history/index.js";
 import { withHint } from "./client-causes.js";
 
 /** For each kind of change, the words that follow the node's name. `place` names the bytes and their file. */
@@ -78,7 +78,11 @@ function suspectOf(violation: Violation, faults: readonly FaultEvent[], history:
 function describeCause(fault: FaultEvent, history: History): readonly string[] {
   const request = faultEventsAt(history.others, "requested").find((event) => event.fault === fault.fault);
   const description = (fault.words ?? request?.words)?.begins ?? fault.kind;
-  const sentences = [`Possible cause: fault ${fault.fault}, at ${seconds(fault.time)}: ${description}.`];
+  const stopNs = timeOfStop(
+    { targets: fault.targets, requestedNs: request?.time ?? fault.time, confirmedNs: fault.time },
+    history.others.filter((event) => event.type === "node"),
+  );
+  const sentences = [`Possible cause: fault ${fault.fault}, at ${seconds(stopNs)}: ${description}.`];
 
   const changes = changesOf(fault);
   for (const { text } of changes.slice(0, maxNamedChanges)) sentences.push(`${text}.`);

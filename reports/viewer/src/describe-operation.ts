@@ -4,7 +4,8 @@
 import { fieldOf } from "../../../history/field-of.js";
 import type { JsonValue } from "../../../history/index.js";
 import { transactionFunction } from "../../../history/transactions/micro-operation.js";
-import { outcomeOk, outcomes, type Operations } from "../../encoding/columns.js";
+import { outcomeOk, outcomes } from "../../encoding/columns.js";
+import { abridgedOutput } from "./long-lists.js";
 import { operationOf, type Run } from "./run.js";
 import { transactionText } from "./transactions/steps.js";
 
@@ -45,7 +46,8 @@ const shownAnswer = (answered: string): Answer => ({ answered, refusal: null, is
 /** A plain success, for which `labelOf` shows only the request. */
 const plainSuccess = (answered: string): Answer => ({ answered, refusal: null, isDone: true });
 
-function describeAnswer(operations: Operations, row: number, name: string): Answer {
+function describeAnswer(run: Run, row: number, name: string): Answer {
+  const { operations } = run;
   const outcome = outcomes[operations.outcome[row] ?? 0] ?? "ok";
   if (outcome === "open") return shownAnswer("never ended");
   if (outcome === "info") return shownAnswer("indeterminate");
@@ -67,7 +69,7 @@ function describeAnswer(operations: Operations, row: number, name: string): Answ
   if (previous !== null) return plainSuccess(`ok, replaced ${previous}`);
   // For `get` and `dequeue`, null is a result: nothing was there. For other functions it only means success.
   if (output === null || (output === "null" && name !== "get" && name !== "dequeue")) return plainSuccess("ok");
-  return shownAnswer(output);
+  return shownAnswer(abridgedOutput(run, row, output));
 }
 
 /** Describes the operation with the index `row`. */
@@ -76,7 +78,7 @@ export function describeOperation(run: Run, row: number): Description {
   const { operations } = run;
   const asked =
     name === transactionFunction ? transactionText(operations, row) : describeRequest(name, operations.input(row));
-  return { asked, ...describeAnswer(operations, row, name) };
+  return { asked, ...describeAnswer(run, row, name) };
 }
 
 /** An operation in one line, such as `put 17`, `get = 15` or `cas 3 → 5: mismatch, saw 4`. */

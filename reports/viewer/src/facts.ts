@@ -38,15 +38,15 @@ const lastWords = /[^\s,]+(?=,|$)/g;
 /** What follows the first twelve digits of an id such as `sha256:0123456789ab…`. */
 const restOfHash = /(?<=:\w{12})\w+/g;
 
-/** The versions, container images and settings that the run has recorded, a short phrase each. */
-export function versionsOf({ payload: { plan, environment } }: Run): readonly string[] {
+/** The versions, container images and settings that the run has recorded. One that is missing is null or empty. */
+function recordedVersionsOf({ payload: { plan, environment } }: Run) {
   // Finds a nested field of the run's `environment.json`, or gives null.
   const lookUp = (...path: string[]) => path.reduce((part, name) => fieldOf(part, name) ?? null, environment);
   const distinctNames = (list: unknown) => [...new Set(String(list).match(lastWords))].join(", ");
   const images = lookUp("cluster", "node_image");
   const imageIds = lookUp("cluster", "image_ids");
 
-  const versions = {
+  return {
     version: lookUp("system", "version"),
     // Thresholds are settings of the system, such as how often it takes a snapshot, whose values the run has drawn.
     thresholds: isRecorded(plan) ? null : plan.thresholds,
@@ -56,11 +56,28 @@ export function versionsOf({ payload: { plan, environment } }: Run): readonly st
     machine: Object.values(lookUp("os") ?? {}).join(" "),
     Minos: lookUp("minos"),
   };
+}
+
+/** A short phrase for each version, image and setting that the run has recorded. */
+export function versionsOf(run: Run): readonly string[] {
   const phrases: string[] = [];
-  for (const [name, value] of Object.entries(versions)) {
+  for (const [name, value] of Object.entries(recordedVersionsOf(run))) {
     if (typeof value === "string" && value !== "") phrases.push(`${name}: ${value}`);
   }
   return phrases;
+}
+
+/** The system under test with its version, or else with its images. Null for a history that was read from a file. */
+export function testedSystemOf(run: Run): string | null {
+  const { plan, subject } = run.payload;
+  if (isRecorded(plan)) return null;
+  if (subject?.title !== undefined) return subject.title;
+
+  // The plan has a version only if the user has chosen one.
+  const { version, images } = recordedVersionsOf(run);
+  if (typeof version === "string" && version !== "")
+    return systemOfPlan({ ...plan, system_version: plan.system_version ?? version });
+  return typeof images === "string" && images !== "" ? `${systemOfPlan(plan)} with ${images}` : systemOfPlan(plan);
 }
 
 /** One sentence for each consistency model, because its name alone may mean little to a reader. */
@@ -94,7 +111,10 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
   return [`The promise that was tested: ${promise}`, ...stillHolding(verdict)].join(" ");
 }
 
-/** The time in which a violation happened: from the call of the operation that shows it until it was certain. */
+/**
+ * The time in which a violation happened: from the call of the operation that shows it until it was certain. A lost
+ * effect happened between its submit and the time at which it was due.
+ */
 export function spanOf(run: Run, violation: Violation): Span {
   const { operations, timeNs } = violation;
   const culprit = violation.culprit ?? operations.at(-1);
@@ -105,7 +125,9 @@ export function spanOf(run: Run, violation: Violation): Span {
   // lost the write came later, so the span is extended to the end of the run in order to include that fault.
   if (violation.checker === "acknowledged") return { fromNs: culpritOperation?.callNs ?? 0, toNs: run.endNs };
 
-  const toNs = timeNs ?? culpritOperation?.endNs ?? run.endNs;
+  const toNs = violation.happenedByNs ?? timeNs ?? culpritOperation?.endNs ?? run.endNs;
+  if (violation.class === "lost effect") return { fromNs: operationOf(run, operations[0] ?? 0).callNs, toNs };
+
   return { fromNs: Math.min(culpritOperation?.callNs ?? toNs, toNs), toNs };
 }
 

@@ -2,6 +2,7 @@
 // a violation or around the selected operation, and as the timeline's alternative for screen readers.
 import { areTransactions, isOnKey, keysOf, outcomeFail, outcomeInfo, outcomes } from "../../encoding/columns.js";
 import { duration, seconds } from "./format.js";
+import { shortened } from "../../story/phrases.js";
 import { describeOperation } from "./describe-operation.js";
 import { badgeOf, operationOf, type Run } from "./run.js";
 import { Table } from "./table.js";
@@ -58,6 +59,9 @@ export function OperationsTable(properties: Properties) {
       <span class={classes.join(" ")} style={{ left: `${left}%`, width: `max(3px, ${width}%)` }} aria-hidden="true" />
     );
   };
+  // The long answers of the neighbours would bury the operations of the violation. A click shows each one whole.
+  const answer = ({ number, answered }: DescribedRow): string =>
+    number === undefined ? shortened(answered) : answered;
 
   return (
     <Table
@@ -92,9 +96,7 @@ export function OperationsTable(properties: Properties) {
             </>
           ),
         },
-        ...(areTransactions(run.operations)
-          ? []
-          : [{ name: "answer", cssClass: "value", cell: ({ answered }: DescribedRow) => answered }]),
+        ...(areTransactions(run.operations) ? [] : [{ name: "answer", cssClass: "value", cell: answer }]),
         { name: "outcome", cell: ({ outcome }) => <OutcomeSign outcome={outcome} /> },
         { name: `${seconds(fromNs)} – ${seconds(fromNs + spanNs)}`, cssClass: "bar-column", cell: bar },
       ]}

@@ -24,10 +24,17 @@ const maxLanes = 6;
 const small = { "font-size": 11 };
 const centred = { "text-anchor": "middle" };
 
+type ShownRole = LeaderRecord["role"] | "up";
+
+/** A node that names no leader follows nobody. Its system may elect none, or be in the middle of an election. */
+const shownRoleOf = ({ role, leader }: LeaderRecord): ShownRole =>
+  role === "follower" && leader === null ? "up" : role;
+
 /** How each role is drawn. */
-const roleStyles: Readonly<Record<LeaderRecord["role"], { fill: Ink; ink: Ink; label: string }>> = {
+const roleStyles: Readonly<Record<ShownRole, { fill: Ink; ink: Ink; label: string }>> = {
   leader: { fill: "put", ink: "panel", label: "leader" },
   follower: { fill: "grid", ink: "muted", label: "follower" },
+  up: { fill: "grid", ink: "muted", label: "up" },
   silent: { fill: "panel", ink: "muted", label: "no answer" },
 };
 
@@ -76,7 +83,8 @@ export function storyDrawingOf(run: Run, story: Story) {
     return [...drawTicks(axis, bottom), ...faultBars, ...lanes, violationLine, ...badges];
   };
 
-  const label = "The faults and the role of each node until the violation, as the text beside this picture tells them";
+  const label =
+    "The faults and the role that each node reported until the violation, as the text beside this picture tells them";
   return { height: bottom + axisHeight, label, shapes };
 }
 
@@ -112,7 +120,8 @@ function drawFault(axis: Axis, { fromNs, toNs, record }: FaultSpan, y: number): 
 }
 
 function drawLane(axis: Axis, node: string, records: readonly LeaderRecord[], y: number): Shape[] {
-  const changes = records.filter((record, index) => record.role !== records[index - 1]?.role);
+  const roles = records.map((record) => ({ role: shownRoleOf(record), timeNs: record.timeNs }));
+  const changes = roles.filter(({ role }, index) => role !== roles[index - 1]?.role);
   const segments = changes.flatMap(({ role, timeNs }, index): Shape[] => {
     const x = axis.x(timeNs);
     const width = axis.x(changes[index + 1]?.timeNs ?? Infinity) - x;

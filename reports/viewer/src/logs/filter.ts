@@ -1,5 +1,5 @@
 // Selects the entries of the log that a reader has asked for.
-import type { LogEntry } from "../../../logs/entries.js";
+import { folded, type FoldedEntry, type LogEntry } from "../../../logs/entries.js";
 import { logLevels, type LogLevel } from "../../../logs/line.js";
 import type { Span } from "../faults.js";
 
@@ -34,4 +34,12 @@ export function filtered(entries: readonly LogEntry[], filter: LogFilter): reado
       (entry.type !== "line" || isShownLine(entry)) &&
       patterns.every((pattern) => pattern.test(entry.text)),
   );
+}
+
+/**
+ * The rows for the entries that a filter has selected. The hits of a search are never folded: the reader is often after
+ * the numbers in which they differ, and the events that would keep their folds apart in time are not among them.
+ */
+export function rowsOf(matches: readonly LogEntry[], { query }: LogFilter): readonly FoldedEntry[] {
+  return query.trim() === "" ? folded(matches) : matches.map((entry) => ({ ...entry, repeats: [] }));
 }

@@ -3,7 +3,7 @@
 // timeline shows, so zooming there narrows the log.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { messageOf } from "../../../../common/message-of.js";
-import { folded, logEntriesOf, type LogTable } from "../../../logs/entries.js";
+import { logEntriesOf, type LogTable } from "../../../logs/entries.js";
 import { logLevels, type LogLevel } from "../../../logs/line.js";
 import { dataElements } from "../../../payload.js";
 import { Button, Section } from "../components.js";
@@ -11,7 +11,7 @@ import type { Span } from "../faults.js";
 import { count, plural, seconds } from "../format.js";
 import { inflated, takeData } from "../unpack.js";
 import { debounced, type SectionProperties, type ViewModel } from "../view.js";
-import { filtered, type LogFilter } from "./filter.js";
+import { filtered, rowsOf, type LogFilter } from "./filter.js";
 import { LogRows } from "./rows.js";
 
 /** A click on the time of a line selects this much time before and after it. */
@@ -63,7 +63,7 @@ function LoadedLogs({ run, story, viewModel, table }: SectionProperties & { read
   useEffect(() => viewModel.listenToSpan(debounced(() => change(rangeOf(viewModel)))), [viewModel]);
 
   const matches = useMemo(() => filtered(entries, filter), [entries, filter]);
-  const rows = useMemo(() => folded(matches), [matches]);
+  const rows = useMemo(() => rowsOf(matches, filter), [matches, filter]);
   // The list begins at the violation, or else at the end of the run. If that moment is out of range, it begins at its top.
   const focusNs = story?.toNs ?? run.endNs;
   const anchor = focusNs > filter.toNs ? 0 : rows.findLastIndex(({ timeNs }) => timeNs <= focusNs);

@@ -9,7 +9,7 @@ import { Table, type Column } from "../table.js";
 import { Json, PlainButton, Section } from "../components.js";
 import type { RunViewProperties } from "../view.js";
 
-const faultSigns = { confirmed: "✓", "still on": "◐", unconfirmed: "?", skipped: "∅" } as const;
+const faultSigns = { confirmed: "✓", "still on": "◐", "end unconfirmed": "◐", unconfirmed: "?", skipped: "∅" } as const;
 
 type StageTime = "requestedNs" | "confirmedOnNs" | "healRequestedNs" | "confirmedOffNs";
 

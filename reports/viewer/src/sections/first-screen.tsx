@@ -7,6 +7,7 @@ import type { Story } from "../../../story/story.js";
 import { describeFurtherViolations, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
 import { Button, Drawing, PlainButton } from "../components.js";
+import { testedSystemOf } from "../facts.js";
 import { plural } from "../format.js";
 import { setTheme, type Theme } from "../palette.js";
 import { isVirtual, type Run } from "../run.js";
@@ -108,6 +109,7 @@ function StoryText({ run, story, viewModel, violation }: StoryProperties & { rea
   const { documented, known } = violation;
   const remarks = [...story.remarks, ...describeFurtherViolations(verdict)];
   const reasonCount = verdict.unknown.length + verdict.warnings.length;
+  const outcome = <p class="sentence value-text">{story.outcome.join(" ")}</p>;
 
   const showTimeline = (): void => {
     showViolation(run, viewModel);
@@ -120,8 +122,9 @@ function StoryText({ run, story, viewModel, violation }: StoryProperties & { rea
 
   return (
     <>
+      {story.opensWithOutcome && outcome}
       {story.circumstances.length > 0 && <p class="circumstances value-text">{story.circumstances.join(" ")}</p>}
-      <p class="sentence value-text">{story.outcome.join(" ")}</p>
+      {!story.opensWithOutcome && outcome}
       {remarks.length > 0 && <p class="meanwhile value-text">{remarks.join(" ")}</p>}
       {documented && <SourcedStatement lead="The system documents this." {...documented} />}
       {known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
@@ -174,11 +177,13 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
   const [violation] = verdict.violations;
   const [firstKind, ...otherKinds] = kindsOf(verdict);
   const hasStory = story !== null && violation !== undefined;
+  const system = testedSystemOf(run);
 
   return (
     <header class="top">
       <div class="masthead">
         <span class="wordmark">Minos</span>
+        {system !== null && <strong class="system value-text">{system}</strong>}
         <span class="value">{plan.name}</span>
         {!isRecorded(plan) && <span class="muted value">{run.payload.run.id}</span>}
         <ThemeButton />
@@ -191,7 +196,7 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
             {firstKind !== undefined && <span class="class">: {firstKind}</span>}
             {otherKinds.length > 0 && (
               <span class="more-classes">
-                {hasStory ? ", then " : ", "}
+                {hasStory ? ", and also " : ", "}
                 {otherKinds.join(", ")}
               </span>
             )}

@@ -33,7 +33,7 @@ export function Leaders({ run, viewModel }: RunViewProperties) {
           limit={{ rows: 10, noun: "change" }}
           columns={[
             {
-              name: "from",
+              name: "first seen",
               cssClass: "number",
               cell: ({ fromNs }) => <PlainButton onClick={() => showInTimeline(fromNs)}>{seconds(fromNs)}</PlainButton>,
             },

@@ -63,12 +63,14 @@ export function Details({ run, viewModel, operation }: RunViewProperties & { rea
   const lagUs = operations.lagUs[operation] ?? 0;
   const attempts = operations.attempts[operation] ?? -1;
   const { asked, answered } = describeOperation(run, operation);
+  const output = operations.output(operation);
+  const hasLists = outcome === outcomeOk && (areTransactions(operations) || output?.startsWith("[") === true);
 
   // Each fact is a name and a value. A fact whose value is null is not shown.
   const facts: readonly (readonly [name: string, value: string | null])[] = [
     ["operation", asked],
-    // `asked` shows a transaction's reads with long lists shortened. So this line has its complete output.
-    ["answer", areTransactions(operations) && outcome === outcomeOk ? operations.output(operation) : answered],
+    // Long lists are shortened everywhere else, so this line has the complete output.
+    ["answer", hasLists ? output : answered],
     ["outcome", outcomes[outcome] ?? null],
     ["key", key],
     ["process", `${process} (thread ${operations.thread[operation]})`],
