@@ -14,10 +14,26 @@ function withFailedCall(steps: readonly Step[]): readonly (readonly Step[])[] {
   });
 }
 
-test.each(Object.entries(samples))("a failed call changes no verdict of the model %s", (model, { valid, faulty }) => {
-  for (const steps of [valid, faulty]) {
-    const { verdict } = checked("edn", model, steps);
-    for (const changed of withFailedCall(steps))
-      expect(checked("edn", model, changed).verdict, JSON.stringify(changed)).toBe(verdict);
-  }
+/**
+ * A failed question to the candidate of an election tells something: the candidate may have restarted, and begun to
+ * count its tenures from 1 again (checker/election/tenures.ts). So it may excuse an overlap, but must not make one.
+ */
+const { election, ...samplesOfOthers } = samples;
+
+test("a failed question never makes an election a violation", () => {
+  const verdicts = withFailedCall(election?.valid ?? []).map((steps) => checked("edn", "election", steps).verdict);
+
+  expect(verdicts.length).toBeGreaterThan(0);
+  expect(verdicts).not.toContain(checked("edn", "election", election?.faulty ?? []).verdict);
 });
+
+test.each(Object.entries(samplesOfOthers))(
+  "a failed call changes no verdict of the model %s",
+  (model, { valid, faulty }) => {
+    for (const steps of [valid, faulty]) {
+      const { verdict } = checked("edn", model, steps);
+      for (const changed of withFailedCall(steps))
+        expect(checked("edn", model, changed).verdict, JSON.stringify(changed)).toBe(verdict);
+    }
+  },
+);
