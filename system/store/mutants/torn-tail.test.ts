@@ -41,6 +41,8 @@ async function patchedStorage(): Promise<Storage> {
     await esbuild.build({
       stdin: { contents, resolveDir: tree },
       alias: resolve,
+      // esbuild resolves an alias from the folder in which it was first loaded, which an earlier test may have removed.
+      absWorkingDir: process.cwd(),
       outfile,
       bundle: true,
       platform: "node",
