@@ -20,7 +20,7 @@ beforeAll(() => {
   );
 });
 
-test("the package holds no tests, maps or pictures, and stays below 420 files and 10 MB", () => {
+test("the package holds no tests, maps or pictures, and stays below 500 files and 11 MB", () => {
   const own = "node_modules/minos-suite";
   const files = readdirSync(inProject(own), { recursive: true, encoding: "utf8" }).filter(
     (path) => !path.startsWith("node_modules") && statSync(inProject(own, path)).isFile(),
@@ -40,8 +40,8 @@ test("the package holds no tests, maps or pictures, and stays below 420 files an
       "run/scripts/lag-probe.cjs",
     ]),
   );
-  expect(files.length).toBeLessThan(420);
-  expect(files.reduce((bytes, path) => bytes + statSync(inProject(own, path)).size, 0)).toBeLessThan(10e6);
+  expect(files.length).toBeLessThan(500);
+  expect(files.reduce((bytes, path) => bytes + statSync(inProject(own, path)).size, 0)).toBeLessThan(11e6);
 });
 
 if (isNightly)

@@ -33,7 +33,7 @@ export function describeSummary(summary: Summary): string {
   const parts: string[] = [];
   for (const [label, count] of Object.entries(shown)) {
     const note = label === "unknown" && starved > 0 ? ` (${starved} starved)` : "";
-    if (count !== 0) parts.push(`${count} ${label}${note}`);
+    if (count !== 0) parts.push(label === "violation" ? plural(count, label) : `${count} ${label}${note}`);
   }
   if (notRun > 0) parts.push(`${notRun} not run`);
   return `${plural(runs, "run")}: ${parts.join(", ") || "none has ended"}`;
