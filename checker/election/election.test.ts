@@ -73,6 +73,38 @@ test("a service that was down, and then counts from 1 again, has two tenures", (
   expect(valid).toBe(true);
 });
 
+/** The answers that the service of thread 0 gives after an indeterminate question, and so as a new process. */
+const asNewProcess = (answers: readonly Answer[]) => answers.map((answer) => ({ ...answer, process: 2, thread: 0 }));
+
+test("a service that leads on after an indeterminate question has not handed the lead over", () => {
+  const unanswered: Answer = { process: 0, tenure: null, callMs: 1_000, returnMs: 1_001, outcome: "info" };
+  const service = [...answering(0, 1, 0, 1_000), unanswered, ...asNewProcess(answering(0, 1, 1_050, 3_000))];
+
+  expect(judge([...service, ...answering(1, null, 0, 3_000)]).unknown).toMatchObject([{ cause: "no-handover" }]);
+});
+
+test.each(["fail", "info"] as const)(
+  "a service that stood still for less than a lease keeps its excuse after a question that ended with %s",
+  (outcome) => {
+    const unanswered: Answer = { process: 0, tenure: null, callMs: 1_300, returnMs: 2_090, outcome };
+    const awake = answering(0, 1, 2_100, 2_300);
+    const service = [...answering(0, 1, 0, 1_300), unanswered, ...(outcome === "info" ? asNewProcess(awake) : awake)];
+
+    const { violations, unknown } = judge([...service, ...successor]);
+
+    expect(violations).toEqual([]);
+    expect(unknown).toMatchObject([{ cause: "no-handover" }]);
+  },
+);
+
+test("a question that fails at once is no excuse for a service that leads on", () => {
+  const failed: Answer = { process: 0, tenure: null, callMs: 2_000, returnMs: 2_001, outcome: "fail" };
+
+  expect(judge([...answering(0, 1, 0, 2_000), failed, ...answering(0, 1, 2_100, 2_300), ...successor]).valid).toBe(
+    false,
+  );
+});
+
 test.each([0, true, "1"])("the answer %j is no number of a tenure", (tenure) => {
   expect(judge(answering(0, tenure, 0, 100)).unknown).toMatchObject([{ code: "malformed" }]);
 });

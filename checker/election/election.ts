@@ -73,9 +73,9 @@ function overlapsAmong(tenures: readonly Tenure[]): readonly Overlap[] {
 
 /** Returns the function that finds the old leader's excuse for an overlap at a time, if there is one. */
 function excuseFinder(history: History): (overlap: Overlap, timeNs: TimeNs) => Excuse | undefined {
-  const byProcess = new Map<number, readonly Excuse[]>();
+  const byThread = new Map<number, readonly Excuse[]>();
   const excusesAt = (tenure: Tenure, timeNs: TimeNs): readonly Excuse[] =>
-    getOrCreate(byProcess, tenure.process, () => excusesOf(tenure, history)).filter((excuse) =>
+    getOrCreate(byThread, tenure.thread, () => excusesOf(tenure, history)).filter((excuse) =>
       covers(excuse, timeNs, tenure),
     );
 
@@ -83,7 +83,9 @@ function excuseFinder(history: History): (overlap: Overlap, timeNs: TimeNs) => E
     // A candidate that is elected, and then stands still for a whole lease, is the old leader although it says yes last.
     const hidesElection = ({ keptRunning, fromNs, untilNs }: Excuse): boolean =>
       keptRunning !== true && fromNs < newer.first.returnNs && untilNs - fromNs >= leaseNsOf(newer.first);
-    return excusesAt(older, timeNs)[0] ?? excusesAt(newer, timeNs).find(hidesElection);
+    // So is one that has led on through a question that failed.
+    const excusesNewer = (excuse: Excuse): boolean => newer.mayBeResumed || hidesElection(excuse);
+    return excusesAt(older, timeNs)[0] ?? excusesAt(newer, timeNs).find(excusesNewer);
   };
 }
 
@@ -118,7 +120,7 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
   const excuseOf = excuseFinder(history);
 
   for (const { key, operations } of history.byKey()) {
-    const tenures = tenuresIn(operations);
+    const tenures = tenuresIn(operations, history);
     findings.tenures += tenures.length;
 
     const excusedTenures = new Set<Tenure>();
@@ -128,6 +130,7 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
       if (unexcused === undefined) {
         findings.excused.push(excuses[0]?.reason ?? "");
         excusedTenures.add(overlap.newer);
+        if (overlap.newer.mayBeResumed) excusedTenures.add(overlap.older);
       } else if (unexcused.after.returnNs <= untilNs) {
         findings.violations.push(violationOf(overlap, unexcused, key));
       }
@@ -139,7 +142,7 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
     for (const [index, newer] of tenures.entries()) {
       const older = tenures[index - 1];
       // No yes can lie within a tenure of a single yes. So a client that gives each yes a new number shows nothing.
-      const isHandover = older !== undefined && older.process !== newer.process && older.yeses.length > 1;
+      const isHandover = older !== undefined && older.thread !== newer.thread && older.yeses.length > 1;
       if (!isHandover || excusedTenures.has(newer)) continue;
 
       findings.handovers += 1;

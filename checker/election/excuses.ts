@@ -6,7 +6,7 @@
 //
 // A candidate may be a process of the client, or a service on a node that the client only asks. A pause of the node
 // stops only the second sort. The history tells the two apart, because a candidate that answers is not paused.
-import { filter, runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
 import { leaseNsOf, type Tenure } from "./tenures.js";
 
@@ -32,14 +32,15 @@ export const covers = ({ fromNs, untilNs }: Excuse, timeNs: TimeNs, { first }: T
   fromNs <= timeNs && timeNs <= untilNs + leasesToNotice * leaseNsOf(first);
 
 /** All that may excuse the candidate of this tenure, at any time of the history. */
-export function excusesOf({ process, first }: Tenure, history: History): readonly Excuse[] {
+export function excusesOf({ thread, first }: Tenure, history: History): readonly Excuse[] {
   const shortestNs = shortestStandstillInLeases * leaseNsOf(first);
-  const calls = [...filter(history, (operation) => operation.process === process)];
+  const calls = [...history.where((index) => history.thread(index) === thread)];
   const excuses: Excuse[] = [];
 
-  for (const { callNs, returnNs } of calls) {
-    if (returnNs !== null && returnNs - callNs >= shortestNs)
-      excuses.push({ reason: "it stood still", fromNs: callNs, untilNs: returnNs });
+  for (const { index, callNs, returnEvent } of calls) {
+    // A question that the client has given up on shows a standstill as well as one that was answered late.
+    const untilNs = returnEvent === null ? callNs : history.completedNs(index);
+    if (untilNs - callNs >= shortestNs) excuses.push({ reason: "it stood still", fromNs: callNs, untilNs });
   }
 
   const answersDuring = ({ confirmedOn, healRequested }: FaultSpan): boolean =>

@@ -9,7 +9,10 @@
 //
 // A restarted candidate may count from 1 again. So a tenure also ends with its session (history/session.ts), and with a
 // question that fails, which is all that a client sees of the restart of a service whose belief it passes on.
-import { fieldOf, sessionOf, type JsonValue, type Operation } from "../../history/index.js";
+//
+// But such a service may just as well have led on. After an indeterminate question, it even answers as a new process.
+// So whatever speaks for the service, and whatever counts as another candidate, goes by the client thread.
+import { fieldOf, sessionOf, type History, type JsonValue, type Operation } from "../../history/index.js";
 
 /** The function by which a candidate is asked. Its input is `{lease_ms}`. */
 export const leadsFunction = "leads";
@@ -22,6 +25,10 @@ export type Yes = Operation & { readonly returnNs: number };
 export interface Tenure {
   /** The process of the candidate. */
   readonly process: number;
+  /** The client thread that asks the candidate. */
+  readonly thread: number;
+  /** Whether the last answer of that thread was a yes with the same number, so that this may still be that tenure. */
+  readonly mayBeResumed: boolean;
   readonly first: Yes;
   /** All yeses of the tenure, beginning with `first`. */
   readonly yeses: Yes[];
@@ -52,13 +59,18 @@ export const isYes = (operation: Operation): operation is Yes =>
 export const leaseNsOf = ({ input }: Operation): number => Number(fieldOf(input, "lease_ms") ?? defaultLeaseMs) * 1e6;
 
 /** The tenures in the operations of one key, which must be in the order of their calls. The oldest comes first. */
-export function tenuresIn(operations: Iterable<Operation>): readonly Tenure[] {
+export function tenuresIn(operations: Iterable<Operation>, history: History): readonly Tenure[] {
   const tenures: Tenure[] = [];
   /** For each process whose last answer was a yes, the tenure of that yes. */
   const current = new Map<number, Tenure>();
+  const lastAnswersByThread = new Map<number, JsonValue>();
 
   for (const operation of operations) {
-    const { process } = operation;
+    const { process, index, outcome, output } = operation;
+    const thread = history.thread(index);
+    const mayBeResumed = lastAnswersByThread.get(thread) === output;
+    if (outcome === "ok") lastAnswersByThread.set(thread, output);
+
     if (!isYes(operation)) {
       current.delete(process);
       continue;
@@ -71,7 +83,7 @@ export function tenuresIn(operations: Iterable<Operation>): readonly Tenure[] {
       continue;
     }
 
-    const begun = { process, first: operation, yeses: [operation] };
+    const begun = { process, thread, mayBeResumed, first: operation, yeses: [operation] };
     tenures.push(begun);
     current.set(process, begun);
   }

@@ -240,6 +240,11 @@ export class History implements Sequence<Operation> {
     return this.#namedSession(index) !== null;
   }
 
+  /** The client thread, which stays the same when an `info` gives the client a new process number. */
+  thread(index: number): number {
+    return this.#value(index, field.thread) as number;
+  }
+
   function(index: number): string {
     return this.#kind(index).function;
   }
@@ -338,8 +343,7 @@ export class History implements Sequence<Operation> {
     const kind = this.kindNumberOf(event.function, event.node, event.phase);
     const input = withValues ? values.pack(event.input) : packedNull;
     const lag = event.intended === undefined ? packedNull : values.pack(event.time - event.intended);
-    const thread = withValues ? event.thread : 0;
-    const index = this.addCall(event.time, event.process, thread, kind, this.keyNumberOf(event.key), input, lag);
+    const index = this.addCall(event.time, event.process, event.thread, kind, this.keyNumberOf(event.key), input, lag);
     if (event.session !== undefined) this.setSession(index, event.session);
     this.#open.set(event.process, index);
   }

@@ -11,6 +11,8 @@ export interface Answer {
   readonly returnMs: number;
   readonly outcome?: Outcome;
   readonly session?: number;
+  /** The client thread, if the process is not its first one. */
+  readonly thread?: number;
   readonly isFinal?: true;
 }
 
@@ -43,11 +45,11 @@ export function faultAt(node: string, kind: string, fromMs: number, untilMs: num
   ];
 }
 
-/** The candidate of process 0 is connected to n1, and so on. */
+/** The candidate of thread 0 is connected to n1, and so on. */
 export function historyOf(answers: readonly Answer[], others: readonly HistoryEvent[] = []): History {
-  const events = answers.flatMap(({ process, tenure, outcome = "ok", ...answer }): HistoryEvent[] => {
+  const events = answers.flatMap(({ process, tenure, outcome = "ok", thread = process, ...answer }): HistoryEvent[] => {
     const about = { process, function: "leads", key: "k0" };
-    const call = { ...about, thread: process, node: `n${process + 1}`, input: { lease_ms: 1_000 } };
+    const call = { ...about, thread, node: `n${thread + 1}`, input: { lease_ms: 1_000 } };
     const session = answer.session === undefined ? {} : { session: answer.session };
     const phase = answer.isFinal ? "final-read" : "load";
     return [
