@@ -98,6 +98,8 @@ export interface Clients {
   perform?(action: string, node: NodeName): Promise<JsonValue>;
   /** The client's own rule, if it has one. It is there from `warmUp` on. */
   readonly rule?: ClientRule | undefined;
+  /** The text that the clients put before each key, if the system may hold the data of earlier runs. */
+  readonly prefix?: string | undefined;
   /** Ends all clients. Safe to call twice. */
   close(): Promise<void>;
 }

@@ -39,6 +39,8 @@ export type ServiceCall = {
   readonly path: string;
   /** The ids that the path, the query and the body name, in their order, and each only once. */
   readonly ids: readonly number[];
+  /** Set if the service could not read the body, which may therefore have named further ids. */
+  readonly unread_body?: boolean | undefined;
   readonly idempotency_key?: string | undefined;
   readonly result: (typeof callResults)[number];
   /** How a fault has disturbed the call, if one has. */
@@ -48,7 +50,7 @@ export type ServiceCall = {
 /**
  * How the wait for late effects has ended.
  * - `arrived`: each accepted id had its effect.
- * - `stopped`: some had none, and no id has had its first effect for `bound_ms`.
+ * - `stopped`: some had none, and the application has come to no further id for `bound_ms`.
  * - `still-arriving`: effects kept arriving, but so slowly that Minos gave up.
  */
 export const waitOutcomes = ["arrived", "stopped", "still-arriving"] as const;

@@ -233,6 +233,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     method: isString,
     path: isString,
     ids: listOf(isInteger),
+    unread_body: optional(isBoolean),
     idempotency_key: optional(isString),
     result: oneOf(callResults),
     trouble: optional(oneOf(serviceTroubles)),

@@ -32,6 +32,8 @@ export interface WorkloadOptions {
   readonly functions?: readonly string[];
   /** The process of the client's own rule, while a run has one. Only the workload `rule` uses it. */
   readonly rule?: Pick<ClientRule, "draw"> | undefined;
+  /** A text that no other run has, if the system may hold the data of earlier runs. The clients put it before each key. */
+  readonly runPrefix?: string | undefined;
   /** The workload's own options, as in the plan; unknown names are refused by `problems`. */
   readonly own: { readonly [name: string]: JsonValue };
 }

@@ -1,6 +1,6 @@
 // When the checker of effects dares to judge, and what it says. effects.property.test.ts covers its rules.
 import { expect, test } from "vitest";
-import type { EffectsAwaited, HistoryEvent, ServiceCall } from "../../history/index.js";
+import type { EffectsAwaited, EffectsPromise, HistoryEvent, Outcome, ServiceCall } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { operation } from "../testing/builders.js";
 import { effectsModel } from "./checker.js";
@@ -13,6 +13,7 @@ const secondNs = 1e9;
 function runWith(
   calls: readonly Partial<ServiceCall>[],
   outcome: EffectsAwaited["outcome"] | null = "stopped",
+  promise: Partial<EffectsPromise> = {},
 ): Recorded {
   const operations = [first, second].map((id, index) =>
     operation(index, "submit", id, null, index * secondNs, (index + 0.5) * secondNs, { process: index, node: "api" }),
@@ -23,7 +24,7 @@ function runWith(
       type: "runner",
       time: 0,
       what: "effects-promise",
-      detail: { delivery: "exactly-once", ordered: false, source: "service" },
+      detail: { delivery: "exactly-once", ordered: false, source: "service", ...promise },
     },
     ...calls.map((fields, index): HistoryEvent => {
       const call = { caller: "relay", method: "POST", path: "/charges", ids: [first], result: "carried-out" } as const;
@@ -86,8 +87,44 @@ test.each<readonly [string, Recorded]>([
   ["the system had not recovered", { ...runWith([{}]), isUnsettled: true }],
   ["the application never called", runWith([])],
   ["no call named an id", runWith([{ ids: [] }])],
+  ["the body of a call could not be read", runWith([{}, { ids: [], unread_body: true }])],
 ])("a missing effect is unknown, and no violation, if %s", (_, run) => {
   expect(checker.check(run).valid).toBe("unknown");
+});
+
+test("the ids of one call have their effects at once, and those of two calls do not", () => {
+  const validOf = (calls: readonly Partial<ServiceCall>[]) =>
+    checker.check(runWith(calls, "arrived", { ordered: true })).valid;
+
+  expect(validOf([{ ids: [second, first] }])).toBe(true);
+  expect(validOf([{ ids: [second] }, { ids: [first] }])).toBe(false);
+});
+
+test("among random numbers, only a call with a single submitted id proves a duplicate", () => {
+  const checksums = { ids: Array.from({ length: 10 }, (_, index) => 1_200_000_000 + 7_919 * index) };
+
+  expect(checker.check(runWith([checksums, {}, { ids: [second, first] }])).valid).toBe("unknown");
+  expect(checker.check(runWith([checksums, {}, { ids: [second] }, {}])).valid).toBe(false);
+  expect(checker.check(runWith([{}, { ids: [second, first] }])).valid).toBe(false);
+});
+
+/** A run whose final listings end with these outcomes. Each that succeeds has only the first id. */
+function runWithListings(outcomes: readonly Outcome[]): Recorded {
+  const run = runWith([], "stopped", { source: "client" });
+  const listings = outcomes.map((outcome, index) => {
+    const callNs = (3 + index) * secondNs;
+    const output = outcome === "ok" ? [first] : null;
+    return operation(2 + index, "effects", null, output, callNs, callNs + 1, { outcome, callEvent: 0 });
+  });
+
+  // Only the mark of a final read is needed of the listings' calls.
+  const finalCall = { type: "invoke", phase: "final-read" } as HistoryEvent;
+  return { ...run, operations: [...run.operations, ...listings], events: [finalCall, ...run.events] };
+}
+
+test("a listing proves no loss if all later ones have failed", () => {
+  expect(checker.check(runWithListings(["ok", "fail"])).unknown).toMatchObject([{ cause: "not-settled" }]);
+  expect(checker.check(runWithListings(["ok", "fail", "ok"])).violations).toMatchObject([{ class: "lost effect" }]);
 });
 
 test("the check of a growing history reports a duplicate, and never a loss", () => {

@@ -16,15 +16,16 @@ import { FinalReadRule, isMarkedAsFinal } from "../common/final-reads.js";
 import type { Recorded } from "../common/judge-input.js";
 import { sequencesOf } from "../common/packed-run.js";
 import { answers, isNotNull, shapedModel, takes } from "../common/shapes.js";
-import { getOrCreate } from "../common/values.js";
+import { canonical, getOrCreate } from "../common/values.js";
 import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { maxShown } from "../objects/common.js";
-import { Explainer, modelName } from "./explain.js";
+import { Explainer, modelName, type FirstEffect } from "./explain.js";
 import {
   effectsIn,
   missingEffects,
   type Effects,
   type EffectSequence,
+  type MissingEffect,
   type Occurrence,
   type Submission,
 } from "./submissions.js";
@@ -32,6 +33,8 @@ import {
 /** Keeps the first few violations of each class, one for each id, because many listings may show the same one. */
 class Findings {
   readonly violations: Violation[] = [];
+  /** The ids that would break a rule, if the calls that name them do not hold them by chance. */
+  readonly doubtfulIds = new Set<string>();
   readonly #idsByClass = new Map<string, Set<string>>();
 
   add(name: string, id: string, explain: () => Violation): void {
@@ -40,6 +43,12 @@ class Findings {
 
     ids.add(id);
     if (ids.size <= maxShown) this.violations.push(explain());
+  }
+
+  /** Adds a violation that rests on these effects, unless one of them may be none. */
+  addIfCertain(name: string, id: string, evidence: readonly Occurrence[], explain: () => Violation): void {
+    if (evidence.some(({ mayBeChance }) => mayBeChance === true)) this.doubtfulIds.add(id);
+    else this.add(name, id, explain);
   }
 
   count(name: string): number {
@@ -53,8 +62,7 @@ const isRefused = ({ submits }: Submission): boolean => submits.every(({ outcome
 function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Explainer, findings: Findings): void {
   const { promise, submissions } = effects;
   const firstById = new Map<string, Occurrence>();
-  /** For each key, the id that was submitted last among those that have had an effect so far. */
-  const latestByKey = new Map<string, { readonly submission: Submission; readonly occurrence: Occurrence }>();
+  const firstEffects: FirstEffect[] = [];
 
   for (const occurrence of sequence.occurrences) {
     const { id } = occurrence;
@@ -67,17 +75,38 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
     const first = firstById.get(id);
     if (first !== undefined) {
       if (promise.delivery !== "at-least-once")
-        findings.add("duplicated", id, () => explainer.duplicate(sequence, submission, first, occurrence));
+        findings.addIfCertain("duplicated", id, [first, occurrence], () =>
+          explainer.duplicate(sequence, submission, first, occurrence),
+        );
       continue;
     }
     firstById.set(id, occurrence);
-    if (isRefused(submission)) findings.add("refused", id, () => explainer.refused(sequence, submission, occurrence));
+    firstEffects.push({ submission, occurrence });
+    if (isRefused(submission))
+      findings.addIfCertain("refused", id, [occurrence], () => explainer.refused(sequence, submission, occurrence));
+  }
 
+  if (promise.ordered) judgeOrder(sequence, firstEffects, explainer, findings);
+}
+
+function judgeOrder(
+  sequence: EffectSequence,
+  firstEffects: readonly FirstEffect[],
+  explainer: Explainer,
+  findings: Findings,
+): void {
+  /** For each key, the id that was submitted last among those that have had an effect so far. */
+  const latestByKey = new Map<string, FirstEffect>();
+
+  for (const effect of firstEffects) {
+    const { submission, occurrence } = effect;
     const latest = latestByKey.get(submission.key);
     const latestCallNs = latest?.submission.submits[0].callNs ?? -Infinity;
-    if (promise.ordered && latest !== undefined && (submission.accepted?.returnNs ?? Infinity) < latestCallNs)
-      findings.add("reordered", id, () => explainer.reordered(sequence, { submission, occurrence }, latest));
-    if (submission.submits[0].callNs > latestCallNs) latestByKey.set(submission.key, { submission, occurrence });
+    if (latest !== undefined && (submission.accepted?.returnNs ?? Infinity) < latestCallNs)
+      findings.addIfCertain("reordered", submission.id, [occurrence, latest.occurrence], () =>
+        explainer.reordered(sequence, effect, latest),
+      );
+    if (submission.submits[0].callNs > latestCallNs) latestByKey.set(submission.key, effect);
   }
 }
 
@@ -91,13 +120,14 @@ function judgeSequences(run: Recorded) {
   return { effects, explainer, findings };
 }
 
+/** A reason why the effects could not be seen well enough. */
+const reason = (message: string, advice: string): UnknownReason => ({
+  ...unknownReason("no-observation", message),
+  advice: `${advice} (docs/applications.md)`,
+});
+
 /** Says why no effect may have been seen. That is more often a mistake in the set-up than a loss of everything. */
 function noEffectReason({ promise, calls }: Effects): UnknownReason {
-  const reason = (message: string, advice: string): UnknownReason => ({
-    ...unknownReason("no-observation", message),
-    advice: `${advice} (docs/applications.md)`,
-  });
-
   if (promise.source === "client")
     return reason(
       "the client's function effects has listed no id",
@@ -111,6 +141,35 @@ function noEffectReason({ promise, calls }: Effects): UnknownReason {
   return reason(
     `none of the ${plural(calls.length, "call")} to the outside service was a POST, PUT, PATCH or DELETE that named a submitted id`,
     "put the id into the path, the query or the body, with no letter or digit next to it",
+  );
+}
+
+/** What the calls to the outside service leave open. */
+function doubtsOfCalls(effects: Effects, { doubtfulIds }: Findings): UnknownReason[] {
+  const doubts: UnknownReason[] = [];
+  const unreadCount = unreadCallsOf(effects).length;
+  if (unreadCount > 0) {
+    const message = `the outside service could not read the body of ${plural(unreadCount, "call")}`;
+    doubts.push(reason(message, "send at most 16 MiB, and compress it only with gzip, deflate or br"));
+  }
+
+  const [id] = doubtfulIds;
+  if (id !== undefined) {
+    const message = `the calls that name ${id} would break the promise, but the application's calls also hold many other numbers of ten digits, and one of those may equal that id by chance`;
+    doubts.push(reason(message, "leave such numbers, for example checksums, out of the calls"));
+  }
+  return doubts;
+}
+
+const unreadCallsOf = ({ promise, calls }: Effects): Effects["calls"] =>
+  promise.source === "service" ? calls.filter((call) => call.unread_body === true) : [];
+
+/** Whether the listing that lacks an id was followed only by listings that failed, so that the effect may have come since. */
+function isLastAnswerOutdated({ listing }: MissingEffect, effects: Effects): boolean {
+  if (listing === null) return false;
+  return effects.failedListings.some(
+    ({ index, node, key }) =>
+      index > listing.index && node === listing.node && canonical(key) === canonical(listing.key),
   );
 }
 
@@ -134,21 +193,28 @@ function check(run: Recorded): CheckerResult {
   const { effects, explainer, findings } = judgeSequences(run);
   const { promise, submissions, sequences } = effects;
   const hasEffects = sequences.some(({ occurrences }) => occurrences.length > 0);
-  const unknown = hasEffects ? [] : [noEffectReason(effects)];
+  const unknown = doubtsOfCalls(effects, findings);
+  if (!hasEffects) unknown.push(noEffectReason(effects));
 
   const isFinal = (listing: Operation): boolean => isMarkedAsFinal(sequencesOf(run), listing);
   const hasMarks = sequences.some(({ listing }) => listing !== null && isFinal(listing));
   const missing = missingEffects(effects, (listing) => !hasMarks || isFinal(listing));
 
-  if (hasEffects && promise.delivery !== "at-most-once" && missing.length > 0) {
+  const hasSeenEffects = hasEffects && unreadCallsOf(effects).length === 0;
+  if (hasSeenEffects && promise.delivery !== "at-most-once" && missing.length > 0) {
     const provable = missing.filter(({ listing }) => promise.source === "service" || (listing !== null && hasMarks));
-    const doubt = doubtOfLoss(run);
+    const isOutdated = (loss: MissingEffect): boolean => isLastAnswerOutdated(loss, effects);
+    const doubt =
+      doubtOfLoss(run) ?? (provable.length > 0 && provable.every(isOutdated) ? "the last listings failed" : null);
     const awaited = runnerEvents(othersOf(run), "effects-awaited").at(-1);
     const finding = `${plural(missing.length, "accepted id")} had no effect`;
 
     if (doubt !== null) unknown.push(unknownReason("not-settled", `${finding}, but ${doubt}`));
     else if (provable.length === 0) unknown.push(unmarkedReason(run, finding));
-    else for (const loss of provable) findings.add("lost", loss.submission.id, () => explainer.lost(loss, awaited));
+    else {
+      for (const loss of provable.filter((candidate) => !isOutdated(candidate)))
+        findings.add("lost", loss.submission.id, () => explainer.lost(loss, awaited));
+    }
   }
 
   const accepted = submissions.all.filter((submission) => submission.accepted !== null).length;

@@ -11,7 +11,7 @@ import type { Effects, EffectSequence, MissingEffect, Occurrence, Submission, Ti
 export const modelName = "effects";
 
 /** The first effect of an id. */
-interface FirstEffect {
+export interface FirstEffect {
   readonly submission: Submission;
   readonly occurrence: Occurrence;
 }

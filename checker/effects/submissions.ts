@@ -34,6 +34,8 @@ export type TimedCall = ServiceCall & { readonly timeNs: TimeNs };
 export interface Occurrence {
   readonly id: string;
   readonly call?: TimedCall;
+  /** Set if the call may hold the id only as a random number, such as a checksum. It then proves no violation. */
+  readonly mayBeChance?: boolean;
 }
 
 /** Effects in the order in which they happened. */
@@ -78,6 +80,8 @@ export interface Effects {
   readonly sequences: readonly EffectSequence[];
   /** All calls to the outside service, also those without an effect. */
   readonly calls: readonly TimedCall[];
+  /** The listings that got no answer. */
+  readonly failedListings: readonly Operation[];
 }
 
 /** A history that states no promise is judged by the strongest one that needs no order. */
@@ -91,14 +95,16 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
   const calls = runnerEvents(others, "service-call").map(({ time, detail }) => ({ ...detail, timeNs: time }));
   const submissions = new Submissions();
   const listings: EffectSequence[] = [];
+  const failedListings: Operation[] = [];
 
   for (const operation of operations) {
     if (operation.function === "submit") submissions.add(operation);
     else if (operation.outcome === "ok") listings.push(sequenceOfListing(operation));
+    else failedListings.push(operation);
   }
 
   const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions)];
-  return { promise, submissions, sequences, calls };
+  return { promise, submissions, sequences, calls, failedListings };
 }
 
 const sequenceOfListing = (listing: Operation): EffectSequence => ({
@@ -106,12 +112,26 @@ const sequenceOfListing = (listing: Operation): EffectSequence => ({
   listing,
 });
 
-/** A call may hold other numbers that look like ids, so only those count that were submitted before it. */
+/** Up to this many numbers that nobody submitted are taken for constants, such as the number of an account. */
+const maxConstants = 5;
+
+/**
+ * A call may hold other numbers that look like ids, so only those count that were submitted before it. If the calls
+ * have many such numbers, one of them may equal a submitted id. It then stands beside the id that its call is about.
+ */
 function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions): EffectSequence {
-  const occurrences = calls
-    .filter(({ result }) => result === "carried-out")
-    .flatMap((call) => call.ids.map((id) => ({ id: String(id), call })))
-    .filter(({ id, call }) => (submissions.find(id, null)?.submits[0].callNs ?? Infinity) < call.timeNs);
+  const carriedOut = calls.filter(({ result }) => result === "carried-out");
+  const submittedNsOf = (id: number): TimeNs => submissions.find(String(id), null)?.submits[0].callNs ?? Infinity;
+
+  const strangers = new Set(carriedOut.flatMap(({ ids }) => ids.filter((id) => submittedNsOf(id) === Infinity)));
+  const hasRandomNumbers = strangers.size > maxConstants;
+
+  const occurrences = carriedOut.flatMap((call) => {
+    const ids = call.ids.filter((id) => submittedNsOf(id) < call.timeNs);
+    // The ids of one call have their effects at once. Where they stand in a format that Minos does not know means nothing.
+    ids.sort((one, other) => submittedNsOf(one) - submittedNsOf(other));
+    return ids.map((id) => ({ id: String(id), call, mayBeChance: hasRandomNumbers && ids.length > 1 }));
+  });
   return { occurrences, listing: null };
 }
 

@@ -25,6 +25,7 @@ const withKey = (key: string) => ({ headers: { "x-idempotency-key": key } });
 test.each([
   ["in a path", `/charges/${id}`],
   ["behind a prefix", `order=pay_${id}&cents=999`],
+  ["behind its key and a dot", `orders.k0.${id}`],
   ["in JSON", `{"metadata":{"id":${id}}}`],
   ["in JSON inside a form", `payload=%7B%22id%22%3A${id}%7D`],
   ["at the start of a line of a JSON string", `"Dear customer,\\n${id} has shipped."`],
@@ -48,6 +49,19 @@ test("a call is carried out once for each idempotency key, and each time without
   for (const fields of [withKey("a"), withKey("a"), withKey("b"), {}, {}]) call(fields);
 
   expect(results()).toEqual(["carried-out", "repeat", "carried-out", "carried-out", "carried-out"]);
+});
+
+test.each<[string, (key: string) => Partial<ServiceRequest>]>([
+  ["a field of JSON", (key) => ({ body: `{"idempotencyKey": "${key}", "sent": ${Math.random()}}` })],
+  ["a field of a form", (key) => ({ body: `idempotency_key=${key}&sent=${Math.random()}` })],
+  ["a part of the query", (key) => ({ target: `/charges/${id}?idempotency_token=${key}` })],
+  ["a header behind a setting", (key) => ({ headers: { "idempotency-ttl": "60", "idempotency-key": key } })],
+])("an idempotency key may be %s", (_, fieldsWith) => {
+  const { call, results } = openDesk();
+
+  for (const key of ["a", "a", "b"]) call(fieldsWith(key));
+
+  expect(results()).toEqual(["carried-out", "repeat", "carried-out"]);
 });
 
 test("a service that ignores keys carries a repeated call out again", () => {

@@ -13,7 +13,8 @@ export interface ServiceRequest {
   /** The path and the query below the service's address, as they were sent. */
   readonly target: string;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  readonly body: string;
+  /** Null if the body is too large, or compressed in a way that the service cannot undo. */
+  readonly body: string | null;
 }
 
 export interface ServiceAnswer {
@@ -29,9 +30,10 @@ export interface Decision {
 
 /**
  * Ten digits that stand by themselves. Digits next to a letter may be a part of a hash, and digits after a decimal
- * point are a fraction. An escape, such as `%22` in a form or `\n` in JSON, separates like the sign that it stands for.
+ * point are a fraction, unless a name such as `k0` stands before the point. An escape, such as `%22` in a form or `\n` in
+ * JSON, separates like the sign that it stands for.
  */
-const tenDigits = /(?<![\dA-Za-z]|\d\.)\d{10}(?![\dA-Za-z])/g;
+const tenDigits = /(?<![\dA-Za-z]|(?<![\dA-Za-z])\d{1,20}\.)\d{10}(?![\dA-Za-z])/g;
 const escapes = /%[\dA-Fa-f]{2}|\\u[\dA-Fa-f]{4}|\\[nrt]/g;
 /** The history keeps this many characters of a path and of a key. */
 const maxRecordedLength = 200;
@@ -42,10 +44,20 @@ export function idsIn(text: string): readonly number[] {
   return [...new Set(numbers.filter((number) => number >= effectIds.min && number <= effectIds.max))];
 }
 
-/** Providers name the header differently, for example `Idempotency-Key` or `X-Idempotency-Key`. */
-function idempotencyKeyOf({ headers }: ServiceRequest): string | undefined {
-  const name = Object.keys(headers).find((header) => /idempoten/i.test(header));
-  const key = name === undefined ? "" : String(headers[name]);
+/**
+ * How the name of an idempotency key ends, as in `X-Idempotency-Key`, `idempotenceKey` or `idempotency_token`. A setting
+ * such as `Idempotency-TTL` is the same in each call, and must not be taken for a key.
+ */
+const keyName = "idempoten(?:cy|ce|t)[-_]?(?:key|token|id)";
+const keyHeader = new RegExp(`(?:${keyName}|idempotency)$`, "i");
+/** A key in a query or a form, or as a field of JSON. */
+const keyField = new RegExp(`${keyName}(?:=([^&\\s]+)|"\\s*:\\s*(?:"([^"]+)"|(\\d+)))`, "gi");
+
+/** Most providers take the key in a header, and some as a field. The keys of a batch together are the key of its call. */
+function idempotencyKeyOf({ headers, target, body }: ServiceRequest): string | undefined {
+  const header = Object.keys(headers).find((name) => keyHeader.test(name));
+  const fields = [...`${target} ${body ?? ""}`.matchAll(keyField)].map((match) => match.slice(1).join(""));
+  const key = header === undefined ? fields.join() : String(headers[header]);
   return key === "" ? undefined : key;
 }
 
@@ -57,7 +69,8 @@ function recordOf(request: ServiceRequest, result: ServiceCall["result"]): Servi
     caller,
     method,
     path: path.slice(0, maxRecordedLength),
-    ids: idsIn(`${target} ${body}`),
+    ids: idsIn(`${target} ${body ?? ""}`),
+    ...(body === null && { unread_body: true }),
     ...(key !== undefined && { idempotency_key: key.slice(0, maxRecordedLength) }),
     result,
   };

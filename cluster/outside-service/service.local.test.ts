@@ -1,5 +1,5 @@
 // The outside service on real sockets.
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import type { ServiceCall } from "../../history/index.js";
 import { OutsideService } from "./service.js";
@@ -23,6 +23,17 @@ test("each node has an address of its own, by which its calls are known", async 
     { caller: "n1", method: "POST", path: "/charges", ids: [1_100_000_001], result: "carried-out" },
     { caller: "n2", method: "PUT", path: "", ids: [1_100_000_002], result: "carried-out" },
   ]);
+});
+
+test("a call whose body cannot be unpacked is carried out, and recorded as unread", async () => {
+  const { calls, url } = await openService();
+  const body = brotliCompressSync("[1100000001]");
+
+  for (const encoding of ["BR", "zstd", "gzip"])
+    await fetch(url, { method: "POST", headers: { "content-encoding": encoding }, body });
+
+  const unread = { ids: [], unread_body: true, result: "carried-out" };
+  expect(calls).toMatchObject([{ ids: [1_100_000_001] }, unread, unread]);
 });
 
 test("a call without a node's path is refused, and so is one from an address outside the run", async () => {

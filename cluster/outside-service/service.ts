@@ -8,7 +8,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { unzipSync } from "node:zlib";
+import { brotliDecompressSync, unzipSync } from "node:zlib";
 import { messageOf } from "../../common/index.js";
 import { ClusterError } from "../cluster.js";
 import type { System } from "../system.js";
@@ -17,7 +17,7 @@ import { Desk, type Respond } from "./desk.js";
 /** The environment variable in which a node finds its address of the outside service. */
 export const serviceUrlVariable = "MINOS_SERVICE_URL";
 
-/** A larger body is refused with 413, before or after it is unpacked. */
+/** A body that is larger than this, before or after it is unpacked, is not read. */
 const maxBodyBytes = 16 * 2 ** 20;
 /** The service closes no idle connection within this time, because that would be a fault that no plan has. */
 const keepAliveMs = 24 * 3_600_000;
@@ -101,12 +101,19 @@ export class OutsideService {
 
     if (caller === undefined || !isOwn)
       return respond({ status: 403, body: { status: `forbidden: keep the whole address in ${serviceUrlVariable}` } });
-    if (body === null) return respond({ status: 413, body: { status: "too-large" } });
     this.desk.take({ caller, method, target, headers, body }, respond);
   }
 }
 
-/** Reads a body as text, and unpacks it if it is compressed. Returns null if it is too large. */
+/** For each value of the header Content-Encoding, the function that undoes it. */
+const unpackers = new Map<string, (body: Buffer, limits: { maxOutputLength: number }) => Buffer>([
+  ["identity", (body) => body],
+  ["gzip", unzipSync],
+  ["deflate", unzipSync],
+  ["br", brotliDecompressSync],
+]);
+
+/** Reads a body as text, and unpacks it if it is compressed. Returns null if it is too large, or cannot be unpacked. */
 async function bodyOf(request: IncomingMessage): Promise<string | null> {
   const chunks: Buffer[] = [];
   let totalBytes = 0;
@@ -116,7 +123,10 @@ async function bodyOf(request: IncomingMessage): Promise<string | null> {
   }
   if (totalBytes > maxBodyBytes) return null;
 
-  const body = Buffer.concat(chunks);
-  const isCompressed = ["gzip", "deflate"].includes(request.headers["content-encoding"] ?? "");
-  return (isCompressed ? unzipSync(body, { maxOutputLength: maxBodyBytes }) : body).toString();
+  const unpack = unpackers.get(request.headers["content-encoding"]?.toLowerCase() ?? "identity");
+  try {
+    return unpack?.(Buffer.concat(chunks), { maxOutputLength: maxBodyBytes }).toString() ?? null;
+  } catch {
+    return null;
+  }
 }

@@ -89,6 +89,7 @@ const runnerDetails: RunnerDetails = {
     method: "POST",
     path: "/charges",
     ids: [1_100_000_001],
+    unread_body: true,
     idempotency_key: "first",
     result: "carried-out",
     trouble: "lose-answer",

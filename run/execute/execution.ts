@@ -302,7 +302,7 @@ export class Execution {
     });
     const { changes } = loop;
 
-    this.#workload = createLoad(this.input, groups, recording.note, this.cluster.clients?.rule);
+    this.#workload = createLoad(this.input, groups, recording.note, this.cluster.clients);
     const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
     const changedLoad = new ChangedLoad(this.#workload.load, changes, (request) =>
       mayWrite(request, this.input.workload),

@@ -4,13 +4,15 @@ import { Recorder, type Delivery } from "../../history/index.js";
 import { awaitLateEffects } from "./late-effects.js";
 
 interface Case {
-  /** For each accepted id, when its effect arrives. */
+  /** For each accepted id, when its effect arrives. At 0, it has arrived before the wait. */
   readonly arrivalsMs: readonly number[];
+  /** The ids that the application sends once more at this time. */
+  readonly repeatsAt?: (nowMs: number) => readonly number[];
   readonly delivery?: Delivery;
   readonly leaseMs?: number;
 }
 
-async function waitFor({ arrivalsMs, delivery = "exactly-once", leaseMs }: Case) {
+async function waitFor({ arrivalsMs, repeatsAt = () => [], delivery = "exactly-once", leaseMs }: Case) {
   let nowMs = 0;
   const header = {
     model: "effects",
@@ -31,11 +33,19 @@ async function waitFor({ arrivalsMs, delivery = "exactly-once", leaseMs }: Case)
     recorder.complete({ ...submit, type: "ok", output: null });
   }
 
+  // A call counts only for the ids that were submitted before it.
+  nowMs += 1;
+  const early = [...arrivalsMs.keys()].filter((id) => arrivalsMs[id] === 0);
+  const earlyCall = { caller: "n1", method: "POST", path: "/", ids: early, result: "carried-out" } as const;
+  recorder.record({ type: "runner", what: "service-call", detail: earlyCall });
+
   const delay = async (ms: number): Promise<void> => {
     const ids = [...arrivalsMs.entries()].filter(([, atMs]) => atMs > nowMs && atMs <= nowMs + ms).map(([id]) => id);
     nowMs += ms;
     const detail = { caller: "n1", method: "POST", path: "/", ids, result: "carried-out" } as const;
     recorder.record({ type: "runner", what: "service-call", detail });
+    const repeat = { ...detail, ids: repeatsAt(nowMs), result: "repeat" } as const;
+    recorder.record({ type: "runner", what: "service-call", detail: repeat });
   };
   const awaited = await awaitLateEffects({
     history: recorder.history,
@@ -60,12 +70,20 @@ test("the wait stops once no effect has arrived for the bound", async () => {
   expect(waitedMs).toBeGreaterThanOrEqual(15_000);
 });
 
+test("a consumer that sends old ids again is awaited, but not one that tries a single id for ever", async () => {
+  const arrivalsMs = [0, 0, 0, 0, 0, 0, 30_000];
+  const replay = (nowMs: number) => [Math.floor(nowMs / 6_000)];
+
+  expect(await waitFor({ arrivalsMs, repeatsAt: replay })).toMatchObject({ outcome: "arrived" });
+  expect(await waitFor({ arrivalsMs, repeatsAt: () => [0] })).toMatchObject({ outcome: "stopped" });
+});
+
 test("a lease extends the bound, and the wait for duplicates", async () => {
   expect(await waitFor({ arrivalsMs: [50_000], leaseMs: 30_000 })).toMatchObject({
     outcome: "arrived",
     bound_ms: 60_000,
   });
-  expect((await waitFor({ arrivalsMs: [1], leaseMs: 30_000 })).waitedMs).toBeGreaterThanOrEqual(60_000);
+  expect((await waitFor({ arrivalsMs: [2], leaseMs: 30_000 })).waitedMs).toBeGreaterThanOrEqual(60_000);
 });
 
 test("a backlog that hardly shrinks ends the wait without a loss", async () => {

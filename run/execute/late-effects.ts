@@ -6,8 +6,12 @@
 //   heal    first effects of ids                          the bound
 //   |-------x--x-x---x-------x----x--x|-----------------------------------------|  stopped: the others are lost
 //
+// A backlog also holds ids that nobody waits for: those of indeterminate submits, and those that a restarted consumer
+// sends once more. So each id on which the application is seen to work counts as progress, but only once, because an
+// application may try one id for ever.
+//
 // If nothing is owed, Minos still waits for a moment, because the return of such a job may cause a duplicate.
-import { effectsIn, missingEffects } from "../../checker/index.js";
+import { effectsIn, missingEffects, type Effects } from "../../checker/index.js";
 import { runnerEvents, type EffectsAwaited, type History } from "../../history/index.js";
 
 export interface LateEffectsOptions {
@@ -45,9 +49,13 @@ export async function awaitLateEffects(options: LateEffectsOptions): Promise<Eff
   let lookedMs = beganMs;
   let progressMs = beganMs;
   let fewestMissing = Infinity;
+  const before = backlogOf(history).mentions;
+  const workedOn = new Set<string>();
   for (let pauseMs = pausesMs.first; !interrupted.aborted; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
-    const missingCount = countMissing(history);
-    if (missingCount < fewestMissing) progressMs = nowMs();
+    const { missingCount, mentions } = backlogOf(history);
+    const fresh = [...mentions].filter(([id, count]) => count > (before.get(id) ?? 0) && !workedOn.has(id));
+    for (const [id] of fresh) workedOn.add(id);
+    if (missingCount < fewestMissing || fresh.length > 0) progressMs = nowMs();
     fewestMissing = Math.min(fewestMissing, missingCount);
 
     // An application that promises at most once may drop ids, so the whole bound would be spent in most runs.
@@ -63,9 +71,27 @@ export async function awaitLateEffects(options: LateEffectsOptions): Promise<Eff
   return null;
 }
 
-function countMissing(history: History): number {
+function backlogOf(history: History) {
   const isRelevant = (index: number): boolean =>
     history.function(index) === "submit" ||
     (history.function(index) === "effects" && history.phase(index) === "final-read");
-  return missingEffects(effectsIn(history.where(isRelevant), history.others), () => true).length;
+  const effects = effectsIn(history.where(isRelevant), history.others);
+  return { missingCount: missingEffects(effects, () => true).length, mentions: mentionsOf(effects) };
+}
+
+/** For each submitted id, how many calls have named it, or how often one listing has had it at most. */
+function mentionsOf({ promise, calls, sequences, submissions }: Effects): ReadonlyMap<string, number> {
+  const lists =
+    promise.source === "service"
+      ? [calls.flatMap(({ ids }) => ids.map(String))]
+      : sequences.map(({ occurrences }) => occurrences.map(({ id }) => id));
+
+  const mentions = new Map<string, number>();
+  for (const ids of lists) {
+    const counts = new Map<string, number>();
+    for (const id of ids) counts.set(id, (counts.get(id) ?? 0) + 1);
+    for (const [id, count] of counts)
+      if (count > (mentions.get(id) ?? 0) && submissions.find(id, null) !== undefined) mentions.set(id, count);
+  }
+  return mentions;
 }

@@ -1,7 +1,7 @@
 // Creates the load of a run. A workload usually draws it from the seed, but a plan may also list each operation with
 // its time. `minos shrink` needs such a list, because it can then remove one operation without changing the others.
 import { keysOf, groupBy } from "../../checker/index.js";
-import type { ClientRule, GroupLayout, NodeName } from "../../cluster/index.js";
+import type { Clients, GroupLayout, NodeName } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { finalReads, getsOf, type Generator, type PlannedOperation, type WorkloadRun } from "../../workloads/index.js";
 import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
@@ -67,12 +67,13 @@ export function createLoad(
   test: PreparedTest,
   groups: readonly GroupLayout[],
   note: (text: string) => void = () => undefined,
-  rule?: ClientRule,
+  clients?: Pick<Clients, "rule" | "prefix">,
 ): WorkloadRun {
   const { plan, workload } = test;
   const options = workloadOptionsOf(test, groups);
   const { [listOption]: list, [finalReadsOption]: hasFinalReads, ...workloadOptions } = options.own;
-  const generated = workload.create({ ...options, rule, own: workloadOptions }, plan.seed);
+  const ofClients = { rule: clients?.rule, runPrefix: clients?.prefix };
+  const generated = workload.create({ ...options, ...ofClients, own: workloadOptions }, plan.seed);
   const operations = parseOperations(list);
 
   const { ratePerS, nodes } = options;

@@ -5,7 +5,7 @@
 // `effects`, they are the ids that it lists instead.
 import { anyAnswer, effectsModel } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
-import type { Random } from "../../common/index.js";
+import { createRandom, type Random } from "../../common/index.js";
 import { deliveries, effectIds, type Delivery, type EffectsPromise, type JsonValue } from "../../history/index.js";
 import { generatedWorkload, withoutStaleReads, type LoadContext } from "../generated-workload.js";
 import { keySuccessors } from "../keys.js";
@@ -34,7 +34,7 @@ const listingShare = 0.05;
 const maxListedIds = 500;
 /** An id is submitted at most this often. */
 const maxSubmits = 5;
-/** The ids of one run are consecutive, and begin at one of this many places, so that runs seldom share an id. */
+/** The ids of one run are consecutive, and begin at one of this many places. */
 const idBlocks = { count: 300, size: 1_000_000 };
 
 const isListing = ({ functions = [] }: Pick<WorkloadOptions, "functions">): boolean => functions.includes("effects");
@@ -50,6 +50,16 @@ export function effectsSettingsOf(options: Pick<WorkloadOptions, "own" | "functi
   return { promise, honoursKeys: valueOf(table, options.own, "idempotency_keys") === true };
 }
 
+/**
+ * The number before the first id. An application that remembers an id from an earlier run rightly ignores it, and that
+ * would look like a loss. So if it may have old data, the ids do not follow from the seed, and may begin anywhere.
+ */
+function idsBeginAfter({ runPrefix }: WorkloadOptions, random: Random): number {
+  const ofSeed = random.integer(0, idBlocks.count - 1) * idBlocks.size;
+  if (runPrefix === undefined) return effectIds.min + ofSeed;
+  return createRandom(runPrefix).integer(effectIds.min, effectIds.max - idBlocks.size);
+}
+
 type Submit = ClientRequest & { readonly key: string };
 
 /** Creates the tasks of one run. `finalKeys` gains each key that gets an id. */
@@ -61,7 +71,7 @@ function submitter({ keys, options }: LoadContext, finalKeys: Set<JsonValue>, ra
   const mayResubmit = valueOf(table, options.own, "resubmit") === true;
   /** The ids whose outcome is still open. The next free thread takes one, because the first one's node may be down. */
   const undecided: { readonly submit: Submit; readonly tries: number }[] = [];
-  let lastId = effectIds.min + random.integer(0, idBlocks.count - 1) * idBlocks.size;
+  let lastId = idsBeginAfter(options, random);
 
   function noteAccepted(key: string): void {
     const count = (acceptedCounts.get(key) ?? 0) + 1;
@@ -93,13 +103,19 @@ function submitter({ keys, options }: LoadContext, finalKeys: Set<JsonValue>, ra
   return { write, read: isListing(options) ? list : write };
 }
 
+/** A row of a query, or a name with the id in it, is the client's mistake, and must not be blamed on the application. */
+const isId = (entry: JsonValue): boolean =>
+  typeof entry === "number" || (typeof entry === "string" && /^\d+$/.test(entry));
+
 const declared = declareFunctions({
   submit: { effect: anyAnswer },
   effects: {
     reads: true,
     effect: anyAnswer,
     answer: (output) =>
-      output === null || Array.isArray(output) ? null : 'but effects answers "ok":[…] with a list of ids',
+      output === null || (Array.isArray(output) && output.every(isId))
+        ? null
+        : 'but effects answers with a list of bare ids, such as "ok":[1100000042,1100000045]',
   },
 });
 

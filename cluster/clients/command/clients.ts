@@ -108,6 +108,10 @@ export class CommandClients implements Clients {
       : undefined;
   }
 
+  get prefix(): string | undefined {
+    return this.site.prefix;
+  }
+
   warmUp(threads: number): void {
     const { described, site } = this;
     // If the client can `get`, a run has one more thread for each server, which reads in the background. A run has no

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
-import { workloads } from "../../../workloads/index.js";
+import { ruleWorkload, workloads } from "../../../workloads/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { kindsWith, type Fault } from "../../faults/index.js";
 import { namesOf } from "../../faults/roles.js";
@@ -167,6 +167,12 @@ test("each run of an election begins with a trial that stalls the leader for two
   expect(stall?.droppable).toBeUndefined();
   expect(stall?.for_ms).toBeGreaterThanOrEqual(2_000);
   expect(stall?.for_ms).toBeLessThanOrEqual(3_000);
+});
+
+test("a rule of the user gets no faults of the outside service because it has a function submit", () => {
+  const workload = ruleWorkload(["submit"], { reads: [], draws: false, settles: false });
+
+  expect(namesFor({ ...takingAll, workload })).not.toContain("outside-service");
 });
 
 test("each run of an application begins with a trial that disturbs the outside service in all three ways", () => {

@@ -1,5 +1,6 @@
 // The family that disturbs the outside service, which Minos plays for an application (docs/applications.md).
 import { serviceTroubles } from "../../../history/index.js";
+import { partsOf } from "../../../workloads/index.js";
 import type { Fault } from "../../faults/index.js";
 import { logUniform } from "../distributions.js";
 import { pacedFor } from "../paced/common.js";
@@ -14,7 +15,8 @@ const heldLeases = 1.5;
 export function troubleOfOutsideService(context: TrialContext): readonly Fault[] {
   const { limits, random } = context;
   const how = inTurn(serviceTroubles, context);
-  const submitsIds = limits.workload?.functions.includes("submit") === true;
+  // A rule of the user may have a function `submit` too, whose application never calls the service.
+  const submitsIds = limits.workload !== undefined && partsOf(limits.workload).some(({ name }) => name === "effects");
   if (how === undefined || !submitsIds) return [];
 
   const drawnMs = logUniform(random, lengthsMs.min, lengthsMs.max);
