@@ -42,7 +42,7 @@ describe("a user's model", () => {
 
   test("that answers several states without saying so is an error", async () => {
     const model = defineModel<number>({ name: "loose", initial: () => 0, step: () => ({ states: [1, 2] }) });
-    await expect(check([deposit], model)).rejects.toThrow(/say nondeterministic: true/);
+    await expect(check([deposit], model)).rejects.toThrow(/give the model nondeterministic: true/);
   });
 
   test("may partition the history more or less finely than by key", async () => {
@@ -144,7 +144,7 @@ describe("a user's model", () => {
       step: (state) => ({ state }),
     });
     await expect(check([deposit], model)).rejects.toThrow(
-      /a state holds a value \(object\) that JSON cannot carry; give the model identify/,
+      /a state holds a value \(object\) that JSON cannot carry; to compare such states/,
     );
     const loose = defineModel<number>({ name: "nan", initial: () => NaN, step: (state) => ({ state }) });
     await expect(check([deposit], loose)).rejects.toThrow(/a state holds NaN/);

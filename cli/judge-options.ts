@@ -94,13 +94,13 @@ export function withJudgeOptions(command: Command): Command {
     .addOption(
       new Option(
         "--failed-cas <meaning>",
-        "For Jepsen's files, what a failed compare-and-set proves. With mismatch, the register held another value. With unknown-reason, the operation only did not happen.",
+        "For Jepsen's files, what a failed compare-and-set proves. With `mismatch`, the register held a different value. With `unknown-reason`, the failure proves only that the operation did not happen.",
       ).choices(failedCasMeanings),
     )
     .addOption(
       new Option(
         "--write-answer <meaning>",
-        "What it means if a write answers with another value than it was given. The answer is what was really written, a result such as the old value, a lock's fencing token, or to be ignored.",
+        "What it means if the answer of a write differs from the value that the write was given. Choose `written` if the answer is the value that was really stored, or `result` if it is a result such as the old value. Choose `token` if it is a lock's fencing token, and `ignored` if it means nothing.",
       ).choices(writeAnswers),
     )
     .addOption(
@@ -125,7 +125,7 @@ export function withJudgeOptions(command: Command): Command {
     )
     .option(
       "--function <name=meaning>",
-      "What the name or number of an operation in the file means, as in 2=delete. Give a function of the model, such as read or add, or the word ignored. Repeat the option for several.",
+      "What the name or number of an operation in the file means, as in 2=delete. Give a function of the model, such as read or add, or the word `ignored`. Repeat the option for several.",
       // Which functions exist depends on --model, so `judgeSettings` checks the meaning.
       collectPairs(() => true, "2=delete"),
     )

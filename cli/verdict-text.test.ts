@@ -46,7 +46,7 @@ test("only measures with a bound are shown, and each reason for a waived require
     "  3 operations: 2 ok, 1 fail, 0 info",
     "  completed operations: 12 operations (minimum 10)",
     "  runner lag: 3 ms (limit 2000)",
-    "  share of reads that could detect a stale value: 0.5 (the history is checked again with that read returning the previous value: 2 of 3 judged, drawn with seed 1)",
+    "  share of reads that could detect a stale value: 0.5 (a read counts if Minos would have found a violation had the read returned the previous value: 2 of 3 judged, drawn with seed 1)",
     "  not required, only followers are disturbed: leader changes with operations in flight 0, operations sent to a deposed leader 0.123",
     "  not required, nothing is broken: share of reads that could detect a stale value 0.5",
   ]);

@@ -100,7 +100,10 @@ export function adminActionsOf(
 
         const evidence = await unlessAborted(limited, action.perform(siteOf(cluster, node, limited)));
         // The user may have written the action in plain JavaScript, so it may return nothing in spite of its type.
-        if (evidence == null || evidence === false) throw new Error(`the admin action "${name}" returned no evidence`);
+        if (evidence == null || evidence === false)
+          throw new Error(
+            `the admin action "${name}" returned no evidence that it took place, such as the answer of the node`,
+          );
         return evidence;
       }),
   };

@@ -28,5 +28,5 @@ export function packageInfo(): PackageInfo {
     cachedInfo = { root, version };
     return cachedInfo;
   }
-  throw new Error("the package minos-suite was not found above its own code");
+  throw new Error("Minos cannot find its own package.json; install minos-suite again");
 }

@@ -83,7 +83,9 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
 
   protected async beforeStart(): Promise<void> {
     if (this.#isDiskMissing)
-      throw new ClusterError(`the disk of ${this.node} could not be put back, so it is not started`);
+      throw new ClusterError(
+        `the disk of ${this.node} could not be copied into its new container, so Minos does not start the node`,
+      );
 
     const next = await this.options.blueprint(false);
     if (this.#isBlank) {

@@ -28,7 +28,7 @@ export async function chooseImage(
   const { reference, otherwise } = program;
   try {
     // The image cannot be used if the run slows disks, or if the pull fails. Both lead to the fallback below.
-    const problem = `a slow disk is measured with this machine's Node.js, which ${reference} lacks`;
+    const problem = `Minos confirms a slow disk by running this machine's Node.js in the container, which ${reference} lacks`;
     if (prepare.includes("disk-slow")) throw new ClusterError(problem, "leave these faults out");
     await images.pull(reference);
     return { reference, program, choice: `the image ${reference}` };

@@ -53,7 +53,7 @@ export function judgePackets({ ruleRefused, sent, received, dropped }: PacketRea
 
   return dropped > 0 && received > 0 && dropped + received === sent
     ? { works: true, detail: `tried in a container: ${counted}` }
-    : { works: false, reason: `a rule that drops half does not do so: ${counted}` };
+    : { works: false, reason: `a test rule that should drop half of the packets did not do so: ${counted}` };
 }
 
 const oneLine = (text: string): string => text.replaceAll(/\s+/g, " ").slice(0, maxQuotedCharacters);

@@ -73,7 +73,7 @@ export function register(command: Command, { numberOption, run }: CommandHost): 
     .option("--bin <file>", "The same as --program.")
     .option(
       "--on <cluster>",
-      "How the nodes run. With stdio, they are real processes. With simulation, a program in JavaScript or TypeScript runs in virtual time. (default: stdio)",
+      "How the nodes run. With `stdio`, they are real processes. With `simulation`, a program in JavaScript or TypeScript runs in virtual time. (default: stdio)",
     )
     .option("--node-count <n>", "The number of nodes. They are called n0, n1, and so on. (default: 5)")
     .option("--nodes <names>", "Another way to give the number of nodes. Minos only counts the names in this list.")
@@ -113,7 +113,7 @@ export function register(command: Command, { numberOption, run }: CommandHost): 
     )
     .option(
       "--availability <share>",
-      "The share of the requests that must succeed, from 0 to 1. Write total for all of them. (default: 0)",
+      "The share of the requests that must succeed, from 0 to 1. Write `total` for all of them. (default: 0)",
     )
     .option(
       "--consistency-models <level>",

@@ -41,7 +41,9 @@ describe("the check", () => {
   test("adds the time until a power cut begins to its length", () => {
     const late = (hang_ms: number): Fault => ({ ...kill, kind: "power-cut", at_ms: 18_000, for_ms: 1_500, hang_ms });
     expect(problems([late(500)])).toEqual([]);
-    expect(problems([late(501)])).toEqual(["faults[0] (power-cut): ends at 20001 ms, after the load (20000 ms)"]);
+    expect(problems([late(501)])).toEqual([
+      "faults[0] (power-cut): ends at 20001 ms, which is after the time limit (20000 ms)",
+    ]);
   });
 
   test("refuses wipe-disk in a run with disk-full", () => {
@@ -64,7 +66,7 @@ describe("the check", () => {
 
   test("refuses what outlasts the load", () => {
     expect(problems([{ ...kill, at_ms: 19_000 }])).toEqual([
-      "faults[0] (kill): ends at 20500 ms, after the load (20000 ms)",
+      "faults[0] (kill): ends at 20500 ms, which is after the time limit (20000 ms)",
     ]);
   });
 

@@ -134,20 +134,24 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
   if (isStep(fault) && (fault.paced !== true || fault.series === undefined))
     problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
   if (!isStep(fault) && hasFieldOfStep)
-    problems.push("only a step takes when, until and election_ms: give it start_ms");
+    problems.push(
+      "the fields when, until and election_ms belong to a step of a sequence: add start_ms to make this fault a step",
+    );
 
-  if (fault.background === true && fault.paced !== true) problems.push('is a background: give it "paced: true"');
+  if (fault.background === true && fault.paced !== true)
+    problems.push('is a background fault, so it must be paced: give it "paced: true"');
   if (fault.trial === undefined && (fault.family ?? fault.background) !== undefined)
     problems.push("only a fault of a trial takes family and background: give it the number of its trial");
   if (fault.background === true && isStep(fault))
     problems.push("a background fault begins with its trial, so it cannot be a step: leave start_ms out");
   if (fault.wait_ms !== undefined && fault.when === undefined)
-    problems.push("wait_ms counts from an event: give it when");
+    problems.push("wait_ms is the delay after an event: name that event in the field when");
   if ("for_trials" in fault && fault.paced !== true)
     problems.push('only a paced fault takes for_trials: give it "paced: true"');
 
   const endMs = endOf(fault, limits.kinds);
-  if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);
+  if (endMs > limits.timeLimitMs)
+    problems.push(`ends at ${endMs} ms, which is after the time limit (${limits.timeLimitMs} ms)`);
   return problems;
 }
 

@@ -140,8 +140,8 @@ export function faultKindsDocument(): string {
       // The backends are those of the included store, which lacks what a few kinds need on any backend.
       ...(backends.length === 0 ? [] : [`**Backends:** ${backends.join(", ")}`]),
       ...(needsOfSystem === undefined ? [] : [`**The system needs** ${needsOfSystem}.`]),
-      `**It has begun when** ${confirmedOn}.`,
-      `**It has ended when** ${confirmedOff}.`,
+      `**Minos counts the fault as begun when** ${confirmedOn}.`,
+      `**Minos counts it as ended when** ${confirmedOff}.`,
     ];
     return `### ${code(kind)}\n\n${description}\n\n${facts.map((fact) => `- ${fact}`).join("\n")}`;
   };

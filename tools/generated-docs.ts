@@ -35,9 +35,9 @@ function strengthDocument(): string {
     const { description, default: given, isOfPresets = false } = requirementTable[key];
     const [, name, meaning] = description;
 
-    // Verdicts call a measure by its name, so the page gives the name wherever the key does not already spell it.
-    const isNameNew = name !== key.replaceAll("_", " ");
-    const title = isNameNew ? `- **\`${key}\`**: ${name}.` : `- **\`${key}\`**.`;
+    // Verdicts call a measure by its name, so the page gives that name too.
+    const bound = key.startsWith("max_") ? "an upper limit" : "a minimum";
+    const title = `- **\`${key}\`** sets ${bound} for the measure "${name}".`;
 
     const sentences = [title, ...meaning.split("; ").map((clause) => `${capitalized(clause)}.`)];
     if (typeof given === "number") sentences.push(`Default: ${given}.`);

@@ -75,7 +75,7 @@ export function commonProblems(
   if (options.keys < 1) problems.push(`the ${workload} workload needs at least one key`);
   if (options.concurrency < options.nodes.length)
     problems.push(
-      `concurrency ${options.concurrency} is less than the ${options.nodes.length} nodes: some would never be asked`,
+      `concurrency ${options.concurrency} is less than the ${options.nodes.length} nodes: some nodes would never get a request`,
     );
 
   return problems;

@@ -139,7 +139,8 @@ function kindsOfRuns({ work, flags }: JobRequest): readonly OptionValues[] {
 /** Refuses values that could break out of their place in the generated YAML or shell script. */
 function assertPlainArgs({ engine, work, args, image, volume }: JobRequest): void {
   const unsafe = [...args, "path" in work ? work.path : ""].find((arg) => /[\p{Cc}\u2028\u2029]/u.test(arg));
-  if (unsafe !== undefined) throw new UsageError(`${JSON.stringify(unsafe)} holds a line break or a control character`);
+  if (unsafe !== undefined)
+    throw new UsageError(`${JSON.stringify(unsafe)} holds a line break or a control character; remove it`);
   if (image !== undefined && !/^\w[\w.:/@-]*$/.test(image))
     throw new UsageError(`--image: "${image}" is not the name of an image`);
   if (volume === undefined) return;
@@ -202,7 +203,7 @@ function shardsOf({ engine, work, flags, workers, shards }: JobRequest, runs: nu
     );
   if (shards !== undefined && isGithub && shards > githubLimits.shards)
     throw new UsageError(
-      `--shards: a matrix of GitHub has at most ${githubLimits.shards} jobs`,
+      `--shards: GitHub allows a workflow's matrix at most ${githubLimits.shards} jobs`,
       `use at most --shards ${githubLimits.shards}`,
     );
 

@@ -65,7 +65,8 @@ export function readReplayFile(path: string): ReplayFile {
     throw new UsageError(`${path} is not a replay file`, "minos hunt writes one when it finds a violation");
 
   const plan = checkedPlan(file.plan, path);
-  if (!isVirtualBackend(plan.on)) throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);
+  if (!isVirtualBackend(plan.on))
+    throw new UsageError(`${path} is damaged: the plan in it does not describe a simulated run`);
 
   const rest = parseContent(resultFields, file, path);
   if (rest.patch !== undefined && patchFileOf(plan) === null)

@@ -414,7 +414,8 @@ export const causes = {
     code: "weak",
     meaning: "The run made fewer operations or faults than its requirements ask for.",
     advice:
-      "the run is too short for what it must show: raise --time-limit, or lower that minimum under `requirements` in the plan",
+      "the run is too short for what it must show: raise --time-limit, or lower the minimum that it missed under " +
+      "`requirements` in the plan",
   },
   "checker-limit": {
     owner: "setup",

@@ -175,11 +175,13 @@ function warningsOf({ excused, handovers, survivedHandovers }: Findings): readon
   if (excused.length > 0) {
     const reasons = [...new Set(excused)].join(", or ");
     warnings.push(
-      `${plural(excused.length, "time")}, an old leader led on beside its successor after ${reasons}. No library can prevent that, so let what the leader writes to check a fencing token`,
+      `${plural(excused.length, "time")}, an old leader led on beside its successor after ${reasons}. No library can prevent that, so the storage that the leader writes to should check a fencing token`,
     );
   }
   if (handovers > 0 && survivedHandovers === 0)
-    warnings.push("each old leader was gone when its successor began, so none had to step down");
+    warnings.push(
+      "each old leader was gone when its successor began, so none had to step down, and this run has not tested whether a leader steps down in time",
+    );
   return warnings;
 }
 

@@ -189,7 +189,9 @@ function modelOf<State, Functions extends FunctionTable<Functions>>(
     step(state, operation) {
       const after = step(state, typed<Functions>(operation));
       if (after === "illegal" || "state" in after) return after;
-      throw new Error(`model ${definition.name}: step answered several states; say nondeterministic: true`);
+      throw new Error(
+        `model ${definition.name}: step returned several states; to allow that, give the model nondeterministic: true`,
+      );
     },
     identify: identifierOf(definition),
     isRead: (operation) => definition.isRead?.(typed<Functions>(operation)) ?? false,
@@ -291,7 +293,9 @@ function requirePlain(value: unknown, model: string, depth: number): void {
   }
 
   const found = typeof value === "number" ? String(value) : `a value (${typeof value}) that JSON cannot carry`;
-  throw new Error(`model ${model}: a state holds ${found}; give the model identify, or equal and hash`);
+  throw new Error(
+    `model ${model}: a state holds ${found}; to compare such states, give the model the function identify, or the functions equal and hash`,
+  );
 }
 
 /**

@@ -281,7 +281,7 @@ export const optionalRequirements = {
     description: [
       "changes",
       "takeovers of a transactional id",
-      "in a takeover, a transaction on logs succeeds for another client than the one before; only then is a producer fenced",
+      "in a takeover, a transaction on logs succeeds for a different client than the one before; only then is a producer fenced",
     ],
     measure: ({ history }) => onLogs.takeovers(history),
     default: ({ hasLogTransactions }) => (hasLogTransactions ? 1 : undefined),
@@ -405,7 +405,7 @@ export const optionalRequirements = {
     description: [
       "share",
       "share of reads that could detect a stale value",
-      "the history is checked again with that read returning the previous value",
+      "a read counts if Minos would have found a violation had the read returned the previous value",
     ],
     measure: null,
     default: 0.3,

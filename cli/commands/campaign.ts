@@ -105,7 +105,7 @@ export function registerCampaign(command: Command, session: Session): void {
     )
     .option(
       "--parallel <n>",
-      "The number of runs at a time. With auto, Minos starts as many as the machine can take. (default: auto)",
+      "The number of runs at a time. With `auto`, Minos starts as many as the machine can take. (default: auto)",
     )
     .option(
       "--budget <duration>",
@@ -118,11 +118,11 @@ export function registerCampaign(command: Command, session: Session): void {
     .addOption(jobOption())
     .option(
       "--resume <folder>",
-      "Continue the interrupted campaign in this folder. Write latest for the most recent campaign.",
+      "Continue the interrupted campaign in this folder. Write `latest` for the most recent campaign.",
     )
     .option(
       "--events <file>",
-      "Append the campaign's progress to this file, as one JSON object per line. Write - for standard output.",
+      "Append the campaign's progress to this file, as one JSON object per line. Write `-` for standard output.",
     )
     .addOption(
       new Option("--dry-run", "Check the options and list the runs, but start none.").conflicts(["junit", "sarif"]),

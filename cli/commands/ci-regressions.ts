@@ -45,7 +45,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
   ci.command("add")
     .summary("keep a failed run as a regression")
     .description(
-      "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. Minos repeats a run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. You need no --known-bad for a run on real nodes whose bug is not fixed yet, or that you shrank before the fix, and none for the replay file of a Maelstrom program. For any other run, name a build that has the bug with --known-bad.",
+      "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. Minos repeats a run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. For a run on real nodes, add the run before you fix its bug, or at least shrink it before the fix. The replay file of a Maelstrom program can be added at any time. In every other case, name a build that still has the bug with --known-bad.",
     )
     .argument("<run>", "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote.")
     .option("--name <name>", "The name of the regression's folder. (default: made from the bug and the seed)")

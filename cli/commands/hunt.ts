@@ -171,7 +171,7 @@ export function registerHunt(command: Command, session: Session): void {
     .addOption(
       new Option(
         "--resume <folder>",
-        "Continue the hunt in this folder. Write latest for the most recent hunt, and add --search-time to give it more time.",
+        "Continue the hunt in this folder. Write `latest` for the most recent hunt, and add --search-time to give it more time.",
       ).conflicts(fixedAtStart),
     )
     .addOption(resultsOption())

@@ -38,7 +38,7 @@ export function registerJobs(command: Command, session: Session): void {
       "Print a Kubernetes manifest, a Docker Swarm script or a GitHub workflow that spreads a campaign or a hunt over many machines. The runs are divided into parts, called shards. Workers run the shards, and `minos merge` joins their results. This command itself starts nothing.",
     )
     .addArgument(new Argument("<engine>", "The platform that starts the workers.").choices(engineNames))
-    .argument("<file>", "A campaign file, or the word hunt.")
+    .argument("<file>", "A campaign file, or the word `hunt`.")
     .argument("[arguments...]", "Options for every worker, after a --. A hunt needs --seed and --runs here.")
     .addOption(numberOption("--workers <n>", "The number of workers that run at a time.", [1, 5000], 4))
     .addOption(

@@ -87,7 +87,7 @@ export function registerReplay(command: Command, session: Session): void {
     .addOption(
       new Option(
         "--on <cluster>",
-        "Where to run a replay file. With local or docker, Minos injects the recorded faults into real nodes several times, and reports how often the violation occurs.",
+        "Where to run a replay file. With `local` or `docker`, Minos injects the recorded faults into real nodes several times, and reports how often the violation occurs.",
       )
         .choices(["simulation", "local", "docker"])
         .default("simulation"),

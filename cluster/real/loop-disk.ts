@@ -132,7 +132,7 @@ export class LoopDisk {
     const giveUpMs = performance.now() + exitWithinMs;
     while ((await user.observe()).state !== "exited") {
       if (performance.now() > giveUpMs)
-        throw new ClusterError(`${this.options.node} did not end, so its disk kept its power`);
+        throw new ClusterError(`${this.options.node} did not end, so Minos did not cut the power of its disk`);
       await elapse(exitPollMs);
     }
     await user.afterExit?.();

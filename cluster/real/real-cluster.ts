@@ -441,7 +441,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   async #stoppedNode(node: NodeName): Promise<Node> {
     const member = this.member(node);
     const { state } = await member.observe();
-    if (state === "running" || state === "paused") throw new ClusterError(`${node} must be stopped for that`);
+    if (state === "running" || state === "paused")
+      throw new ClusterError(`${node} must be stopped before Minos can use its files`);
     this.loopDisks.get(node)?.touch();
     return member;
   }

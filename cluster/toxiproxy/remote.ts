@@ -86,7 +86,8 @@ export class RemoteServer {
     redialMs: number,
     timeoutMs = callTimeoutMs,
   ): Promise<Proxy> {
-    if (!/^[A-Za-z0-9._-]+$/.test(name)) throw new ProxyServerError(`"${name}" cannot be a proxy's name in a URL`);
+    if (!/^[A-Za-z0-9._-]+$/.test(name))
+      throw new ProxyServerError(`"${name}" cannot be the name of a proxy, because that name must fit into a URL`);
     // Only the built-in server knows `redial_ms`. Toxiproxy ignores unknown fields.
     const body = { name, listen, upstream, enabled, redial_ms: redialMs };
     return this.call(`create proxy ${name} on ${listen}`, () => this.client.createProxy(body), timeoutMs);

@@ -141,7 +141,7 @@ async function assertThresholdsHaveEffect(
     if (isDeepStrictEqual(low.model, high.model))
       throw new UsageError(
         `${file}: x-minos.thresholds: the file has no variable ${variable}`,
-        `use \${${variable}:-DEFAULT}`,
+        `write \${${variable}:-DEFAULT} where the file sets this limit, or remove the variable from x-minos.thresholds`,
       );
   }
 }

@@ -75,7 +75,10 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
   const prepared = await prepareRun({ flags, file }, { toxiproxy: null, baseImage: null });
   const { provenance, system, workload, on } = prepared;
   if (on.isVirtual === true)
-    throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
+    throw new UsageError(
+      "clusterTest: a simulated cluster runs in virtual time",
+      "use real nodes, or use campaign(…), which can run a simulation",
+    );
 
   // The number of clients is not known in advance, so the plan states the most that a test may have.
   const plan: Plan = { ...prepared.plan, concurrency: maxClients };

@@ -133,7 +133,7 @@ function diagnoseTotal(
   }
 
   if (reads.some((later) => later.node === read.node && later.callNs > read.callNs && isPossible(later))) {
-    const advice = `A later read through ${nodeOf(read)} is right. ${firstReadCounts} If it asks seq-kv: that may show old values until the node writes.`;
+    const advice = `A later read through ${nodeOf(read)} is right. ${firstReadCounts} If the node reads from seq-kv, note that seq-kv may show old values until the node writes.`;
     return { shape: "late", advice };
   }
 
@@ -150,7 +150,7 @@ function diagnoseTotal(
   const hasSubtractions = allGains > maxTotal;
   if (hasSubtractions && value > total) {
     const advice =
-      "The total is too high. A merge that keeps the greater count forgets subtractions: count them apart.";
+      "The total is too high. A merge that keeps the greater count forgets subtractions, so keep separate counts for additions and subtractions.";
     return { shape: "subtractions", advice };
   }
 

@@ -55,7 +55,7 @@ test("a script that names Node.js in its author's place runs with ours", () => {
 });
 
 test("a script whose first line names no program is refused before the run", () => {
-  expect(() => commandOf(file("e.sh", "#!/bin/sh\r\n", 0o755))).toThrow("line ends of Windows");
+  expect(() => commandOf(file("e.sh", "#!/bin/sh\r\n", 0o755))).toThrow("Windows line endings");
   expect(() => commandOf(file("f.py", "#! /no/python -u\n", 0o755))).toThrow("names /no/python");
 });
 

@@ -84,7 +84,7 @@ export function commandOf(text: string): Command {
   const isExecutable = isProgram(first);
   const shebang = isExecutable ? shebangOf(first) : undefined;
   if (shebang?.endsWith("\r") === true)
-    throw new Error(`${first} has the line ends of Windows; save it with those of Unix`);
+    throw new Error(`${first} has Windows line endings (CRLF); save it with Unix line endings (LF)`);
   if (shebang !== undefined && !isFile(shebang)) {
     // The script names a Node.js that this machine lacks, so the one that runs Minos takes its place.
     if (shebangOfNodeAlone.test(headOf(first)))
@@ -125,7 +125,8 @@ export function windowsCommandOf(first: string, args: readonly string[]): Comman
 
   const command = [resolve(found), ...args] as const;
   const unsafe = isBatchFile(found) ? command.find((arg) => unsafeInBatchArgument.test(arg)) : undefined;
-  if (unsafe !== undefined) throw new Error(`cmd.exe would change ${unsafe}: a batch file can get no " and no %`);
+  if (unsafe !== undefined)
+    throw new Error(`cmd.exe would change ${unsafe}: the arguments of a batch file must not contain " or %`);
   return command;
 }
 

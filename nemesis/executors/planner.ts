@@ -98,7 +98,11 @@ export class Planner {
     const busyNodes = others.flatMap(nodesHeldBy);
     const busyNode = nodesHeldBy(planned.action).find((node) => busyNodes.includes(node));
     if (busyNode === undefined) return planned;
-    return { type: "void", reason: `${busyNode}: another step is on there`, transient: true };
+    return {
+      type: "void",
+      reason: `${busyNode}: another step of the sequence is still active on this node`,
+      transient: true,
+    };
   }
 
   /**

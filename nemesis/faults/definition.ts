@@ -113,9 +113,9 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    * that names a field, and a closing "See …" (`reports/issue.ts`). So the other sentences must make sense alone.
    */
   readonly description: string;
-  /** What confirms its start. It completes "It has begun when" in docs/fault-kinds.md. */
+  /** What confirms its start. It completes "Minos counts the fault as begun when" in docs/fault-kinds.md. */
   readonly confirmedOn: string;
-  /** What confirms its end. It completes "It has ended when" in docs/fault-kinds.md. */
+  /** What confirms its end. It completes "Minos counts it as ended when" in docs/fault-kinds.md. */
   readonly confirmedOff: string;
   /** The fault's title in the report. Default: its kind. */
   title?(fault: F): string;

@@ -31,7 +31,7 @@ export const leftBehind = defineKind("left-behind", {
   description:
     "Cuts the target off while the rest of its group goes on writing. Minos then kills and restarts the other members, so that they may have to send the target a snapshot. The target keeps running, and keeps its clients. The field `writes` says how many writes it misses.",
   confirmedOn:
-    "the other members have acknowledged a write and have been restarted, and no byte has reached the target since before that write",
+    "the other members have acknowledged a write while no byte could reach the target, and have then been restarted",
   confirmedOff: "each link delivers bytes again",
   begins: (_, [link = ""]) => `${link.split(">")[0]} is cut off, and the others write and restart`,
   ends: () => "The node that was left behind is reachable again",

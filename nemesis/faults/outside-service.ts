@@ -37,7 +37,9 @@ function disturbCalls(trouble: ServiceTrouble): Action {
 export const outsideServiceFault = defineKind("outside-service", {
   fields: { how: oneOf(serviceTroubles) },
   description:
-    "Disturbs the calls to [the outside service](applications.md#faults-of-the-outside-service). With `how: lose-answer`, every second call is carried out and gets no answer. With `refuse`, each call gets 503. With `hold`, the calls of one caller get no answer until the fault ends.",
+    "Disturbs the calls to [the outside service](applications.md#faults-of-the-outside-service). With `how: " +
+    "lose-answer`, every other call is carried out and gets no answer. With `refuse`, each call gets 503. With " +
+    "`hold`, the calls of one caller get no answer until the fault ends.",
   confirmedOn: "the service has disturbed a call",
   confirmedOff: "the service has answered the calls that it held",
   title: ({ how }) => descriptions[how].title,

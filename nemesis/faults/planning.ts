@@ -81,7 +81,7 @@ export function planLinkFault(links: readonly DirectedLink[], view: ClusterView,
   const targets = links.map(linkName);
   const busy = targets.filter((name) => view.busyLinks.has(name));
   if (busy.length > 0)
-    return { type: "void", reason: `${busy.join(", ")}: another fault is on there`, transient: true };
+    return { type: "void", reason: `${busy.join(", ")}: another fault is still active there`, transient: true };
 
   return { type: "planned", targets, action: { ...action, links } };
 }

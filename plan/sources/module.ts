@@ -27,7 +27,10 @@ export async function systemOfModule(path: string, choice: SystemChoice = {}): P
     try {
       return validate();
     } catch (error) {
-      throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/system-module.md shows how a module looks");
+      throw new UsageError(
+        `--system ${path}: ${messageOf(error)}`,
+        "docs/system-module.md shows how to write a module",
+      );
     }
   };
 

@@ -40,7 +40,7 @@ async function workloadIn(path: string): Promise<Workload> {
   const exported = await exportsOf(file, `--workload ${path}`);
   // A module that serves a system's module too has its workload in the list `workloads`.
   const candidates = [exported["default"], exported["workloads"]].flat().filter(isWorkload);
-  const hint = "docs/library.md#write-a-workload shows how a workload looks";
+  const hint = "docs/library.md#write-a-workload shows how to write a workload";
 
   const [definition, ...others] = new Set(candidates);
   if (definition === undefined || others.length > 0)

@@ -21,6 +21,7 @@ export function readSections(data: Uint8Array): readonly DeflatedSection[] {
 
 /** Returns an inflated section. Throws a RangeError unless it has the length that was written. */
 export function checkLength(length: number, inflated: Uint8Array): Uint8Array {
-  if (inflated.length !== length) throw new RangeError("a section of the report's data has another length");
+  if (inflated.length !== length)
+    throw new RangeError("a section of the report's data is longer or shorter than its header says");
   return inflated;
 }

@@ -28,7 +28,7 @@ export function withCanary(system: System, canary: CanaryName): System {
         canary === "stale-read" && !isWeaker(consistency)
           ? stalenessOf(falsified, operations, { model: "cas-register", initial })
           : null;
-      const warning = `canary: the clients of this run falsified ${falsified.length} answers (${canary}) at ${opportunities} opportunities; a violation here is theirs, not the system's`;
+      const warning = `canary: the clients of this run falsified ${falsified.length} answers (${canary}) at ${opportunities} opportunities; a violation in this run comes from those answers, and not from the system`;
       const details = { canary, opportunities, staleness, falsified } satisfies CanaryDetails;
       return { valid: true, warnings: [warning], details };
     },

@@ -165,7 +165,7 @@ test("an operation is found by its index, ended by an answer of its own process"
 
 test("a run that does not say when its clock began is refused", async () => {
   writeFileSync(directory.environmentFile, JSON.stringify({ version: 1 }));
-  await expect(read()).rejects.toThrow("environment.json does not say when the clock began");
+  await expect(read()).rejects.toThrow("environment.json does not say when the load began");
 });
 
 test("a timestamp needs a time zone and must be near the start of the line", () => {

@@ -58,7 +58,7 @@ function clockZeroOf(directory: RunDirectory): number {
   const zeroMs = environment.clock_zero_unix_ms ?? null;
   if (zeroMs === null)
     throw new UsageError(
-      `${directory.environmentFile} does not say when the clock began: the load never did, or the file is damaged`,
+      `${directory.environmentFile} does not say when the load began, so the logs cannot be put in order of time; either the run ended before its load began, or the file is damaged`,
       `the logs are ${join(directory.path, "nodes")}/*/${logFile}`,
     );
   return zeroMs;

@@ -123,7 +123,7 @@ async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: n
 function withUnknownReason(result: Result, foreign: string | null): Result {
   if (foreign === null) return result;
   const message = `--synced-copies sends texts as values, and the system returned ${foreign.slice(0, 80)}, which no client sent`;
-  const advice = "run without --synced-copies, to see whether the system only cannot store such texts";
+  const advice = "run without --synced-copies, to see whether the system fails only because it cannot store such texts";
   return { ...result, valid: "unknown", unknown: [{ code: "vacuous", message, advice }] };
 }
 

@@ -157,7 +157,10 @@ function readPatch(path: string): Patch {
     return v.parse(patchSchema, JSON.parse(readBounded(path, maxBytesOf.document).toString()));
   } catch (error) {
     const reason = v.isValiError(error) ? 'expected {"file": …, "find": …, "replace": …}' : messageOf(error);
-    throw new UsageError(`the patch ${path} cannot be read: ${reason}`, "docs/simulation.md shows how a patch looks");
+    throw new UsageError(
+      `the patch ${path} cannot be read: ${reason}`,
+      "docs/simulation.md shows how to write a patch",
+    );
   }
 }
 

@@ -367,7 +367,7 @@ class Bisection {
     const { other, unknown } = suspect.tally;
     const example = suspect.results.find(({ valid }) => valid !== true)?.summary.split("\n")[0] ?? "";
     suspect.state = "untestable";
-    suspect.reason = `${plural(other, "run")} showed another failure and ${unknown} gave no verdict, as: ${example}`;
+    suspect.reason = `${plural(other, "run")} showed another failure and ${unknown} gave no verdict, for example: ${example}`;
   }
 
   /** Builds a commit, and runs seeds on it. If it cannot be built or run, marks it as untestable and returns false. */

@@ -149,7 +149,10 @@ async function shrinkToOutcome(found: Omit<ShrinkOptions, "onProgress">, runs: n
   const simulation = shrunk?.judged ?? original;
 
   const [violation] = simulation.verdict.violations;
-  if (violation === undefined) throw new Error(`seed ${plan.seed} showed a violation, and not again`);
+  if (violation === undefined)
+    throw new Error(
+      `seed ${plan.seed} showed a violation, but a second run of the same seed did not; check that the system is deterministic (docs/simulation.md)`,
+    );
   const size = `${plural(original.run.faults, "fault")} and ${plural(original.verdict.counts.operations, "operation")}`;
   const smaller = shrunk === null ? "not made smaller: no time was left" : `made smaller from ${size}`;
   return {

@@ -120,7 +120,10 @@ export class NodeClock {
 
   /** Starts a fault. Null ends it: the offset and the rate become normal, but the monotonic clock keeps its lead. */
   set(trouble: ClockTrouble | null): Promise<string | false> {
-    if (trouble?.how === "rate" && !this.hasRate) throw new ClusterError("the cluster has not been booted with rates");
+    if (trouble?.how === "rate" && !this.hasRate)
+      throw new ClusterError(
+        "the speed of this node's clock cannot change, because the cluster was started without the fault clock-rate",
+      );
 
     this.stop();
     this.#rate = this.shared.speed * (trouble?.how === "rate" ? trouble.rate : 1);

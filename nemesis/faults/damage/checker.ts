@@ -73,7 +73,8 @@ export function damageChecker(
   const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => matchesFile(pattern, path)));
   if (undamaged.length > 0) warnings.push(`no damage reached ${undamaged.join(", ")}`);
   const downBefore = count("down before");
-  if (downBefore > 0) warnings.push(`${downBefore} of the damages met a node that no longer started`);
+  if (downBefore > 0)
+    warnings.push(`${downBefore} of the faults that damage files hit a node that could no longer start`);
 
   const table = {
     title: message,

@@ -37,7 +37,7 @@ test("without a tolerance, `clocks` changes the time of day, and no rate", () =>
 });
 
 test("`clocks` is refused if no fault is tolerated, or if the cluster cannot do one that is", () => {
-  expect(() => clockFaultsOf("clocks", { offsetMs: 25 })).toThrow("tolerates no fault of clocks");
+  expect(() => clockFaultsOf("clocks", { offsetMs: 25 })).toThrow("tolerates no wrong clock");
   const limits = { ...tolerating({ drift: 0.1 }), capabilities: unable("clock-rate") };
   expect(() => drawn({ ...limits, seed: 1, nemesis: "clocks" })).toThrow("no such thing here");
 });

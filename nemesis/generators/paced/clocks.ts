@@ -57,7 +57,10 @@ export const clocks = {
   requirementsBeyond: { ...waivedForPacedFaults, cut_links_proved: "a short run may cut no link" },
   draw(seed, limits: ScheduleLimits) {
     const kinds = toleratedKinds(limits.system.clockTolerance ?? { offsetMs: Infinity });
-    if (kinds.length === 0) throw new Error("--nemesis clocks: the system tolerates no fault of clocks: name a kind");
+    if (kinds.length === 0)
+      throw new Error(
+        "--nemesis clocks: the system tolerates no wrong clock; to inject one anyway, name a kind of fault, such as clock-jump",
+      );
     assertDrawable(kinds, limits);
 
     const random = createRandom(seed, "nemesis");

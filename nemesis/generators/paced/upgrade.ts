@@ -41,7 +41,9 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
       `--upgrade-to: Minos cannot upgrade the nodes of this cluster: ${capabilities.upgrade.reason}`,
     );
   if (system.needsSurvivor === true && groups.some(({ members }) => members.length < 3))
-    throw new Error("an upgrade stops nodes, and this system needs survivors: give each group three or more");
+    throw new Error(
+      "an upgrade stops nodes, and this system needs survivors: give each group three or more nodes, so that some always keep running",
+    );
 
   // A fault and its recovery take about twice the length of a leader's outage, plus a second. The upgrade of a node
   // takes about as long, so it counts as one fault of its phase. A phase is the time from one upgrade to the next.

@@ -153,7 +153,9 @@ export function assertDrawable(kinds: readonly string[], limits: ScheduleLimits)
       problems.push(`${kind}: the cluster cannot do it: ${reason}`);
       isUnsupported = true;
     } else if (!isDrawable) {
-      problems.push(`${kind}: this kind is never drawn; list it under faults in a plan file`);
+      problems.push(
+        `${kind}: --nemesis cannot choose this kind of fault by itself; list it under faults in a plan file`,
+      );
     }
   }
   if (problems.length === 0) return;

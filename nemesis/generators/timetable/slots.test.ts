@@ -283,7 +283,9 @@ describe("a drawn schedule", () => {
       const fitting = kind === "client-pause" ? { ...limits, leaseMs: 1_000 } : limits;
       const ask = () => drawn({ ...fitting, seed: 3, nemesis: kind });
       if (inPlansOnly.includes(kind)) {
-        expect(ask).toThrow(`${kind}: this kind is never drawn; list it under faults in a plan file`);
+        expect(ask).toThrow(
+          `${kind}: --nemesis cannot choose this kind of fault by itself; list it under faults in a plan file`,
+        );
         continue;
       }
       expect(problemsOf(ask(), fitting)).toEqual([]);

@@ -84,7 +84,9 @@ function assertDeepCanRun(limits: ScheduleLimits): void {
     tiersOf(group, limits.system.services).every((tier) => cannotLoseMember(limits, tier)),
   );
   if (hasNoTarget)
-    throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
+    throw new Error(
+      "--nemesis deep kills nodes, and this system needs survivors: give each group three or more nodes, so that some always keep running",
+    );
 }
 
 /** The families of `deep` in the order of their first trials, with weights of its own. */

@@ -66,12 +66,12 @@ export const optionTable = {
   },
   on: {
     type: text("backend", namePattern, "auto, or the name of a backend"), default: "auto", group: "System", inPlan: "always",
-    help: "Where the nodes run. With auto, they are local processes, unless the system, the compose file or the program brings its own backend.",
+    help: "Where the nodes run. With `auto`, they are local processes, unless the system, the compose file or the program brings its own backend.",
   },
   system: {
     type: text("name", pathPattern, "a registered system's name or a module's path"), default: "store",
     group: "System", inPlan: "always",
-    help: "A name from `minos systems`, or a module's path. The system called store is the key-value store that comes with Minos. A system may change the defaults of other options. To describe your own system in a module, see docs/system-module.md.",
+    help: "A name from `minos systems`, or a module's path. The system called `store` is the key-value store that comes with Minos. A system may change the defaults of other options. To describe your own system in a module, see docs/system-module.md.",
   },
   program: {
     type: text("command", pathPattern, 'a program\'s path, or a command such as "python3 node.py"'), group: "System",
@@ -146,7 +146,7 @@ export const optionTable = {
   },
   convergence: {
     type: choice(["on", "off"]), default: "on", group: "Checks and results", inPlan: "sometimes",
-    help: "Whether all replicas must agree once the faults have ended. With off, a consistency model that allows stale reads also lets a lost write pass.",
+    help: "Whether all replicas must agree once the faults have ended. With `off`, a consistency model that allows stale reads also lets a lost write pass.",
   },
   nemesis: {
     type: text("faults", /^[a-z][a-z0-9,-]{0,511}$/, "a preset or kinds of faults, separated by commas"), default: "standard",
@@ -168,7 +168,7 @@ export const optionTable = {
   },
   rate_per_s: {
     type: orMax(number(0.1, 100_000)), default: 200, group: "Workload and faults", inPlan: "always",
-    help: "The mean number of operations per second, of all clients together. Requests start at this rate even if answers are slow. With max, each client thread sends its next request as soon as it has an answer.",
+    help: "The mean number of operations per second, of all clients together. Requests start at this rate even if answers are slow. With `max`, each client thread sends its next request as soon as it has an answer.",
   },
   concurrency: {
     type: orPerNode(whole(1, 1000)), group: "Workload and faults", inPlan: "always",
@@ -205,11 +205,11 @@ export const optionTable = {
   },
   on_violation: {
     type: choice(["end", "continue", "freeze"]), default: "end", group: "Checks and results", inPlan: "sometimes",
-    help: "What to do at the first violation. With freeze, Minos pauses all nodes, copies their data, and tells you how to inspect them.",
+    help: "What to do at the first violation. With `freeze`, Minos pauses all nodes, copies their data, and tells you how to inspect them.",
   },
   known_bugs: {
     type: text("file", pathPattern, "the path of a file, or shipped"), group: "Checks and results", inPlan: "elsewhere",
-    help: "A file that lists known bugs. These bugs then do not fail a campaign or a hunt. Write shipped for the list that comes with Minos, and separate several lists with commas. See docs/campaigns.md#known-bugs.",
+    help: "A file that lists known bugs. These bugs then do not fail a campaign or a hunt. Write `shipped` for the list that comes with Minos, and separate several lists with commas. See docs/campaigns.md#known-bugs.",
   },
   checker_time_ms: {
     type: duration(100, hourMs), default: 60_000, group: "Checks and results", inPlan: "elsewhere",

@@ -119,7 +119,10 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
 
   const rows = kind === "these" ? chosen : prefixOnSameKeys(run, chosen, toNs);
   if (rows.length > maxOperations)
-    return { ok: false, problem: `${rows.length} operations are too many for a page: take history.jsonl of the run` };
+    return {
+      ok: false,
+      problem: `${rows.length} operations are too many for a page: use the file history.jsonl in the run's folder`,
+    };
 
   try {
     const untilNs = kind === "these" ? Number.POSITIVE_INFINITY : toNs;
@@ -142,6 +145,9 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
     };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    return { ok: false, problem: "a value is longer than a report keeps: take history.jsonl of the run" };
+    return {
+      ok: false,
+      problem: "a value is longer than a report keeps: use the file history.jsonl in the run's folder",
+    };
   }
 }

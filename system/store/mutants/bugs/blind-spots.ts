@@ -38,8 +38,9 @@ export const blindSpotBugs: readonly Mutant[] = [
     kind: "must",
     title: "sessions expire by Date.now",
     description:
-      "A session expires when it was idle for three seconds by the node's own clock. A node that " +
-      "applies the log later sees other pauses, so the replicas refuse different requests.",
+      "A session expires when it was idle for three seconds by the node's own clock. A node that applies the log " +
+      "later measures different idle times, so the replicas expire different sessions and refuse different " +
+      "requests.",
     schedule: "A node is paused or cut off for three seconds, and then catches up.",
     patch: {
       file: "core/sessions.ts",
@@ -56,8 +57,9 @@ export const blindSpotBugs: readonly Mutant[] = [
     kind: "must",
     title: "Math.random chooses the session that expires",
     description:
-      "When there are too many sessions, each node expires one of the two oldest at random. The " +
-      "replicas then refuse different requests. Only virtual chance lets such a run be repeated.",
+      "When there are too many sessions, each node expires one of the two oldest at random. The replicas then " +
+      "refuse different requests. Such a run can be repeated only because the simulation also controls " +
+      "Math.random.",
     schedule: "With a small `sessions`, a client opens one more session.",
     patch: {
       file: "core/sessions.ts",
@@ -90,8 +92,8 @@ export const blindSpotBugs: readonly Mutant[] = [
     kind: "must",
     title: "one follower's acceptance decides",
     description:
-      "The leader decides what two nodes have accepted. That is a majority of three, but not of " +
-      "five or seven, where the others can elect a leader without these two.",
+      "The leader decides a command once two nodes have accepted it. That is a majority in a group of three. In a " +
+      "group of five or seven, the other nodes can elect a leader without these two.",
     schedule: "In a group of five, the leader and one follower are cut off and take a write.",
     patch: {
       file: "core/sequence-paxos-leader.ts",
@@ -103,7 +105,8 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M91",
     kind: "must",
     title: "three nodes are always a quorum",
-    description: "A quorum has at most three nodes. That is right for groups of up to five, and a minority of seven.",
+    description:
+      "A quorum has at most three nodes. That is right for groups of up to five nodes, but in a group of seven, three nodes are a minority.",
     schedule: "In a group of seven, the leader and two followers are cut off and take a write.",
     patch: {
       file: "core/sequence-paxos-state.ts",

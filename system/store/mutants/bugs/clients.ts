@@ -69,9 +69,9 @@ export const clientBugs: readonly Mutant[] = [
     kind: "should",
     title: "a timeout recorded as fail",
     description:
-      "The client reports an operation without an answer in time as one that did not happen. " +
-      "But it may still happen. Then others read a failed write, and a workload that repeats it " +
-      "writes it twice.",
+      "When an operation times out, the client reports that it did not happen, although it may still take effect. " +
+      "Other clients can then read a write that supposedly failed. A workload that repeats the failed write " +
+      "applies it twice.",
     schedule: "A write is decided, but its answer comes after the client's time-out. Another client reads the value.",
     patch: {
       file: "client/client-core.ts",

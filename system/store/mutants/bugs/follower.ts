@@ -29,11 +29,10 @@ export const followerBugs: readonly Mutant[] = [
     kind: "must",
     title: "Accept without a ballot check",
     description:
-      "A follower takes an Accept of any ballot. It still compares session and counter, but " +
-      "these begin at the same numbers under every ballot. So it can take an old leader's " +
-      "Accept for the new leader's next one, and acknowledge it under the new ballot. An Accept " +
-      "that does not fit looks like a lost message. The follower then asks the old leader for a " +
-      "new synchronization, and gets no answer.",
+      "A follower takes an Accept of any ballot. It still compares the message's session number and counter, but " +
+      "these begin at the same values under every ballot. The follower can therefore take an old leader's Accept " +
+      "for the new leader's next one, and acknowledge it under the new ballot. An Accept that does not fit looks " +
+      "like a lost message. The follower then asks the old leader for a new synchronization, and gets no answer.",
     schedule:
       "A leader synchronizes a follower, and its first Accept is delayed. Another leader " +
       "synchronizes the same follower under a greater ballot. Then the old Accept arrives " +
@@ -119,9 +118,9 @@ export const followerBugs: readonly Mutant[] = [
     kind: "must",
     title: "no resync after reconnect, and session numbers and counters dropped",
     description:
-      "A follower takes every message as the next one, and does not start over after a new " +
-      "connection. If a reset loses an Accept, the next Accept takes its place. This makes M30 " +
-      "a safety bug: each of the two guards alone hides the lack of the other.",
+      "A follower takes every message as the next one, and does not start over after a new connection. If a reset " +
+      "loses an Accept, the next Accept takes its place. The logs then differ. That takes both changes, because " +
+      "either check alone would reject the misplaced Accept.",
     schedule:
       "A connection from the leader is reset and loses an Accept. The next Accept arrives on the new connection.",
     patch: {

@@ -45,8 +45,8 @@ export const leaderBugs: readonly Mutant[] = [
     kind: "must",
     title: "commit at quorum-1",
     description:
-      "One acceptance too few is enough to decide: one disk of three nodes, or two of five. So " +
-      "a leader that is cut off decides alone.",
+      "The leader decides a command when one node fewer than a majority has accepted it: one node of three, or " +
+      "two of five. In a group of three, a leader that is cut off therefore decides alone.",
     schedule:
       "The leader is cut off from the majority and takes a write. The others elect another " +
       "leader, which takes a write too.",

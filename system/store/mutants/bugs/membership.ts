@@ -26,8 +26,9 @@ export const membershipBugs: readonly Mutant[] = [
     kind: "must",
     title: "old configuration still serves",
     description:
-      "A leader steps down when it joins the next configuration. So one that was removed never " +
-      "does. It goes on answering from its own log, while the members elect another leader.",
+      "A leader steps down only when it joins the next configuration. A leader that was removed from the group " +
+      "joins none, so it never steps down. It goes on answering from its own log, while the members elect another " +
+      "leader.",
     schedule: "The leader is removed, and clients still ask it.",
     patch: {
       file: "core/sequence-paxos.ts",
@@ -41,8 +42,9 @@ export const membershipBugs: readonly Mutant[] = [
     kind: "must",
     title: "new configuration starts with a hole",
     description:
-      "A node that joins takes the index and the members from the snapshot, but keeps the keys of " +
-      "its own last snapshot. It lacks what was written since, and serves old values once it leads.",
+      "A node that joins a group gets a snapshot from another member. It takes the log index and the list of " +
+      "members from that snapshot, but keeps its own, older keys and values. The node therefore lacks the latest " +
+      "writes, and serves old values once it leads.",
     schedule: "A node is added after writes that it has not seen. Later it leads.",
     patch: {
       file: "core/group-state.ts",
@@ -58,7 +60,7 @@ export const membershipBugs: readonly Mutant[] = [
     title: "removed member votes",
     description:
       "After a change, every node with a known disk takes part in elections. A removed node can " +
-      "lead, and counts itself towards a majority of the members. Two such majorities need not meet.",
+      "lead, and counts itself towards a majority of the members. Two such majorities need not have a node in common.",
     schedule: "A group shrinks from four to three. The removed node and one member are cut off from the other two.",
     patch: {
       file: "core/member.ts",
@@ -75,8 +77,9 @@ export const membershipBugs: readonly Mutant[] = [
     kind: "must",
     title: "two changes at once",
     description:
-      "The leader takes a second change while the first is undecided, and puts it in the place of " +
-      "the first. Its followers have the first already. So they begin one epoch with different members.",
+      "The leader accepts a second change of the members while the first is undecided, and replaces the first " +
+      "change with it. Its followers already have the first change. Leader and followers therefore disagree about " +
+      "the members of the next configuration.",
     schedule: "Two different changes reach the leader before it has decided one.",
     patch: {
       file: "core/requests.ts",

@@ -41,8 +41,8 @@ export const readBugs: readonly Mutant[] = [
     kind: "must",
     title: "read confirmed by an old round",
     description:
-      "The leader keeps the confirmations of one round of reads for the next. After the first " +
-      "round it never asks again, and so it does not notice that it was replaced.",
+      "Before it answers reads, a leader has a majority confirm that it still leads. This leader reuses the first " +
+      "confirmations for all later reads, so it does not notice that it was replaced.",
     schedule:
       "The leader serves a read and is cut off. The others elect another leader and overwrite a " +
       "key. A client reads the key from the old leader.",
@@ -85,8 +85,8 @@ export const readBugs: readonly Mutant[] = [
     kind: "must",
     title: "a read joins the round under way",
     description:
-      "A read does not wait for the next round, but joins the one under way. The followers may have " +
-      "confirmed that round before the read arrived.",
+      "A read does not wait for the leader's next round of confirmations, but joins the round that is under way. " +
+      "The followers may have confirmed that round before the read arrived.",
     schedule:
       "A confirmation is held on its way to the leader. The others elect another leader and overwrite " +
       "a key. A client reads the key from the old leader, which then gets the confirmation.",

@@ -35,8 +35,8 @@ export const runtimeBugs: readonly Mutant[] = [
     kind: "must",
     title: "connection number reused",
     description:
-      "A node gives each connection to a peer the same number. The peer takes the second for an old " +
-      "one and refuses it. So the link stays down until one of them restarts.",
+      "A node gives each connection to a peer the same number. After a reconnect, the peer mistakes the new " +
+      "connection for the old one, and refuses it. The link stays down until one of the two nodes restarts.",
     schedule: "Connections end while both of their nodes live on.",
     patch: { file: "core/link.ts", find: "  return () => ++last;\n", replace: "  return () => (last = 1);\n" },
   },
@@ -45,8 +45,9 @@ export const runtimeBugs: readonly Mutant[] = [
     kind: "must",
     title: "data of an old connection delivered",
     description:
-      "A node takes messages from a connection that a newer one has replaced. So the link is no " +
-      "longer in order. Session numbers hide most of that from clients; an invariant sees it.",
+      "A node takes messages from a connection that a newer one has replaced. Messages can then arrive out of " +
+      "order. Session numbers hide most of that from the clients, but the simulation's checks of the nodes' inner " +
+      "state notice it.",
     schedule: "A stalled link holds messages while its sender connects again. Then both connections deliver.",
     patch: {
       file: "core/link.ts",
@@ -73,8 +74,8 @@ export const runtimeBugs: readonly Mutant[] = [
     kind: "must",
     title: "torn snapshot accepted",
     description:
-      "A start takes the whole pieces at the beginning of a torn snapshot file for the snapshot. " +
-      "The keys and sessions of the other pieces are gone.",
+      "A snapshot file consists of pieces. If a crash has left only the first pieces, a starting node mistakes " +
+      "them for the whole snapshot. The keys and sessions of the missing pieces are gone.",
     schedule: "A node loses power while it writes a snapshot, and only some sectors reach the disk.",
     patch: {
       file: "runtime/snapshot-file.ts",

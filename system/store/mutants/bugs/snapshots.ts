@@ -10,8 +10,8 @@ export const snapshotBugs: readonly Mutant[] = [
     kind: "must",
     title: "deduplication lost in a snapshot",
     description:
-      "A snapshot brings back the sessions without their answers. A node that starts from it " +
-      "applies a repeated request again, while the others answer it from the session.",
+      "A snapshot stores the clients' sessions, but not the answers that they have got. A node that starts from " +
+      "the snapshot applies a repeated request again, while the others answer it from the session.",
     schedule: "A node restarts from a snapshot, or installs one. A client repeats a request from before it.",
     patch: {
       file: "core/sessions.ts",
@@ -24,8 +24,8 @@ export const snapshotBugs: readonly Mutant[] = [
     kind: "must",
     title: "snapshot index off by one",
     description:
-      "A snapshot names the index of its last command, and not the number of its commands. A " +
-      "node that starts from it takes that command a second time.",
+      "A snapshot should name the index of the first command that it lacks, but names the index of its last " +
+      "command. A node that starts from the snapshot applies that command a second time.",
     schedule: "A node restarts from a snapshot, or installs one.",
     patch: { file: "core/snapshot.ts", find: "return { index, ballot,", replace: "return { index: index - 1, ballot," },
   },
@@ -34,8 +34,8 @@ export const snapshotBugs: readonly Mutant[] = [
     kind: "must",
     title: "accepted tail dropped at a snapshot",
     description:
-      "When a node takes or installs a snapshot, it drops the commands that it has accepted beyond " +
-      "it from its disk. A majority may have counted on them, so a crash can lose a decided write.",
+      "When a node takes or installs a snapshot, it also deletes the accepted commands that are newer than the " +
+      "snapshot from its disk. A majority may have counted on them, so a crash can lose a decided write.",
     schedule: "A node takes a snapshot while it holds commands that are not yet decided.",
     patch: {
       file: "core/sequence-paxos-state.ts",
@@ -67,7 +67,7 @@ export const snapshotBugs: readonly Mutant[] = [
     title: "the order of sessions is lost in a snapshot",
     description:
       "A snapshot lists the sessions by their ids, and not by their last use. A node that starts " +
-      "from it expires other sessions than its peers, and so refuses other requests.",
+      "from it expires different sessions than its peers do, and so refuses different requests.",
     schedule: "With a small `sessions`, a node starts from a snapshot. Then a client opens one more session.",
     patch: {
       file: "core/sessions.ts",
