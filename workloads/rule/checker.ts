@@ -6,19 +6,23 @@ import { settledFunction } from "../../cluster/index.js";
 import { plural } from "../../common/index.js";
 import { runnerEvents, type History, type RuleJudgement } from "../../history/index.js";
 
+type RuleViolation = RuleJudgement["violations"][number];
+
 export const ruleChecker: Checker = {
   name: "rule",
   question: "whether the history keeps the client's own rule",
   check(run) {
     const { history } = packedRunOf(run);
     const judgement = runnerEvents(history.others, "rule-judged").at(-1)?.detail;
+    // The run itself says why it has ended early, and that must lead the verdict. So this reason has a cause of low rank.
     if (judgement === undefined)
       return {
         valid: "unknown",
-        unknown: [unknownReason("cut-short", "the run ended before the rule could judge it")],
+        unknown: [unknownReason("too-short", "the run ended before the rule could judge it", "interrupted")],
       };
 
-    const { checked, violations } = judgement;
+    const { checked } = judgement;
+    const violations = judgement.violations.map((violation) => withDoubtOfTime(violation, history));
     const reasons = [whyRuleFailed(judgement), whyUnsettled(history), whyNothingChecked(judgement)];
     const unknown = reasons.filter((reason) => reason !== null);
     return {
@@ -30,6 +34,18 @@ export const ruleChecker: Checker = {
     };
   },
 };
+
+/**
+ * A report tells the faults just before the operations that a violation names. If those are all final reads, the damage
+ * may be much older, and the reader must know that before blaming the last fault.
+ */
+function withDoubtOfTime(violation: RuleViolation, history: History): RuleViolation {
+  const isOfFinalReads = violation.operations.every((index) => history.phase(index) === "final-read");
+  if (!isOfFinalReads) return violation;
+
+  const doubt = "The rule names only final reads, so any fault of the run may be the cause, and not only the last one.";
+  return { ...violation, message: `${violation.message} ${doubt}` };
+}
 
 function whyRuleFailed({ error }: RuleJudgement): UnknownReason | null {
   if (error === undefined) return null;

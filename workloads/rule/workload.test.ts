@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { resultsOf } from "../../checker/index.js";
 import { nodeNames, type DescribedRule, type DrawPrompt } from "../../cluster/index.js";
-import type { HistoryEvent, JsonValue, RuleJudgement } from "../../history/index.js";
+import { operationsOf, type HistoryEvent, type JsonValue, type RuleJudgement } from "../../history/index.js";
 import type { Generator } from "../generator.js";
 import { testOptions } from "../testing/options.js";
 import type { WorkloadOptions } from "../workload.js";
@@ -72,14 +72,20 @@ test.each([
   expect(operations.map((operation) => operation.function)).toEqual(functions);
 });
 
-function resultFor(detail: RuleJudgement | null, settled = true) {
+function resultFor(detail: RuleJudgement | null, settled = true, phase: "load" | "final-read" = "load") {
   const about = { process: 0, function: "settled", key: null };
   const events: HistoryEvent[] = [
-    { type: "invoke", time: 1, thread: 0, node: "n1", input: null, ...about },
+    { type: "invoke", time: 1, thread: 0, node: "n1", input: null, phase, ...about },
     { type: "ok", time: 2, output: settled, ...about },
     ...(detail === null ? [] : [{ type: "runner", time: 3, what: "rule-judged", detail } as const]),
   ];
-  return resultsOf(ruleChecker, { mode: "run", initial: null, events, operations: [], faults: [] })[0];
+  return resultsOf(ruleChecker, {
+    mode: "run",
+    initial: null,
+    events,
+    operations: operationsOf(events),
+    faults: [],
+  })[0];
 }
 
 test("a rule that holds in some cases is valid, and the verdict says in how many", () => {
@@ -89,10 +95,20 @@ test("a rule that holds in some cases is valid, and the verdict says in how many
   });
 });
 
+test("a violation that names only final reads says that any fault may be its cause", () => {
+  const judgement = { checked: 1, violations: [{ class: "short", message: "A unit is missing.", operations: [0] }] };
+
+  const duringLoad = resultFor(judgement)?.violations[0];
+  const atEnd = resultFor(judgement, true, "final-read")?.violations[0];
+
+  expect(duringLoad?.message).toBe("A unit is missing.");
+  expect(atEnd?.message).toMatch(/^A unit is missing\. .* any fault of the run may be the cause/);
+});
+
 test.each([
   ["has checked no case", resultFor({ checked: 0, violations: [] }), "checker-unsatisfied"],
   ["has failed", resultFor({ checked: 0, violations: [], error: "it threw" }), "checker-failed"],
-  ["was never asked", resultFor(null), "cut-short"],
+  ["was never asked", resultFor(null), "too-short"],
   ["has judged a system that had not settled", resultFor({ checked: 3, violations: [] }, false), "not-settled"],
 ])("a rule that %s gives unknown", (_what, result, cause) => {
   expect(result).toMatchObject({ valid: "unknown", unknown: [{ cause }] });
