@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
 import { composeFileIn, writeRoles, type ComposeOptions } from "../../docker/compose/index.js";
+import { ClusterError } from "../../cluster/index.js";
 import { packageInfo, UsageError } from "../../common/index.js";
 import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
@@ -110,7 +111,9 @@ function findRoles(options: ComposeOptions, mayFail: boolean, terminal: Terminal
     const { code, message, hint } = failureOf(error);
     if (!mayFail || (code !== "usage" && code !== "machine")) throw error;
     const reason = `no roles are written: ${message}`;
-    return [hint === null ? reason : `${reason}; ${hint}`];
+    // The last lines of a failed build or boot usually name its cause.
+    const lastLines = error instanceof ClusterError ? error.logTail.map((line) => `  ${line}`) : [];
+    return [hint === null ? reason : `${reason}; ${hint}`, ...lastLines];
   });
 }
 
