@@ -21,7 +21,7 @@ const python: Scaffold = {
   command: "python3 minos_client.py",
   state: "stored, tries = {}, []",
   bodies: [
-    "tries.append(host); assert len(tries) != 2; return stored",
+    "tries.append(server); assert len(tries) != 2; return stored",
     "return db.get(key)",
     'assert key != "lost"; db[key] = text',
   ],
@@ -31,7 +31,7 @@ const go: Scaffold = {
   language: "go",
   source: "minos-client/main.go",
   command: "go -C minos-client run .",
-  state: "var stored, tries = map[string][]byte{}, 0",
+  state: 'import "errors"\nvar stored, tries = map[string][]byte{}, 0',
   bodies: [
     'if tries++; tries == 2 { return errors.New("down") }',
     "if true { return stored[key], nil }",
@@ -51,7 +51,9 @@ const requests = [
 
 function talk({ language, source, command }: Scaffold, change: (text: string) => string) {
   const cwd = temporaryFolder();
-  cpSync(join("examples/client-scaffold", language), cwd, { recursive: true });
+  for (const part of ["library", "store"])
+    cpSync(join("examples/client-scaffold", part, language), cwd, { recursive: true });
+
   writeFileSync(join(cwd, source), change(readFileSync(join(cwd, source), "utf8")));
   const input = requests.map((request, id) => `${JSON.stringify({ id, ...request })}\n`).join("");
   const { stdout, stderr } = spawnSync("sh", ["-c", command], { cwd, input, encoding: "utf8" });

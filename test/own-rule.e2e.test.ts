@@ -4,7 +4,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { isNightly } from "./testing/cases.js";
-import { documentOf, lenientPlan, minos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, lenientPlan, lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
 
 interface Template {
   readonly language: string;
@@ -69,7 +69,9 @@ function folderWith({ language, source, changes }: Template, further: Template["
 
 async function run(cwd: string, command: string, more: readonly string[] = [], environment = {}) {
   const load = ["--time-limit", "1s", "--keys", "1", "--concurrency", "2", "--operation-timeout", "10s"];
-  const args = ["run", "--client", command, "--nemesis", "none", ...load, ...lenientPlan(), ...more, "--json"];
+  // Without a system there are no nodes, so no minimum can count by node.
+  const plan = lenientPlan({ requirements: { ...lenientRequirements, operations_per_node: 0 } });
+  const args = ["run", "--client", command, "--nemesis", "none", ...load, ...plan, ...more, "--json"];
   return documentOf(await minos(args, { cwd, environment }));
 }
 

@@ -27,7 +27,7 @@ export const settings = { retry: ["same-key", "no-key", "give-up"] };
 export default ({ retry }) => ({
   name: "mailer",
   functions: ["submit"],
-  timing: { electionTimeoutMs: 200 },
+  timing: { electionTimeoutMs: 200, loadAfterReturnMs: 300 },
   ports: { client: 8000, peer: 8000, admin: 8000 },
   electsLeaders: false,
   defaults: { nodes: 1, workload: "effects", rate_per_s: 50, recovery_bound_ms: 2_000 },
