@@ -88,7 +88,8 @@ export function readmeWithFinds(results = readResults(), hunts = readHunts()): s
     ["system", "bug", "searched with", "result"],
     [...huntedHeadlines(recentHunts), ...aimedHeadlines],
   );
-  return filled("README.md", { yardstick: `${sentences.join(" ")}\n\n${rowsOfBugs}` });
+  const footnote = rowsOfBugs.includes("†") ? "\n\n† This run shared the machine with another measurement." : "";
+  return filled("README.md", { yardstick: `${sentences.join(" ")}\n\n${rowsOfBugs}${footnote}` });
 }
 
 export function yardstickPage(results = readResults(), hunts = readHunts()): string {
