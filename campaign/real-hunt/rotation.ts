@@ -16,7 +16,7 @@
 // A run ends at its first violation, so a frequent bug would hide all others. The pair that has led to a failure is
 // therefore left out for some runs. Its workload and its family both go on, but in different runs. The very next run
 // does without the workload, because a bug that only watchers see, for example, often shows under many families.
-import { createRandom, plural } from "../../common/index.js";
+import { createRandom } from "../../common/index.js";
 import { minLargeGroup, type FaultFamily } from "../../nemesis/index.js";
 import { keyOfPair, type Pair } from "../record/reach.js";
 import type { Shard } from "../record/shards.js";
@@ -251,7 +251,7 @@ function choiceFor<C extends Choice>(pair: Pair, { choices, ended, underWay }: R
   const earlier = [...ended, ...underWay];
   const usedShareOf = ({ nodes, weight }: Choice): number => {
     const runs = earlier.filter((turn) => turn.nodes === nodes).length;
-    const partOfNextRun = createRandom(seed, plural(nodes, "node")).integer(50, 99) / 100;
+    const partOfNextRun = createRandom(seed, `${nodes} nodes`).integer(50, 99) / 100;
     return (runs + partOfNextRun) / weight;
   };
 
