@@ -213,7 +213,10 @@ function toldTogether(faults: readonly FaultSpan[]): readonly (readonly FaultSpa
 /** A sentence tells at most this many faults of a sequence, which are its last ones. */
 const maxPhrases = 4;
 
-/** These faults wait for their moment, which lies somewhere between their request and the exit of their nodes. */
+/**
+ * The kinds of faults that do not strike when they are requested. A crash point, for example, waits until its node makes
+ * a certain call. So the story gives a range of time for such a fault, from its request to the exit of its nodes.
+ */
 const waitingKinds: ReadonlySet<string> = new Set(["crash-point", "kill-after", "power-cut"]);
 
 function describeStart(run: Run, faults: Disturbance): string {
