@@ -1,6 +1,7 @@
 // Shows that the default patterns find the panics of common runtimes, and nothing that a correct system logs.
 import { expect, test } from "vitest";
 import { PanicReader, unwatchedProcesses, type ProcessEnds } from "./panic-reader.js";
+import { findPanics } from "./panics.js";
 
 function readerOf(log: string, reader = new PanicReader()): PanicReader {
   for (const line of log.split("\n")) reader.take(line);
@@ -62,6 +63,8 @@ test.for([
     "KeyError: 1",
   ],
   [python.replaceAll(/^/gm, "0|db  | "), "python", "KeyError: 3"],
+  [python.replace("KeyError", "another thread logs this: 1\nKeyError"), "python", "KeyError: 3"],
+  [python.replace("KeyError: 3", "main.<locals>.Refused"), "python", "Refused"],
   [`10:00:01 db.1 | ${java}`, "java", "IllegalStateException"],
   ["Crash dump is being written to: erl_crash.dump...done", "/erts/beam.smp", "Crash dump"],
   ["thread 'tokio-runtime-worker' panicked at a.rs:1:1:", "/bin/db", "tokio"],
@@ -77,6 +80,22 @@ test.for([
     expect(panicIn(log, program)).toContain(line);
   },
 );
+
+test("the mixed tracebacks of two threads that have lost their connections are no panic", () => {
+  const frame = '  File "socketserver.py", line 691, in process_request_thread';
+  const log = [
+    "Traceback (most recent call last):",
+    frame,
+    "Exception occurred during processing of request from ('10.0.0.1', 54444)",
+    "Traceback (most recent call last):",
+    frame,
+    "BrokenPipeError: [Errno 32] Broken pipe",
+    frame,
+    "BrokenPipeError: [Errno 32] Broken pipe",
+  ];
+
+  expect(findPanics(log)).toEqual([]);
+});
 
 test("a traceback of Patroni is no panic of the PostgreSQL that it stops", () => {
   expect(panicIn(python, "/usr/lib/postgresql/15/bin/postgres")).toBeUndefined();

@@ -73,8 +73,9 @@ const patterns: readonly Pattern[] = [
   // Panics of Go and Rust that may have been recovered. A supervisor may put its own prefix before each line.
   { kind: "catchable", text: /^(?:(?:.{0,60} )?(?:panic: .*|fatal error: .*|thread '.*'(?: \(\d+\))? panicked at .*?(?::\n.*)?)|Aborted)$/m },
   // An uncaught exception of Python. The pattern must not match a traceback that only leads to a further exception
-  // ("During handling…"), so that the last exception of a chain is quoted.
-  { kind: "catchable", text: /^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n(?: .*\n)+?(?: {4}\| (?!Traceback))?(?<line>\w.*)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true, handlingOf: handlingOfTraceback },
+  // ("During handling…"), so that the last exception of a chain is quoted. Other threads may log between the lines of a
+  // traceback, so the exception is the first line that begins with a name alone, or with a name and a colon.
+  { kind: "catchable", text: /^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n(?:(?!Traceback|[\w.<>]+(?:: .*)?$).*\n)+?(?: {4}\| )?(?<line>[\w.<>]+(?:: .*)?)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true, handlingOf: handlingOfTraceback },
   // An uncaught exception of Java.
   { kind: "catchable", text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
   // An uncaught exception of Node.js: the error, which may follow a line of carets, and later the version of Node.js.
