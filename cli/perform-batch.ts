@@ -195,7 +195,8 @@ function newFindLines({ header, tally }: BatchRecord, run: number, result: RunSu
   if (!isRealHunt(header)) return result.report === undefined ? [] : [`  report ${result.report}`];
 
   const find = summarise(tally, null).finds?.find(({ runs }) => runs.length === 1 && runs[0] === run + 1);
-  return find === undefined ? [] : findLines(find);
+  // The commands need an idle machine, so only the summary gives them.
+  return find === undefined ? [] : findLines({ ...find, again: undefined, shrink: undefined });
 }
 
 /**

@@ -422,17 +422,26 @@ describe("the summary", () => {
       "found    stale read in 1 run, first in run 1",
       "  why",
       `  in     trial 2, family ${familiesOf(cell)[1]}, workload set`,
-      `  again  minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --rate 40 --time-limit 60s --seed 10 --on local`,
+      expect.stringMatching(/^ {2}again {2}minos replay .*runs\/one$/),
       expect.stringMatching(/^ {2}shrink minos shrink .*runs\/one$/),
     ]);
   });
 
-  test("names an option once in the command of a find, if the user has given it too", () => {
+  test("gives each run the command that makes it again", () => {
+    const { make, summary } = sessionOf();
+    const cell = make(staleRead);
+
+    expect(summary().results[0]?.again).toBe(
+      `minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --rate 40 --time-limit 60s --seed 10 --on local`,
+    );
+  });
+
+  test("names an option once in the command of a run, if the user has given it too", () => {
     const record = newRecord(newResultsFolder(), { ...work, load_words: ["--time-limit", "20s"] });
     const { make, summary } = sessionOf(smallHunt, record);
     make(staleRead);
 
-    expect(summary().finds?.[0]?.again?.match(/--time-limit \S+/g)).toEqual(["--time-limit 20s"]);
+    expect(summary().results[0]?.again?.match(/--time-limit \S+/g)).toEqual(["--time-limit 20s"]);
   });
 
   const failedBoot = () => resultOf(2, { summary: "n1 ended", error: { code: "system", message: "n1 ended" } });

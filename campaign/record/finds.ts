@@ -24,7 +24,7 @@ export interface Find {
   /** The paths of the run's folder and of its report, unless its files are lost. */
   readonly directory: string | undefined;
   readonly report: string | undefined;
-  /** The command that makes the run again. */
+  /** The command that repeats the failure. If the run's files are lost, it makes a new run with the same options. */
   readonly again: string | undefined;
   /** The command that shrinks the run. A known bug has none, and neither has a run whose files are lost. */
   readonly shrink: string | undefined;
@@ -38,7 +38,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
   for (const sameRuns of groupBy(violated, (row) => row.find ?? classesOf(row).join()).values()) {
     const [first] = sameRuns;
     if (first === undefined) continue;
-    const { report, again, find, violations = [], story = [] } = first;
+    const { report, find, violations = [], story = [] } = first;
     const summary = story.length > 0 ? story.join(" ") : (first.summary ?? "");
     const directory = directoryOf(first);
 
@@ -46,6 +46,8 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
     // `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`.
     const planOptions = { ...options, settings: options["set"] };
     const shrink = isShrinkable ? allowingCode(`minos shrink ${quoted(directory)}`, planOptions) : undefined;
+    const again =
+      directory === undefined ? first.again : allowingCode(`minos replay ${quoted(directory)}`, planOptions);
     // If the system's documentation allows the violation, the key of the find is the message that says so. Look up
     // where the documentation says it.
     const source = violations.find(({ documented }) => documented?.message === find)?.documented?.source;
