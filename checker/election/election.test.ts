@@ -28,7 +28,7 @@ test("a leader that goes on beside its successor is a violation, which names the
 
   expect(others).toEqual([]);
   expect(violation?.message).toBe(
-    'Process 0 still believed that it was the leader of "k0" when process 1 did too, so both led at once for at least 444 ms. Process 1 answered yes between two yeses of the tenure 1 of process 0. No pause, starvation or wrong clock explains that.',
+    'Process 0 still believed that it was the leader of "k0" when process 1 did too, so both led at once for at least 444 ms. Process 1 answered yes between two yeses of the tenure 1 of process 0. The old leader was not paused or starved, and its clock was right.',
   );
   expect(violation?.operations.map((index) => history.callNs(index) / 1e6)).toEqual([2_000, 2_005, 2_050]);
 });

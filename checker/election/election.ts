@@ -98,7 +98,8 @@ function violationOf({ older, newer, witnesses }: Overlap, { before, between, af
   const message =
     `Process ${older.process} still believed that it was the leader${ofKey} when process ${newer.process} did too, ` +
     `so both led at once${lasting}. Process ${between.process} answered yes between two yeses of the tenure ` +
-    `${show(before.output)} of process ${before.process}. No pause, starvation or wrong clock explains that.`;
+    `${show(before.output)} of process ${before.process}. ` +
+    "The old leader was not paused or starved, and its clock was right.";
   return { class: "two leaders", message, operations: [before.index, between.index, after.index] } satisfies Finding;
 }
 
