@@ -181,7 +181,8 @@ function assertFilesExist(files: readonly string[]): void {
   if (missing === undefined) return;
   throw new UsageError(
     `--compose: there is no file ${missing}`,
-    "give the path of a file such as compose.yml; a comma separates files",
+    "give the path of a file such as compose.yml, with commas between several files. " +
+      "If the path comes from a stored run, run this command in the folder in which you started that run",
   );
 }
 
