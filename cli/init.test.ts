@@ -43,7 +43,7 @@ test.each([
   async (language, own, client) => {
     const { cwd, minos } = folderWith({ "my: stack.yml": "services: {}" });
     const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
-    expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml"]);
+    expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore"]);
     expect(written["next"]).toContain(`npx --no-install minos run --compose 'my: stack.yml' --client ${client}`);
     const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
     const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), seeds: "1..3" };
@@ -55,6 +55,15 @@ test.each([
     expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, seeds: {} } });
   },
 );
+
+test("a project keeps its own .gitignore, and still gets its client", async () => {
+  const { cwd, minos } = folderWith({ "compose.yml": "services: {}", ".gitignore": "mine" });
+
+  await minos("init", "--test", "store");
+
+  expect(readdirSync(cwd)).toContain("minos_client.py");
+  expect(readFileSync(join(cwd, ".gitignore"), "utf8")).toBe("mine");
+});
 
 test.each([
   ["effects", "applications.md", "submit"],

@@ -12,6 +12,8 @@ interface Language {
   readonly source: string;
   /** The commands to run after each change of the client. */
   readonly build: readonly string[];
+  /** What building or starting the client leaves behind, as patterns for `.gitignore`. */
+  readonly generated: readonly string[];
   /** The command that starts the client. */
   readonly client: string;
   /** The lines of the workflow's steps that make the client ready. */
@@ -25,12 +27,14 @@ const languages = {
     source: "minos-client/main.go",
     // The client is built once, because `go run` would link it again each time that Minos starts a client process.
     build: [goBuild],
+    generated: ["/minos-client/client"],
     client: "minos-client/client",
     setUp: ["- uses: actions/setup-go@v5", "  with:", "    go-version-file: minos-client/go.mod", `- run: ${goBuild}`],
   },
   python: {
     source: "minos_client.py",
     build: [],
+    generated: ["__pycache__/"],
     client: "python3 minos_client.py",
     setUp: [
       "- uses: actions/setup-python@v5",
@@ -41,7 +45,7 @@ const languages = {
     ],
   },
   // The workflow installs Node.js and the project's packages anyway.
-  javascript: { source: "minos-client.mjs", build: [], client: "node minos-client.mjs", setUp: [] },
+  javascript: { source: "minos-client.mjs", build: [], generated: [], client: "node minos-client.mjs", setUp: [] },
 } as const satisfies Record<LanguageName, Language>;
 
 export interface ComposeFlags extends ClientChoice {
@@ -86,6 +90,10 @@ export function composeSetup(flags: ComposeFlags, path: string) {
 
   const written = new Map<string, string>();
   if (language) written.set(join(".github", "workflows", "minos.yml"), workflowOf(relativeFiles, language));
+  if (language && !existsSync(join(directory, ".gitignore"))) {
+    const ignored = ["node_modules/", "/store/", ...language.generated];
+    written.set(".gitignore", `${ignored.join("\n")}\n`);
+  }
 
   return {
     /** The folders in `examples/` whose files are copied: the part to fill in, and the one that speaks the protocol. */

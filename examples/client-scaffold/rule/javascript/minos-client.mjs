@@ -28,4 +28,6 @@ function judge(history, check) {
   }
 }
 
+// TODO: To notice lost data, add a function that reads what a key holds, and name it as in `reads: ["tickets"]`.
+// Minos calls it after faults and at the end of the run, and judge() sees its answers.
 await serve({ connect, functions: { book }, draw, judge });

@@ -29,4 +29,6 @@ def judge(history, check):
             check(first is sale, "sold twice", f"Seat {sale.input} of {sale.key} was sold twice.", first, sale)
 
 
+# TODO: To notice lost data, add a function that reads what a key holds, and name it as in reads=["tickets"].
+# Minos calls it after faults and at the end of the run, and judge() sees its answers.
 minos.serve(connect, {"book": book}, draw=draw, judge=judge)

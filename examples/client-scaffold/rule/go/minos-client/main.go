@@ -39,5 +39,7 @@ func judge(history []Operation, check Check) {
 }
 
 func main() {
+	// TODO: To notice lost data, add a function that reads what a key holds, and name it in Reads: []string{"tickets"}.
+	// Minos calls it after faults and at the end of the run, and judge sees its answers.
 	serve(Client{Connect: connect, Functions: Functions{"book": book}, Draw: draw, Judge: judge})
 }
