@@ -91,8 +91,8 @@ const optionNames = ["consistency", "level", "onlyLevel", "budget", "model", "in
  *
  * The result numbers the transactions from 0, in the order of their calls.
  *
- * Rejects if the name of an option, the level or the model is unknown, or the signal aborts. It also rejects if
- * the verifier refutes an answer, which is a bug in Minos.
+ * Rejects if the name of an option, the level or the model is unknown, or the signal aborts. A separate
+ * verifier tests each result. If it disagrees, that is a bug in Minos, and the promise rejects too.
  *
  * @example
  * ```ts

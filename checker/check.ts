@@ -65,8 +65,8 @@ export interface CheckOptions {
   /** The initial value of every key. Default: the value in the history's header, or null. */
   readonly initial?: JsonValue;
   /**
-   * Limits time and memory for the whole check, and configurations for each key.
-   * A key that exceeds a limit is unknown.
+   * The limits of the check. `timeMs` and `memoryMb` apply to the whole history, and `configurations` is the number of
+   * states that the search may visit for each key. A key that exceeds a limit is unknown.
    */
   readonly budget?: BudgetLimits;
   /** How to search. Default: chosen for each key, and reported in the key's result. */
@@ -85,14 +85,14 @@ const sliceMs = 20;
 /**
  * Checks whether a history is linearizable, or satisfies the weaker `consistency` of the options. The result's `valid`
  * is:
- * - true, with a linearization of each key. If the search of a set, a counter or a queue does not
- *   end, `proved` names the weaker property that holds;
+ * - true, with an order of each key's operations that explains all answers. If Minos had to give up that search for a
+ *   set, a counter or a queue, `proved` names the weaker property that it has checked instead;
  * - false, with the operations that contradict each other;
  * - "unknown", if a budget ran out, the history is malformed or can mean two things, or no answer
  *   could have contradicted the model.
  *
- * Rejects if the name of the model or of an option is unknown, the signal aborts, or your model throws. It also rejects
- * if the verifier refutes an engine's answer, which is a bug in Minos.
+ * Rejects if the name of the model or of an option is unknown, the signal aborts, or your model throws. A separate
+ * verifier tests each result. If it disagrees, that is a bug in Minos, and the promise rejects too.
  *
  * @example
  * ```ts

@@ -10,7 +10,7 @@ export interface HistoryPlace {
 
 /**
  * The error for a history that cannot be judged, such as one with a return without a call.
- * Readers return it, and `operationsOf` throws it. The message says what was expected and found.
+ * `readHistory` and `readTransactions` return it, and do not throw it. Its message says what was expected and found.
  *
  * @example
  * ```ts

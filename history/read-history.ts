@@ -11,8 +11,8 @@ import { bytesOf, memorySource, type Source } from "./source.js";
 import { assertOptionsUsed } from "./unused-options.js";
 
 /**
- * Reads a recorded history in any known format, from text, from bytes, which gzip may have packed, or from the
- * result of `openSource`. Returns MalformedHistory for bad content, and does not throw it.
+ * Reads a recorded history in any known format. `from` is its text, its bytes, or a source that is already open. The
+ * bytes may be compressed with gzip. If the content is wrong, the function returns a MalformedHistory.
  * Throws InputTooLarge if the history does not fit in memory.
  *
  * @example

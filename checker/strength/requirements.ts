@@ -178,7 +178,7 @@ export const requiredRequirements = {
     description: [
       "share",
       "share of indeterminate operations",
-      "such an operation can explain almost any answer; operations without a quorum do not count",
+      "such an operation can explain almost any answer; those made while the faults left no quorum do not count",
     ],
     measure: measure.infoShare,
     default({ isPaced, mustRecover, workloadCount }) {

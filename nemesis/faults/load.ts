@@ -85,8 +85,9 @@ const slowClients = defineKind("slow-clients", {
   fields: { bytes_per_s: whole(minBytesPerS) },
   description:
     "Makes every other client of the target read its answers slowly, and wait longer for them. Such a client " +
-    "reads only `bytes_per_s` from each connection. Meanwhile watchers stay open, and transactions read a key " +
-    "twice. See [slow clients](faults.md#slow-clients).",
+    "reads only `bytes_per_s` from each connection. Watchers stay open during the fault. A slow client's " +
+    "transaction reads one key twice, which shows whether its snapshot has survived the wait. " +
+    "See [slow clients](faults.md#slow-clients).",
   confirmedOn: "a slow client has received an answer",
   confirmedOff: "the clients have read at full speed for a while, and no slow operation is open",
   begins: ({ bytes_per_s }) => `Half of the clients read only ${bytes_per_s} bytes a second`,

@@ -42,7 +42,10 @@ export interface Test {
   readonly name?: string | undefined;
   /** The number of nodes. Default: 6. */
   readonly nodes?: number | undefined;
-  /** Nodes in one replication group. Default: 3, or all nodes if there is only one or the system has `defaults`. */
+  /**
+   * The number of nodes that hold copies of the same keys. Default: 3. All nodes form one group if there is only one
+   * node, or if the system has `defaults` that name no `replication`.
+   */
   readonly replication?: number | undefined;
   /** How long and how hard the clients work. */
   readonly load?: Load;
@@ -76,7 +79,7 @@ export interface CompleteTest extends Test {
 
 /** The `load` of a test. docs/plans.md has the range of each number. */
 export interface Load {
-  /** How long clients load the system. The final heal and reads come after it. Default: 30,000. */
+  /** How long clients load the system. Then Minos ends all faults, and makes the final reads. Default: 30,000. */
   readonly timeLimitMs?: number | undefined;
   /** Mean operations per second, of all clients together. `max`: as many as the system takes. Default: 200. */
   readonly ratePerS?: number | "max" | undefined;
@@ -86,7 +89,7 @@ export interface Load {
   readonly keys?: number | undefined;
   /** After this time, the outcome of an operation is unknown. Default: 500. */
   readonly operationTimeoutMs?: number | undefined;
-  /** Every group must serve again within this time after the final heal. Default: 10,000. */
+  /** Every group must serve again within this time after the last fault has ended. Default: 10,000. */
   readonly recoveryBoundMs?: number | undefined;
   /** The workload's own options (docs/workloads.md). */
   readonly options?: Plan["workload"]["options"] | undefined;
