@@ -44,6 +44,16 @@ test("the package holds no tests, maps or pictures, and stays below 500 files an
   expect(files.reduce((bytes, path) => bytes + statSync(inProject(own, path)).size, 0)).toBeLessThan(11e6);
 });
 
+test("the package holds each example and each template of init", () => {
+  // npm never packs a .gitignore.
+  const listed = execFileSync("git", ["ls-files", "examples", ":!*.gitignore"], { encoding: "utf8" });
+  const committed = listed.trim().split("\n");
+
+  const missing = committed.filter((path) => !existsSync(inProject("node_modules/minos-suite", path)));
+
+  expect(missing).toEqual([]);
+});
+
 if (isNightly)
   test("publint and attw pass", () => {
     const ran = spawnSync("npm", ["run", "check:package"], { env: npmEnvironment, encoding: "utf8" });
