@@ -33,7 +33,7 @@ const plans = {
 
 test.each([
   ["run --on simulation --nodes 1 --replication 1 --nemesis latency", "a single node has no links"],
-  ["run --on simulation --nodes 2 --replication 2", "a group of 2 is too small"],
+  ["run --on simulation --nodes 2 --replication 2 --nemesis standard", "a group of 2 is too small"],
   [
     "run --on simulation --nodes 1 --replication 1 --nemesis kill,partition",
     "partition: the cluster cannot do it: a single node",

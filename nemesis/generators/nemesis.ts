@@ -94,7 +94,7 @@ export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimi
   const groupSize = Math.max(0, ...groups.map(({ members }) => members.length));
   const nodes = nodeNames(3);
   if (groupSize < 3 && drawsFaultsWith({ nodes, groups: [{ group: 0, members: nodes }], timeLimitMs: ampleMs }))
-    return `a group of ${groupSize} is too small for them: use --nodes 3 --replication 3, or --nemesis kill,pause`;
+    return `a group of ${groupSize} is too small for them: test a group of three nodes or more, or name single kinds of faults, as in --nemesis kill,pause`;
   return "its schedule is empty on this cluster: name faults that the cluster can do (docs/faults.md)";
 }
 

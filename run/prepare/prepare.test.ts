@@ -83,6 +83,13 @@ test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would s
   await expect(store(options as object)).rejects.toThrow("store() takes only { settings }");
 });
 
+test("a pair of nodes with a leader gets faults by default", async () => {
+  const { plan } = await prepare({ ...baseTest, on: local(), nodes: 2, replication: 2 });
+
+  expect(plan.nemesis.name).toBe("kill,pause,partition");
+  expect(plan.nemesis.faults).not.toEqual([]);
+});
+
 test("a single node is a group of one, which gets faults and needs no new leader", async () => {
   const { plan } = await prepare({ ...baseTest, on: local(), nodes: 1 });
   expect(plan).toMatchObject({ replication: 1, nemesis: { name: "kill" } });

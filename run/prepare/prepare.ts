@@ -374,9 +374,10 @@ function defaultNemesis(
   nodes: number,
   workloadFaults: Parameters<typeof schedule>[0] | undefined,
 ): Nemesis {
-  // The preset `standard` injects no faults into a group that cannot lose a member, so a single node gets `kill`.
-  // A pause would be of no use there, because it would block all clients.
-  const fallback = nodes === 1 && electsLeaders === true ? "kill" : "standard";
+  // The preset `standard` injects no faults into a group that needs each of its members for a majority. So such a group
+  // gets single kinds of faults. A single node has no links, and its pause would only block all clients.
+  const kindsForSmallGroup = nodes === 1 ? "kill" : "kill,pause,partition";
+  const fallback = nodes < 3 && electsLeaders === true ? kindsForSmallGroup : "standard";
   const hasNoFaults = workloadFaults?.length === 0 || defaults?.nemesis === "none";
   const name = hasNoFaults ? "none" : (prefers?.nemesis ?? defaults?.nemesis ?? fallback);
   return workloadFaults === undefined

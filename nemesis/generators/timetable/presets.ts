@@ -268,5 +268,7 @@ export function mixOfKinds(kinds: readonly string[], groups: readonly GroupLayou
   const hasOnlySmallGroups = groups.every(({ members }) => members.length < 3);
   const lacksTemplate = (kind: string): boolean =>
     !hasTemplate(kind) || (hasOnlySmallGroups && !hasEssentialTemplate(kind));
-  return [...templatesWithin(kinds), ...kinds.filter(lacksTemplate).map(plainTemplate)];
+  // A sequence of several kinds gives its roles to different nodes, and a small group has too few for that.
+  const fitsGroups = (template: Template): boolean => !hasOnlySmallGroups || kindsOf(template).length === 1;
+  return [...templatesWithin(kinds).filter(fitsGroups), ...kinds.filter(lacksTemplate).map(plainTemplate)];
 }

@@ -263,6 +263,18 @@ describe("a drawn schedule", () => {
     expect(problemsOf(killed, single)).toEqual([]);
   });
 
+  test.each(["kill,pause,partition", "kill,partition", "kill,latency", "kill,power-cut,terminate"])(
+    "of the kinds %s has only well-formed faults for a pair of nodes",
+    (nemesis) => {
+      const limits = limitsOf(2, 2);
+
+      for (const seed of seeds.slice(0, 50)) {
+        const faults = parseBuiltIn(drawn({ ...limits, seed, nemesis }));
+        expect(problemsOf(faults, limits)).toEqual([]);
+      }
+    },
+  );
+
   test.each([
     [1, ["kill", "pause"]],
     [2, ["kill", "partition", "pause"]],
