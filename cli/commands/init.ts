@@ -20,7 +20,7 @@ import { askForClient, askOnTerminal, languageNames, subjectNames } from "./init
 export function registerInit(command: Command, session: Session): void {
   command
     .description(
-      "Write the files for a first test of your own system.\n\nWith a compose file, Minos writes down which services get faults and which get clients. It can also write a client for you to complete, and a GitHub workflow. Without a compose file, it writes a system module in JavaScript and a toy server, which you replace with your system step by step.",
+      "Write the files for a first test of your own system.\n\nWith a compose file, Minos writes down which services get faults and which get clients. To learn that, it starts the services once if their images are on this machine. It can also write a client for you to complete, and a GitHub workflow. Without a compose file, it writes a system module in JavaScript and a toy server, which you replace with your system step by step.",
     )
     .argument("[directory]", "The folder to write the files to. Minos never overwrites a file.", ".")
     .option(

@@ -42,7 +42,7 @@ await describeWithCompose("the roles of a compose file", () => {
     const ended = await minos(["init", ...given], { cwd });
     expect(ended.out, ended.err).toContain("faults and clients  n1, n2 (answered the client)");
     const text = readFileSync(join(cwd, "compose.minos.yml"), "utf8");
-    expect(text).toMatch(/"n2" # answered the client; listens on .*; talks to n1; keeps data in \/data\n/);
+    expect(text).toMatch(/"n2" # answered the client; listens on .*; talks to n1; has a volume at \/data\n/);
     expect(text).toContain('"once" # ended with code 0');
   }, 120_000);
 

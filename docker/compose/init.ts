@@ -154,7 +154,7 @@ function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, ans
 export function rolesFileText({ nodes, servers, client, reasons }: Roles, observations: ObservedServices): string {
   const entry = (name: string): string => {
     const { ports = [], dials = [], volumes = [] } = observations[name] ?? {};
-    const facts = Object.entries({ "listens on": ports, "talks to": dials, "keeps data in": volumes });
+    const facts = Object.entries({ "listens on": ports, "talks to": dials, "has a volume at": volumes });
     const shown = facts.filter(([, list]) => list.length > 0).map(([verb, list]) => `${verb} ${list.join(", ")}`);
     const comment = [reasons.get(name), ...shown].join("; ");
     return `    - ${JSON.stringify(name)} # ${comment}\n`;
@@ -169,6 +169,7 @@ export function rolesFileText({ nodes, servers, client, reasons }: Roles, observ
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
   # claims_durability: true # If a power cut must lose no acknowledged write. Without it, deep and hunts cut no power.
+  # election_timeout: 10s # How long the system needs to replace a leader, if that is more than 2s. Faults last longer.
   serve: # These get clients.\n${listOf(servers)}
   nodes: # These get faults.\n${listOf(nodes)}
   exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;

@@ -129,7 +129,7 @@ test("a boot overrules the names, and the written file gives the same roles with
   const expected = { servers: ["zk"], nodes: ["db1", "db2", "db3", "zk"] };
   expect(roles).toMatchObject(expected);
   const text = rolesFileText(roles, observations);
-  expect(text).toContain('- "zk" # answered the client; listens on 1; talks to db1; keeps data in /data\n');
+  expect(text).toContain('- "zk" # answered the client; listens on 1; talks to db1; has a volume at /data\n');
   expect(text).toContain('- "late" # ended with code 0\n');
   expect(rolesIn(shop, {}, {}, (parse(text) as Record<string, unknown>)["x-minos"])).toMatchObject(expected);
 });
