@@ -16,7 +16,6 @@ const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
   [/ --compose compose\.yaml| store\/hunts\/latest\//, "needs Docker and images: compose-examples test"],
   [/ --client "python3 client\.py" --nemesis none/, "needs the reader's system and client: client test"],
-  [/ hunt --system etcd$/, "takes ten minutes: real-hunt test"],
   [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
   [/ serve\b/, "runs until Ctrl-C: serve test"],
   [/ ci add store\/latest/, "needs a run of the reader's own bug: tests of regressions"],
@@ -63,9 +62,11 @@ const due = promises.filter(
 
 /**
  * A valid run of the store lasts until its time limit, so it gets 10 s in place of 30.
- * The first run that a reader makes keeps its length.
+ * The first run that a reader makes keeps its length. A hunt in etcd would last ten minutes, so it gets one run.
  */
 function shortened({ page, command, code }: Promised): string {
+  if (/ hunt --system etcd\b/.test(command)) return `${command} --runs 1`;
+
   const isPlain =
     /^npx --no-install minos (run|campaign)(?!.* --(help|resume|dry-run|job|time-limit|system|program|plan))/.test(
       command,
