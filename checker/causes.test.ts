@@ -57,7 +57,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /let Minos reset that state/,
   ],
   "network-not-reset": [endingBy("network-not-reset"), /n1 exited/, /SO_REUSEADDR/],
-  "may-be-caught": [endingBy("may-be-caught"), /n1 exited/, /crash patterns/],
+  "may-be-caught": [endingBy("may-be-caught"), /n1 exited/, /crash_patterns/],
   "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
   "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],
   "recovery-not-promised": [
@@ -93,7 +93,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /needs net/,
     /in real time/,
   ],
-  "cut-short": [{ interrupted: "Ctrl-C" }, /Ctrl-C/, /what cut the run short/],
+  "cut-short": [{ interrupted: "Ctrl-C" }, /Ctrl-C/, /what ended the run early/],
   "client-broke-contract": [
     waitedOut(
       failing(
@@ -111,7 +111,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /twice/,
     /model fits/,
   ],
-  "runner-starved": [withRequirements({ max_runner_lag_ms: 2 }), /runner lag/, /give Minos a free processor/],
+  "runner-starved": [withRequirements({ max_runner_lag_ms: 2 }), /runner lag/, /give Minos more processor time/],
   "nodes-starved": [
     starving(servingNothing),
     /n2 starved.*The system served no request/,
@@ -246,7 +246,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "no-observation": [
     { events: run.events.filter((event) => !("process" in event)), keys: [], groups: [] },
     /nothing to judge/,
-    /read what it writes/,
+    /reads what it writes/,
   ],
   "leader-kept": [withRequirements({ leaders_deposed: 1 }), /deposed a leader: 0/, /longer than an election/],
   "faults-met-no-load": [
@@ -254,7 +254,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /invoked during a fault/,
     /more load on each fault/,
   ],
-  "no-contention": [withRequirements({ mean_concurrency: 50 }), /concurrency/, /meet on a key/],
+  "no-contention": [withRequirements({ mean_concurrency: 50 }), /concurrency/, /overlap on the same key/],
   "reads-show-little": [
     { ...withRequirements({ exposing_read_share: 1.1 }), corruptions: { count: 10 } },
     /detect a stale value/,
@@ -280,7 +280,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "checker-unsatisfied": [
     { checker: saying({ valid: "unknown", unknown: [{ code: "vacuous", message: "no transfer crossed groups" }] }) },
     /no transfer/,
-    /checker sees what it asks for/,
+    /something that the checker needs/,
   ],
 };
 

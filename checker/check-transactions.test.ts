@@ -77,7 +77,9 @@ test("a level has Elle's names too, and a misspelt option is refused", async () 
 });
 
 test("a misspelt model is refused", async () => {
-  await expect(checkTransactions(writeSkew, { model: "list" as never })).rejects.toThrow('model "list"; known are');
+  await expect(checkTransactions(writeSkew, { model: "list" as never })).rejects.toThrow(
+    'model "list"; the known models are',
+  );
 });
 
 test.each([

@@ -168,7 +168,7 @@ function accountForUnjudgedFields(
 function toColumns(transactions: GivenTransactions, options: CheckTransactionsOptions): TransactionHistory {
   const { model } = options;
   if (model !== undefined && !transactionModels.includes(model))
-    throw new Error(`unknown model "${model}"; known are ${transactionModels.join(", ")}`);
+    throw new Error(`unknown model "${model}"; the known models are ${transactionModels.join(", ")}`);
 
   // `readTransactions` has already made columns, either bare or inside a document.
   if ("firstStep" in transactions || "history" in transactions) {

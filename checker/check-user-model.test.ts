@@ -153,8 +153,8 @@ describe("a user's model", () => {
   test("needs a name and exactly one way to compare states", () => {
     const base = { name: "fine", initial: () => 0, step: (state: number) => ({ state }) };
     expect(() => defineModel<number>({ ...base, name: "Not Fine" })).toThrow(/kebab-case/);
-    expect(() => defineModel<number>({ ...base, hash: String })).toThrow(/give equal too/);
-    expect(() => defineModel<number>({ ...base, identify: String, equal: Object.is })).toThrow(/not both/);
+    expect(() => defineModel<number>({ ...base, hash: String })).toThrow(/define the function equal too/);
+    expect(() => defineModel<number>({ ...base, identify: String, equal: Object.is })).toThrow(/not all three/);
   });
 
   test("refuses a misspelt field, which would change the verdict", () => {

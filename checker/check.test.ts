@@ -114,7 +114,7 @@ describe("check", () => {
   test("takes events or operations, and no mixture", async () => {
     const phase: HistoryEvent = { type: "phase", time: 0, phase: "load" };
     const mixed = [phase, deposit] as readonly object[] as readonly HistoryEvent[];
-    await expect(check(mixed, "register")).rejects.toThrow("a history holds events or operations, not both");
+    await expect(check(mixed, "register")).rejects.toThrow("this history mixes events and operations");
   });
 
   test("an info operation never returns, whatever its record says", async () => {

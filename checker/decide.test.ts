@@ -30,7 +30,7 @@ test("a malformed history and a budget that runs out are unknown, with the reaso
   const twice = [operation(0, "put", 1, null, 0, 5), operation(0, "put", 2, null, 6, 7)];
   expect(decide(twice, "register", { initial: null })).toMatchObject({
     valid: "unknown",
-    reason: expect.stringMatching(/index is taken/),
+    reason: expect.stringMatching(/has the same index/),
   });
   const many = Array.from({ length: 40 }, (_, index) => operation(index, "put", index % 2, null, 0, 100));
   const never = operation(40, "get", null, 7, 0, 100);

@@ -50,7 +50,11 @@ export function downgradeIfExcused(original: CheckerResult, circumstances: Circu
 
   // Minos itself waited too long for a processor, so the times that it has measured prove nothing.
   if (isStarved(strength))
-    return downgrade(result, "runner-starved", "the machine had too little time to blame a group for taking long");
+    return downgrade(
+      result,
+      "runner-starved",
+      "the machine was too busy, so a group that took long may not be at fault",
+    );
 
   // A node *starves* if it waits long for a processor. Starving is an excuse only if it preceded every violation.
   const starvations = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
@@ -58,7 +62,8 @@ export function downgradeIfExcused(original: CheckerResult, circumstances: Circu
   if (firstStarvation !== null && !starvations.includes(null))
     return downgrade(result, "nodes-starved", firstStarvation);
 
-  if (isClientBroken) return downgrade(result, "no-observation", "a broken client shows nothing of a group");
+  if (isClientBroken)
+    return downgrade(result, "no-observation", "the client is broken, so its answers say nothing about the group");
   return withNodesBehindOutage(result, run);
 }
 

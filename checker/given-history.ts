@@ -80,11 +80,13 @@ export function requireKnownOptions(options: { readonly budget?: object }, names
   for (const [name, limit = 0] of Object.entries<unknown>({ ...options.budget })) {
     const isKnownLimit = ["timeMs", "memoryMb", "configurations"].includes(name);
     if (!isKnownLimit || typeof limit !== "number" || Number.isNaN(limit))
-      throw new Error(`budget.${name} is no limit; give a number as timeMs, memoryMb or configurations`);
+      throw new Error(
+        `budget.${name} is not a valid limit; a budget has the fields timeMs, memoryMb and configurations, and each is a number`,
+      );
   }
 
   const unknown = Object.keys(options).find((name) => !names.includes(name));
-  if (unknown !== undefined) throw new Error(`unknown option "${unknown}"; known are ${names.join(", ")}`);
+  if (unknown !== undefined) throw new Error(`unknown option "${unknown}"; the known options are ${names.join(", ")}`);
 }
 
 /** Throws MalformedHistory if the value holds anything that JSON cannot, such as a Map. `subject` names the value. */
@@ -109,13 +111,14 @@ export function operationsIn(history: GivenHistory, model?: AnyModel): readonly 
   const recorded: RecordedOperation[] = [];
   for (const item of history) {
     if (Object(item) !== item)
-      throw new MalformedHistory(`item ${events.length + recorded.length} of the history is no object`);
+      throw new MalformedHistory(`item ${events.length + recorded.length} of the history is not an object`);
     if ("type" in item && !("callNs" in item)) events.push(item);
     else recorded.push(item as RecordedOperation);
   }
 
   if (events.length > 0 && recorded.length > 0) {
-    if (recorded.some((item) => "callNs" in item)) throw new Error("a history holds events or operations, not both");
+    if (recorded.some((item) => "callNs" in item))
+      throw new Error("this history mixes events and operations; pass a list of only one of the two");
     throw new MalformedHistory(`event ${history.findIndex((item) => !("type" in item))}: \`type\` is missing`);
   }
 

@@ -95,7 +95,7 @@ describe("warnings and blind spots", () => {
     expect(verdict.warnings).toEqual([
       "a torn last line",
       'cluster error at 1.500 s: "docker: no such container"',
-      "12 operations were skipped because every client was busy, so the load was below the requested rate",
+      "Minos skipped 12 operations because every client was busy, so the load was below the requested rate",
     ]);
     expect(verdict.limitations).toEqual(["the moon"]);
     expect(judged(simple).warnings).toEqual([]);

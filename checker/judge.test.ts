@@ -112,7 +112,7 @@ describe("a violation", () => {
     const starved = judged({ events: [...events, end], requirements: { max_runner_lag_ms: 2 } });
     expect([starved.valid, starved.violations]).toEqual(["unknown", []]);
     expect(starved.unknown.map(({ message }) => message).join()).toMatch(
-      /to blame a group .*: The system served no request/,
+      /may not be at fault.*: The system served no request/,
     );
     // Without waiting for the bound nothing can be said.
     const early = judged({ events });

@@ -88,7 +88,7 @@ function warningsOfEvents(history: History): string[] {
     } else if (event.type === "runner" && event.what === "cluster-error") {
       warnings.push(`cluster error at ${seconds(event.time)}: ${JSON.stringify(event.detail)}`);
     } else if (event.type === "runner" && event.what === "dropped-arrivals") {
-      const clientsWereBusy = `${event.detail.count} operations were skipped because every client was busy, so the load was below the requested rate`;
+      const clientsWereBusy = `Minos skipped ${plural(event.detail.count, "operation")} because every client was busy, so the load was below the requested rate`;
       warnings.push(runnerAsLimit(history) ?? clientsWereBusy);
     }
   }

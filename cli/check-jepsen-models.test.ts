@@ -25,7 +25,7 @@ const compacted = watcher(2, 1, "[] :oldest 2");
 test.each<readonly [options: string, message: string, code: number, steps: readonly string[]]>([
   ["bank --initial 20", "1 of 1 reads show the total", 0, [transfer, "read|nil|{0 8, 1 12N}"]],
   ["bank --initial 21", "on line 4: they add up to 20, not 21", 1, [transfer, "read|nil|[8 12]"]],
-  ["bank", "say --initial 20", 2, [transfer, "read|nil|{0 8, 1 12}"]],
+  ["bank", "pass --initial 20", 2, [transfer, "read|nil|{0 8, 1 12}"]],
   ["bank", "2 of 2 reads", 0, ["read|nil|{0 10, 1 10}", transfer, "read|nil|{0 8, 1 12}"]],
   ["bank", "not 20 as in the read by process 1", 1, [transfer, "read|nil|{0 8, 1 12}", "read|nil|{0 8}"]],
   ["bank", "account 1 has no balance", 1, [transfer, "read|nil|{0 8, 1 nil}"]],

@@ -75,7 +75,7 @@ test.each(vital.flatMap((file) => damages.map(([how, edit]) => [file, how, edit]
     change(file, edit);
     const isUnjudged = file === "verdict.json" && how === "missing";
     const tally = isUnjudged ? "1 no verdict" : "0 no verdict, 1 damaged";
-    expect(await page("")).toContain(`1 valid, 0 violation, 0 unknown, ${tally}`);
+    expect(await page("")).toContain(`1 valid, 0 violations, 0 unknown, ${tally}`);
     expect(await page("")).toContain(isUnjudged ? "or killed" : file);
     expect(await page(`runs/${bad}`)).toMatch(/<title>(unknown|damaged)/);
     expect(await page("violations")).toContain("left out");
@@ -123,7 +123,7 @@ test("a stray plan, an impossible date and a damaged campaign hide nothing", asy
   const campaign = join(resultsFolder, "campaigns", "c", "20269999T000000.000Z");
   mkdirSync(campaign, { recursive: true });
   writeFileSync(join(campaign, "batch.json"), "");
-  expect(await page("")).toContain("2 valid, 0 violation, 0 unknown, 0 no verdict, 1 damaged");
+  expect(await page("")).toContain("2 valid, 0 violations, 0 unknown, 0 no verdict, 1 damaged");
   expect(await page("campaigns")).toContain("batch.json is empty");
 });
 

@@ -84,7 +84,10 @@ test("a worker of Swarm that cannot even read its arguments ends the merge", asy
   const start = (CODES: string) => run(worker.replaceAll("/store", `${cwd}/store`), { SLOT: "1", JOB_ID: "j", CODES });
   const merge = async () => (await minos("merge", "store/campaigns/night/j")).err;
   expect([start("2").status, await merge()]).toEqual([2, expect.not.stringContaining("refused")]);
-  expect([start("254").status, await merge()]).toEqual([254, expect.stringContaining("shard 2 was refused")]);
+  expect([start("254").status, await merge()]).toEqual([
+    254,
+    expect.stringContaining("shard 2 could not join the job"),
+  ]);
 });
 
 test("the script for Swarm ends with the verdict, and a failure of Docker is no violation", async () => {
@@ -140,7 +143,7 @@ test("real nodes get two processors, simulation one, and the campaign's budget i
 test.each([
   ["kubernetes night.yaml -- --on docker", "no Docker engine"],
   ["swarm docker.yaml --image own", "no Docker engine"],
-  ["swarm night.yaml --image own -- --compose c.yml --client c", "no Docker engine for a compose file"],
+  ["swarm night.yaml --image own -- --compose c.yml --client c", "a compose file needs Docker"],
   ["swarm night.mjs", "lacks the module night.mjs"],
   ["swarm night.yaml -- --system ./mine.ts", "lacks the system ./mine.ts"],
   ["swarm night.yaml -- --system etcd", "lacks the system etcd"],

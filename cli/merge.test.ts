@@ -23,8 +23,8 @@ function finishedJob() {
 
 test("after a worker with another build, the old records give no verdict until a right worker comes", async () => {
   const { worker, merge } = finishedJob();
-  expect(() => worker("b")).toThrow("another build");
-  expect(await merge()).toEqual(refused("another build"));
+  expect(() => worker("b")).toThrow("a different build");
+  expect(await merge()).toEqual(refused("a different build"));
   expect(worker().tally.runs).toBe(1);
   expect((await merge()).code).toBe(0);
 });

@@ -81,7 +81,7 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   const { folder, header, isWorker, shard } = record;
   const events = openEvents(session.eventsTo);
 
-  const notice = "runs under way end cleanly, nothing more is started";
+  const notice = "finishing the runs that are under way, and starting no new ones";
   const stopped = await interruptible(terminal, notice, async (signal) => {
     const observer = { signal, ...runEvents(record, events) };
     const reason =

@@ -81,7 +81,8 @@ export async function performRun(
 ): Promise<Run & { readonly interrupted: boolean }> {
   await assertTerminates(prepared.plan);
 
-  const notice = "healing, stopping and judging what there is (once more to leave at once)";
+  const notice =
+    "healing the faults, stopping the nodes and judging the history so far (press Ctrl-C again to quit at once)";
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
 

@@ -73,7 +73,10 @@ export async function performInProcess(commands: Commands, args: readonly string
   process.on("exit", () => {
     if (isExiting) return;
     // The event loop ran empty before the command ended.
-    process.exitCode = printError(new Error("the command ended before it was done"), terminal);
+    process.exitCode = printError(
+      new Error("the command stopped without a result, because it waited for something that could no longer happen"),
+      terminal,
+    );
     terminal.end();
   });
 

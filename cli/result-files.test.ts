@@ -35,8 +35,8 @@ test.each(verdicts.slice(0, cases(3, 1)))("%s shows as such in each file", async
 
 test.each([
   ["run", "--no-such-option", "unknown option"],
-  ["run", "--plan plan.yaml --require-system", "nothing names a system"],
-  ["campaign", "--seeds 1..2 --require-system", "nothing names a system"],
+  ["run", "--plan plan.yaml --require-system", "no system to test was given"],
+  ["campaign", "--seeds 1..2 --require-system", "no system to test was given"],
   ["ci", "--only a", "there are no regressions"],
 ])("minos %s %s replaces green files with its error", async (command, args, message) => {
   const { code, junit, sarif, summary } = await resultsOf(command, args);

@@ -55,6 +55,12 @@ export function addResultOptions(command: Command, terminal: CommandTerminal): C
       if (actionCommand !== command) return;
       listen();
       // Write a provisional result, so that the files of an earlier command do not survive if this one is killed.
-      writeFiles(resultsOfError(exitCodes.unknown, `minos ${name} has not ended`, "it still runs, or it was killed"));
+      writeFiles(
+        resultsOfError(
+          exitCodes.unknown,
+          `minos ${name} has not ended`,
+          "the command is still running, or it was killed",
+        ),
+      );
     });
 }

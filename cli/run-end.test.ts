@@ -13,7 +13,7 @@ const valid: Verdict = {
   summary: "Valid: 1234567 operations are consistent.",
   violations: [],
   unknown: [],
-  warnings: ["121 operations were skipped because every client was busy, so the load was below the requested rate"],
+  warnings: ["Minos skipped 121 operations because every client was busy, so the load was below the requested rate"],
   checkers: [
     {
       checker: "set",

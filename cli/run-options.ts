@@ -132,7 +132,7 @@ export function withSystemIfRequired(request: PlanRequest, { requireSystem }: Ru
   const isNamed = options.system !== undefined || Object.keys(sourceOf(options).options).length > 0;
   if (requireSystem !== true || isNamed) return request;
   throw new UsageError(
-    "nothing names a system to test",
+    "no system to test was given",
     "name one with --compose and --client, or with --system; a plan file and the GitHub Action have fields of the same names (docs/ci.md)",
   );
 }

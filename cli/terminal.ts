@@ -163,7 +163,7 @@ function jsonOutput(
       output.write(`${toJson(value)}\n`);
     },
     list(name, leadingFields) {
-      if (!isJson) throw new Error("a streamed list needs --json");
+      if (!isJson) throw new Error("Minos tried to print a list as JSON, although --json was not given");
       // Print the leading fields without their closing brace, and open the list.
       const head = toJson(leadingFields).slice(0, -1);
       output.write(`${head}${head === "{" ? "" : ", "}${JSON.stringify(name)}: [`);

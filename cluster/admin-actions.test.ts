@@ -41,7 +41,7 @@ test("only the node that names itself confirms a transfer", async () => {
 });
 
 test("a leader that stays does not confirm a transfer from a follower", async () => {
-  await expect(offering(transfer).perform("one", n2, never)).rejects.toThrow("n2 does not lead");
+  await expect(offering(transfer).perform("one", n2, never)).rejects.toThrow("n2 is not the leader");
 });
 
 test("a single node is offered no transfer", () => {

@@ -96,7 +96,8 @@ export function adminActionsOf(
         // A transfer of leadership is confirmed when another node leads. If this node had lost its leadership before,
         // the transfer would be confirmed without having done anything, so Minos refuses to begin in that case.
         const isTransfer = action.needsPeers === true && needsLeader[action.on];
-        if (isTransfer && !(await leadsGroupOf(cluster, node, node, limited))) throw new Error(`${node} does not lead`);
+        if (isTransfer && !(await leadsGroupOf(cluster, node, node, limited)))
+          throw new Error(`this admin action needs the leader, and ${node} is not the leader`);
 
         const evidence = await unlessAborted(limited, action.perform(siteOf(cluster, node, limited)));
         // The user may have written the action in plain JavaScript, so it may return nothing in spite of its type.

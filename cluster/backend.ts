@@ -31,7 +31,7 @@ export const nodesOn = (backend: Backend, count: number): readonly NodeName[] =>
 export function assertUnix(backend: string): void {
   if (process.platform === "win32")
     throw new ClusterError(
-      `the cluster ${backend} needs Linux or macOS`,
+      `--on ${backend} needs Linux or macOS`,
       "on Windows, run Minos in WSL, or use --on simulation or --program",
     );
 }

@@ -19,8 +19,10 @@ test("a cluster with only processes refuses the faults of all other parts, and n
     "replace-leader",
     "lose-majority",
   ]);
-  expect(() => assertCapable(clusterWith(), system, "kill", "cut-drop")).toThrow('cut-drop: it has no part "links"');
-  expect(() => partOf(clusterWith(), "clocks")).toThrow('the cluster has no part "clocks"');
+  expect(() => assertCapable(clusterWith(), system, "kill", "cut-drop")).toThrow(
+    '"cut-drop": this backend does not support such faults',
+  );
+  expect(() => partOf(clusterWith(), "clocks")).toThrow('Minos needs "clocks" of the cluster');
 });
 
 test("a cluster's own reason limits a part, and explains a missing one", () => {

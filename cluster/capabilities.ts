@@ -90,24 +90,35 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
   const { name, repeatsRequests, membership } = system;
   const unlessDeclared = (isDeclared: boolean | undefined, claim: string) =>
     isDeclared === true ? null : `${name} does not say that ${claim}`;
-  const whyMembersAreFixed = unlessDeclared(membership !== undefined, "it can change its members (membership)");
+  const whyMembersAreFixed = unlessDeclared(
+    membership !== undefined,
+    "it can change its members (docs/faults.md#membership-changes)",
+  );
   const whyOutsidersCannotServe =
     membership?.removedNode === "serves"
       ? null
-      : `a node of ${name} does not serve outside of its group; the other changes of members add their targets again`;
+      : `a node of ${name} does not serve clients while it is outside of its group, so use a fault that adds the removed node again`;
   const noSpare = `${name} has no spare node: give it one more node, and a setting such as --set spares=1`;
 
   return {
     "replace-leader": system.electsLeaders === false ? `${name} has no leader` : null,
     "break-connections":
       system.clientsAt !== undefined && system.clientCommand === undefined
-        ? `${name} makes its clients by itself, so no relay can stand in front of them`
+        ? `${name} creates its own clients, so Minos cannot put a relay into their connections`
         : null,
-    "pause-clients": system.clientCommand === undefined ? `the clients of ${name} are no processes of their own` : null,
+    "pause-clients":
+      system.clientCommand === undefined
+        ? `the clients of ${name} do not run as separate processes, so Minos cannot pause them`
+        : null,
     "repeat-requests": unlessDeclared(repeatsRequests, "its clients can send a request again, byte for byte"),
-    "large-values": unlessDeclared(system.maxValueBytes !== undefined, "it stores texts of many sizes (maxValueBytes)"),
+    "large-values": unlessDeclared(
+      system.maxValueBytes !== undefined,
+      "it can store large values (docs/faults.md#large-values)",
+    ),
     "lose-majority":
-      system.needsSurvivor === true ? `${name} may need an operator once a majority was down (needsSurvivor)` : null,
+      system.needsSurvivor === true
+        ? `${name} may not recover without an operator after a majority of its nodes was down`
+        : null,
     "change-members": whyMembersAreFixed,
     "spare-nodes": whyMembersAreFixed ?? whyOutsidersCannotServe ?? (sparesOf(system) === 0 ? noSpare : null),
     "lone-member": whyMembersAreFixed,
@@ -128,7 +139,7 @@ function whyNot(cluster: Cluster, system: System, name: CapabilityName): string 
   if (part === "outsideService" && cluster.outsideService === undefined)
     return `${system.name} does not call the outside service (docs/applications.md)`;
 
-  const missingPart = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
+  const missingPart = part !== null && cluster[part] === undefined ? "this backend does not support such faults" : null;
   return cluster.whyUnsupported?.(name) ?? missingPart ?? unsupportedBySystem(system)[name] ?? null;
 }
 
@@ -145,7 +156,7 @@ export function capabilitiesOf(cluster: Cluster, system: System): Capabilities {
 export function assertCapable(cluster: Cluster, system: System, ...names: readonly CapabilityName[]): void {
   for (const name of names) {
     const reason = whyNot(cluster, system, name);
-    if (reason !== null) throw new ClusterError(`this cluster cannot do ${name}: ${reason}`);
+    if (reason !== null) throw new ClusterError(`this cluster cannot do "${name}": ${reason}`);
   }
 }
 

@@ -94,7 +94,8 @@ export interface Parts {
 /** Returns a part of the cluster. Throws a ClusterError if it is missing. */
 export function partOf<Name extends keyof Parts>(cluster: Partial<Parts>, name: Name): Parts[Name] {
   const part = cluster[name];
-  if (part === undefined) throw new ClusterError(`the cluster has no part "${name}"`);
+  if (part === undefined)
+    throw new ClusterError(`Minos needs "${name}" of the cluster here, but this backend does not provide that`);
   return part;
 }
 
@@ -220,7 +221,7 @@ export class ClusterError extends Error {
 /** Returns a resource that exists only after the boot. Throws a ClusterError with its name if it is missing. */
 export function requireBooted<T>(resource: T | null | undefined, name: string): T {
   if (resource === null || resource === undefined)
-    throw new ClusterError(`the cluster has not been booted with ${name}`);
+    throw new ClusterError(`Minos needs ${name} here, but the cluster has not been booted with that`);
   return resource;
 }
 

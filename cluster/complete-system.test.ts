@@ -106,7 +106,12 @@ test.each([
   ["a misspelt field", { redy: false }, {}, 'unknown field "redy"'],
   ["a readiness that was not found", { ready: undefined }, {}, "neither true nor false"],
   ["an HTTP response", new Response(), {}, "`node: undefined`"],
-  ["a short status of a system whose members change", {}, { membership: {} as Membership }, "must report `members`"],
+  [
+    "a short status of a system whose members change",
+    {},
+    { membership: {} as Membership },
+    "must report the `members`",
+  ],
   ["a short status of a system with groups", {}, { groupOfKey: () => 1 }, "`node: undefined`"],
 ])("%s does not pass for a ready node", async (_, answer, fields, message) => {
   await expect(statusFor(answer, fields)).rejects.toThrow(message);

@@ -92,7 +92,7 @@ function completeStatus(
   // By default, all nodes count as members. That would be wrong if members can change, because it would list removed
   // nodes, and new ones before they have joined.
   if (!hasFixedMembers && answer.members === undefined)
-    throw new Error("a system with `membership` must report `members`");
+    throw new Error("the system has `membership`, so its `status` must report the `members` of each group");
 
   // The default for `ready` applies only if the field is absent. An explicit `ready: undefined` probably comes from a
   // mistake in reading the node's answer, so the spread keeps it, and `askStatus` reports it.

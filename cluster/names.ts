@@ -14,7 +14,7 @@ export const isNodeName = (name: string): name is NodeName => wholeName.test(nam
 export function nodeName(name: string): NodeName {
   if (!isNodeName(name))
     throw new Error(
-      `"${name}" is not a node name: begin with a letter or a digit, and go on with up to 62 of these, "_", "." and "-"`,
+      `"${name}" is not a node name: use up to 63 letters, digits, "_", "." and "-", and begin with a letter or a digit`,
     );
   return name;
 }

@@ -183,7 +183,7 @@ export function unmasked(text: string, flag: string): string {
     const value = fromEnvironment ?? readText(join(secretsFolder(), name));
     if (value === null)
       throw new UsageError(
-        `${flag} ${text}: ${name} stands for a secret, which only the machine of the first run has kept`,
+        `${flag} ${text}: ${name} is a placeholder for a secret, whose value is stored only on the machine that made the original run`,
         `set the variable ${variableOf(name)} to its value, or pass ${flag} with the value itself`,
       );
     placeholders.set(value, name);

@@ -13,7 +13,11 @@ export const durationPattern = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/;
  */
 export function parseDuration(text: string, subject: string): number {
   const [, count, unit] = durationPattern.exec(text) ?? [];
-  if (unit === undefined) throw new UsageError(`${subject}: "${text}" is not a duration`, 'write "60s", "500ms", "2m"');
+  if (unit === undefined)
+    throw new UsageError(
+      `${subject}: "${text}" is not a duration`,
+      'write a number with a unit, such as "60s", "500ms" or "2m"',
+    );
   return Math.round(Number(count) * unitMs[unit as keyof typeof unitMs]);
 }
 

@@ -38,8 +38,8 @@ test("integers are uniform, both ends included", () => {
     expect(Math.abs(count - 10_000)).toBeLessThan(465);
   }
   expect(random.integer(4, 4)).toBe(4);
-  expect(() => random.integer(2, 1)).toThrow("no integer");
-  expect(() => random.integer(0.5, 1)).toThrow("no integer");
+  expect(() => random.integer(2, 1)).toThrow("not a valid range");
+  expect(() => random.integer(0.5, 1)).toThrow("not a valid range");
 });
 
 test("the unit interval has its mean and variance", () => {
@@ -75,5 +75,5 @@ test("a shuffle keeps every item and makes every order", () => {
   const random = createRandom(10);
   const orders = new Set(draws(1_000, () => 0).map(() => random.shuffle([1, 2, 3]).join("")));
   expect([...orders].sort()).toEqual(["123", "132", "213", "231", "312", "321"]);
-  expect(() => random.pick([])).toThrow("nothing to pick");
+  expect(() => random.pick([])).toThrow("from an empty list");
 });

@@ -78,7 +78,7 @@ export function createRandom(seed: number | string, label = ""): Random {
   const integer = (low: number, high: number): number => {
     const size = high - low + 1;
     if (!Number.isSafeInteger(low) || !Number.isSafeInteger(high) || size < 1 || size > twoTo32)
-      throw new Error(`no integer to draw from ${low} to ${high}`);
+      throw new Error(`cannot draw a random integer from ${low} to ${high}, because that is not a valid range`);
     // Reject words beyond the last multiple of `size`, which would favour small results.
     const limit = twoTo32 - (twoTo32 % size);
     for (;;) {
@@ -87,7 +87,7 @@ export function createRandom(seed: number | string, label = ""): Random {
     }
   };
   const pick = <T>(items: readonly T[]): T => {
-    if (items.length === 0) throw new Error("nothing to pick from");
+    if (items.length === 0) throw new Error("cannot pick a random item from an empty list");
     return items[integer(0, items.length - 1)] as T;
   };
   return {
@@ -98,7 +98,8 @@ export function createRandom(seed: number | string, label = ""): Random {
     pick,
     pickWeighted: <T>(items: readonly (readonly [T, number])[]): T => {
       const total = items.reduce((sum, [, weight]) => sum + weight, 0);
-      if (!(total > 0) || items.some(([, weight]) => weight < 0)) throw new Error("weights must sum to more than 0");
+      if (!(total > 0) || items.some(([, weight]) => weight < 0))
+        throw new Error("cannot make a weighted choice, because the weights do not sum to more than 0");
 
       // Draw a point between 0 and `total`, and walk through the weights until they add up to more than that point.
       let rest = unit() * total;

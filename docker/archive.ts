@@ -136,7 +136,10 @@ async function* filesIn(archive: Readable, onOther?: (entry: OtherEntry) => void
     const { name, type, size, mode, uid, gid, linkname } = entry.header;
     if (type === "file") {
       bytes += size;
-      if (bytes > maxCollectedBytes) throw new Error(`more than ${maxCollectedBytes} bytes to read`);
+      if (bytes > maxCollectedBytes)
+        throw new Error(
+          `the files in the container have more than ${maxCollectedBytes} bytes, which is the most that Minos reads`,
+        );
       yield { path: posix.normalize(name), content: await buffer(entry), mode, uid, gid };
     } else {
       const linkedTo = type === "link" ? posix.normalize(linkname ?? "") : null;
@@ -164,7 +167,10 @@ export async function gather(archive: Readable): Promise<Buffer> {
   let bytes = 0;
   for await (const chunk of archive) {
     bytes += (chunk as Buffer).length;
-    if (bytes > maxCollectedBytes) throw new Error(`more than ${maxCollectedBytes} bytes to read`);
+    if (bytes > maxCollectedBytes)
+      throw new Error(
+        `the files in the container have more than ${maxCollectedBytes} bytes, which is the most that Minos reads`,
+      );
     chunks.push(chunk as Buffer);
   }
   return Buffer.concat(chunks);

@@ -71,7 +71,7 @@ await describeWithDocker("cleaning up after dead runs", () => {
     const { runId, owner } = await bootElsewhere();
     const living = await bootTiny();
     const before = await cleanDocker();
-    expect(before.kept).toContain(`run ${runId}: its owner, process ${owner.pid}, lives`);
+    expect(before.kept).toContain(`run ${runId}: its owner, process ${owner.pid}, is still running`);
     // Two nodes and Toxiproxy; a network for each and one that leads to the host; the lease on images.
     expect(await leftoversOf(runId)).toHaveLength(7);
     await kill(owner);
@@ -80,7 +80,7 @@ await describeWithDocker("cleaning up after dead runs", () => {
     const report = await cleanDocker();
     expect(report.failed).toEqual([]);
     expect(report.removed).toContain(`run ${runId}: containers, networks and volumes`);
-    expect(report.kept).toContain(`run ${living.runId}: its owner, process ${process.pid}, lives`);
+    expect(report.kept).toContain(`run ${living.runId}: its owner, process ${process.pid}, is still running`);
     expect(await leftoversOf(runId)).toEqual([]);
     expect(await leftoversOf(living.runId)).toHaveLength(7);
     for (const node of living.cluster.nodes)

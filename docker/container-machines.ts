@@ -85,7 +85,7 @@ export async function createMachines(
         runCommandInside(docker, helper, [program, "new", folderOf(node), bootId], `boot the machine of ${node}`),
       async readReport() {
         const [report] = await new NodeDisk(node, helper, bootReportsInside).read((path) => path === node);
-        if (report === undefined) throw new Error("the report is gone");
+        if (report === undefined) throw new Error("the report on the node's boot is missing from the helper container");
         return Buffer.from(report.bytes).toString();
       },
       oldMemory: async () => oldMemoryOf(node),

@@ -123,7 +123,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   async start(): Promise<void> {
     const { docker, node } = this.options;
     const { State } = await this.inspect();
-    if (State.Running) throw new ClusterError(`${node} runs already`);
+    if (State.Running) throw new ClusterError(`${node} is already running`);
 
     // The previous exit must be reported first. Otherwise it could look like a crash after this start.
     if (this.#incarnation !== null) await Promise.race([this.#incarnation.reported, elapse(reportWithinMs)]);

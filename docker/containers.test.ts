@@ -38,7 +38,9 @@ test("a port published on more than loopback is an error", () => {
   const good = { "22001/tcp": [{ HostIp: "127.0.0.1", HostPort: "40001" }], "8474/tcp": null };
   expect([...publishedPorts(good)]).toEqual([[22_001, 40_001]]);
   for (const HostIp of ["0.0.0.0", "::", ""])
-    expect(() => publishedPorts({ "22001/tcp": [{ HostIp, HostPort: "40001" }] })).toThrow("not on 127.0.0.1 alone");
+    expect(() => publishedPorts({ "22001/tcp": [{ HostIp, HostPort: "40001" }] })).toThrow(
+      "Minos allows only 127.0.0.1",
+    );
 });
 
 test("an owner is read back from the labels, and labels that lack a part name none", () => {

@@ -104,7 +104,7 @@ export async function callEngine<T>(
       return unlessAborted(limited, call(limited));
     });
   } catch (error) {
-    if (signal.aborted) throw new ClusterError(`stopped while trying to ${action}`);
+    if (signal.aborted) throw new ClusterError(`Minos was stopped while trying to ${action}`);
     if (limitedSignal.aborted) throw new EngineError(action, `no answer within ${timeoutMs} ms`, null);
     if (error instanceof ClusterError) throw error;
     throw new EngineError(action, messageOf(error), statusOf(error));

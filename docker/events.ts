@@ -82,7 +82,7 @@ export class EngineEvents {
     if (this.#closed) return;
     try {
       this.#reopens += 1;
-      if (this.#reopens > maxReopens) throw new Error(`it was lost ${this.#reopens} times`);
+      if (this.#reopens > maxReopens) throw new Error(`the connection to Docker broke ${this.#reopens} times`);
       await this.open();
     } catch (error) {
       this.#closed = true;

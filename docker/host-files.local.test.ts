@@ -49,5 +49,5 @@ test("the hash changes with a wanted file, and not with its neighbours", async (
 });
 
 test("a wanted file that is missing is named", async () => {
-  await expect(HostFiles.of(["/nowhere/at-all"])).rejects.toThrow("an image needs /nowhere/at-all");
+  await expect(HostFiles.of(["/nowhere/at-all"])).rejects.toThrow("must copy /nowhere/at-all into an image");
 });

@@ -51,7 +51,7 @@ export class HostFiles {
     for (const name of wanted)
       if (!files.#add(name))
         throw new ClusterError(
-          `an image needs ${name}, which is neither a readable absolute path nor a program on PATH`,
+          `Minos must copy ${name} into an image, but that is neither a readable absolute path nor a program on PATH`,
         );
 
     // The dynamic loader needs /etc/ld.so.cache to find libraries outside the standard folders.
@@ -106,7 +106,9 @@ export class HostFiles {
 
     const real = this.#recordPath(path);
     if (this.#found.size > maxFiles)
-      throw new ClusterError(`an image would have more than ${maxFiles} files, such as ${real}`);
+      throw new ClusterError(
+        `Minos would have to copy more than ${maxFiles} files into an image, which is the limit; one of them is ${real}`,
+      );
 
     if (this.#added.has(real)) return true;
     this.#added.add(real);

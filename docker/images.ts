@@ -180,7 +180,7 @@ export class Images {
   #requireSs(): void {
     if (findProgram("ss") === null)
       throw new ClusterError(
-        "the real Toxiproxy's bytes are counted by `ss`, which this machine lacks",
+        "Minos needs the program `ss` to measure the traffic of a real Toxiproxy, and this machine lacks it",
         "install iproute2, or use the built-in proxy",
       );
     this.#requireSamePlatform();

@@ -1,5 +1,6 @@
 // The resource limits and the security settings of the containers that Minos creates.
 import type Docker from "dockerode";
+import { plural } from "../common/index.js";
 import type { EngineInfo } from "./engine.js";
 
 export interface ContainerLimits {
@@ -53,9 +54,11 @@ export function hostConfig(limits: ContainerLimits, engine: EngineInfo): Docker.
 
 export function describeLimits(limits: ContainerLimits, engine: EngineInfo): string {
   const parts = [
-    engine.memoryLimit ? `${limits.memoryMb} MB memory` : "memory unlimited (engine cannot)",
-    engine.pidsLimit ? `${limits.pids} processes` : "processes unlimited (engine cannot)",
-    engine.cpuLimit ? `${Math.min(limits.cpus, engine.cpus)} cores` : "cores unlimited (engine cannot)",
+    engine.memoryLimit ? `${limits.memoryMb} MB memory` : "memory unlimited (Docker cannot limit this here)",
+    engine.pidsLimit ? `${limits.pids} processes` : "processes unlimited (Docker cannot limit this here)",
+    engine.cpuLimit
+      ? plural(Math.min(limits.cpus, engine.cpus), "core")
+      : "cores unlimited (Docker cannot limit this here)",
   ];
   return parts.join(", ");
 }

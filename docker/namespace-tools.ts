@@ -43,7 +43,8 @@ export class NamespaceTools {
   /** Returns the output of `ss -4tineHO`, which lists each IPv4 TCP socket with its byte counts. */
   async ss(): Promise<SsReading> {
     const { output = "", read } = await this.#call({ run: "ss" });
-    if (read === undefined) throw new Error("the socket counters came without the time of their reading");
+    if (read === undefined)
+      throw new Error("expected a timestamp with the socket counters from the proxy's container, but got none");
     return { output, read };
   }
 
@@ -115,13 +116,13 @@ class Session {
     this.ended = true;
     this.stream.destroy();
     for (const { reject } of this.#waiting.values())
-      reject(new ClusterError(`the program in Toxiproxy's network namespace is gone: ${reason}`));
+      reject(new ClusterError(`the program that measures Toxiproxy's traffic has ended: ${reason}`));
   }
 
   #read(line: string): void {
     const answer = parseAnswer(line);
     // A line that is no answer is Docker's reason why it could not start the program.
-    if (answer === null) return this.close(`instead of an answer came "${line.slice(0, maxQuotedCharacters)}"`);
+    if (answer === null) return this.close(`expected an answer, but got "${line.slice(0, maxQuotedCharacters)}"`);
     const waiting = this.#waiting.get(answer.id);
     if (answer.output !== undefined) waiting?.resolve(answer);
     else waiting?.reject(new ClusterError(answer.error ?? "no output"));

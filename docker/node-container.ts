@@ -119,7 +119,10 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
   /** Recreates the container with an empty disk. */
   async wipe(): Promise<void> {
     const { volume } = this.options;
-    if (volume === "limited") throw new ClusterError("a disk of a limited size cannot be emptied in the same run");
+    if (volume === "limited")
+      throw new ClusterError(
+        "a disk cannot be wiped in a run that also limits its size, so use disk-full in a run of its own",
+      );
     await volume?.empty();
     await this.create();
   }

@@ -52,7 +52,9 @@ export class NodeLimits {
 
     const cgroups = State.Pid > 0 ? readCgroups(State.Pid, Id) : null;
     if (cgroups === null)
-      throw new ClusterError(`${node} does not run, or not on this machine: its disk cannot be slowed`);
+      throw new ClusterError(
+        `the disk of ${node} cannot be slowed, because its container is not running on this machine`,
+      );
 
     this.#undo.set("disk", () => this.slowDisk(null));
     await limitWrites(docker, cgroups, bytesPerS);
@@ -73,7 +75,7 @@ export class NodeLimits {
       await this.#tightenMemory();
       await elapse(exhaustPollMs);
     }
-    throw new ClusterError(`the kernel did not end ${node} though it had no memory left`);
+    throw new ClusterError(`Minos lowered the memory limit of ${node}, but the kernel did not kill the node`);
   }
 
   async restoreMemory(): Promise<void> {

@@ -43,7 +43,7 @@ await describeWithDocker("packets of links", () => {
 
   test("a cluster without packet faults has no sidecar that could change rules", async () => {
     const { cluster, runId } = await bootTiny({ count: 2 });
-    await expect(partOf(cluster, "packets").drop([cut], 10)).rejects.toThrow("not been booted with rules for packets");
+    await expect(partOf(cluster, "packets").drop([cut], 10)).rejects.toThrow("Minos needs rules for packets here");
     await expect(containerOf(runId, "packets")).rejects.toThrow();
   });
 });

@@ -69,8 +69,8 @@ export class PacketRules {
       await this.#run([required("-F", "minos-try"), required("-X", "minos-try")]);
     } catch (error) {
       throw new ClusterError(
-        `this engine's kernel takes no rule that drops packets at random: ${messageOf(error)}`,
-        "leave packet-loss out",
+        `the kernel on which Docker runs refuses an iptables rule that drops packets at random: ${messageOf(error)}`,
+        "leave the fault packet-loss out of --nemesis",
       );
     }
   }
@@ -85,7 +85,9 @@ export class PacketRules {
         const remaining = active.filter((link) => listing.includes(`Chain ${chainOf(link)} `));
         for (const link of active) if (!remaining.includes(link)) this.#activeLinks.delete(linkName(link));
         if (remaining.length > 0)
-          throw new ClusterError(`the rules of ${remaining.map(linkName).join(", ")} could not be taken away`);
+          throw new ClusterError(
+            `the iptables rules that drop packets on ${remaining.map(linkName).join(", ")} could not be removed`,
+          );
       }
 
       if (percent === null) return;
@@ -199,10 +201,11 @@ const pluginFolders = ["/usr/lib/x86_64-linux-gnu/xtables", "/usr/lib/aarch64-li
 /** Lists the files of this machine's iptables, for an image. Throws ClusterError if they are missing. */
 export function packetToolFiles(): readonly string[] {
   const name = "iptables-nft";
-  if (findProgram(name) === null) throw new ClusterError(`there is no ${name} on this machine (package iptables)`);
+  if (findProgram(name) === null)
+    throw new ClusterError(`there is no ${name} on this machine; install the package iptables`);
   // iptables loads these plugins at run time, so `ldd` does not show them, and they must be listed here.
   const plugins = pluginFolders.map((folder) => pluginNames.map((match) => join(folder, match)));
   const found = plugins.find((paths) => paths.every((path) => existsSync(path)));
   if (found !== undefined) return [name, ...found];
-  throw new ClusterError(`${pluginNames.join(", ")} of the packet filter were not found (package iptables)`);
+  throw new ClusterError(`the iptables plugins ${pluginNames.join(", ")} were not found; install the package iptables`);
 }

@@ -1,5 +1,6 @@
 // Finds out what this machine's Docker engine can do, for `minos doctor` and for error messages.
 import { findProgram, ClusterError, nodeNames } from "../cluster/index.js";
+import { plural } from "../common/index.js";
 import { callEngine, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { officialToxiproxy } from "./images.js";
 import { nameOf, newIdentity } from "./labels.js";
@@ -25,7 +26,7 @@ export async function findingOf(attempt: () => Promise<string> | string): Promis
 export const probeEngine = (onProgress?: (line: string) => void): Promise<Finding> =>
   findingOf(async () => {
     const { version, apiVersion, os, arch, cpus } = await readEngine(connectEngine(), undefined, onProgress);
-    return `Docker ${version}, API ${apiVersion}, ${os}/${arch}, ${cpus} cores`;
+    return `Docker ${version}, API ${apiVersion}, ${os}/${arch}, ${plural(cpus, "core")}`;
   });
 
 /** Checks what `--on docker` needs besides an engine. The keys are the names that the user sees. */
@@ -49,7 +50,7 @@ async function tryLimits(): Promise<string> {
   const missing = Object.entries({ memory, processes, cores })
     .filter(([, canLimit]) => !canLimit)
     .map(([name]) => name);
-  if (missing.length > 0) throw new ClusterError(`the engine cannot limit ${missing.join(", ")}`);
+  if (missing.length > 0) throw new ClusterError(`this Docker engine cannot limit ${missing.join(", ")}`);
   return "memory, processes, cores";
 }
 
@@ -61,7 +62,8 @@ async function tryNetworks(): Promise<string> {
     await createNetworks(docker, identity, nodeNames(1), new AbortController().signal);
     const name = nameOf(identity, "n1");
     const { Internal } = await callEngine(`inspect ${name}`, () => docker.getNetwork(name).inspect());
-    if (!Internal) throw new ClusterError("the engine made an open network instead of an internal one");
+    if (!Internal)
+      throw new ClusterError("Minos asked Docker for an internal network, but got one that is open to the outside");
     return "made one and removed it";
   } finally {
     await removeCluster(docker, identity.cluster);

@@ -130,7 +130,7 @@ export class ProxyContainer {
       const { State } = await inspectContainer(this.container(), "Toxiproxy");
       if (!State.Running || performance.now() > deadline) {
         const problem = State.Running ? `did not answer within ${apiReadyMs} ms` : `ended with code ${State.ExitCode}`;
-        const hint = "its log is toxiproxy.log in the run's directory";
+        const hint = "the proxy's log is toxiproxy.log in the run's folder";
         throw new ClusterError(`Toxiproxy ${problem}`, hint, await this.logTail());
       }
       await new Promise((resolve) => setTimeout(resolve, apiPollMs));
@@ -176,7 +176,9 @@ export function publishedPorts(
   for (const [name, bindings] of Object.entries(ports)) {
     for (const { HostIp, HostPort } of bindings ?? []) {
       if (HostIp !== loopback)
-        throw new ClusterError(`the engine published ${name} on ${HostIp}, not on ${loopback} alone`);
+        throw new ClusterError(
+          `Docker published ${name} on ${HostIp}, where other machines may reach it; Minos allows only ${loopback}`,
+        );
       result.set(Number.parseInt(name, 10), Number(HostPort));
     }
   }

@@ -82,7 +82,10 @@ export async function runCommandInside(
   errors.on("data", appendTo("errors"));
 
   const timer = setTimeout(
-    () => stream.destroy(new ClusterError(`${action}: no end within ${callTimeoutMs} ms`)),
+    () =>
+      stream.destroy(
+        new ClusterError(`could not ${action}: the command in the container did not end within ${callTimeoutMs} ms`),
+      ),
     callTimeoutMs,
   );
   await new Promise<void>((resolve, reject) => {

@@ -20,7 +20,7 @@ export function whyNoSlowDisks(): string | null {
     accessSync(version2Controllers === null ? `${cgroupRoot}/blkio` : cgroupRoot, constants.W_OK);
     return null;
   } catch (error) {
-    return `the control groups of this machine cannot be written to (${messageOf(error)}): it takes root, and the engine on this machine`;
+    return `the control groups of this machine cannot be written to (${messageOf(error)}); that needs root's rights, and a Docker engine on this machine`;
   }
 }
 
@@ -38,7 +38,9 @@ export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: n
       if (existsSync(`${folder}/${file}`)) return writeFileSync(`${folder}/${file}`, `${device} ${limit}`);
     }
   }
-  throw new ClusterError("the container's control group has no limit for a disk on this machine");
+  throw new ClusterError(
+    "the disk cannot be slowed, because the container's control group on this machine has no setting that limits disk speed",
+  );
 }
 
 /**

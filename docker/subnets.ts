@@ -61,7 +61,9 @@ export function freeBlocks(pool: Subnet, taken: readonly Subnet[], start: number
 
 export function subnetOf(block: Subnet, index: number): Subnet {
   if (index < 0 || index >= subnetsPerBlock)
-    throw new Error(`a block has ${subnetsPerBlock} subnets, not ${index + 1}`);
+    throw new Error(
+      `Minos needs subnet number ${index + 1}, but a block of addresses has only ${subnetsPerBlock} subnets`,
+    );
   return { base: block.base + index * 2 ** (32 - subnetPrefix), prefix: subnetPrefix };
 }
 

@@ -28,6 +28,6 @@ export function ambiguityOfLastLine<Document>(
 /** The doubt about any violation in a file that has lost its end, and whose lines are not in the order of time. */
 export const ambiguityOfLostEnd: Ambiguity<never> = {
   problem:
-    "the file was cut short, and its lines need not be in the order of time, so a lost operation may explain what looks like a violation: check the whole file, or repair its end if no operation is missing",
+    "the file was cut short, and its lines need not be in the order of time, so a missing operation may explain what looks like a violation: check the whole file, or repair its end if no operation is missing",
   choices: [],
 };

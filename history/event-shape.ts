@@ -165,7 +165,7 @@ export function checkHeader(value: unknown, place: ShapePlace): HeaderEvent {
 
   const version = fields["version"];
   if (version !== 1 && version !== historyVersion) {
-    const problem = `version ${JSON.stringify(version)} of the format is not known; this reads version ${historyVersion}`;
+    const problem = `version ${JSON.stringify(version)} of the format is not known; this release of Minos reads version ${historyVersion}`;
     throw malformed(problem, place, "version");
   }
 

@@ -61,7 +61,10 @@ export function inexactJson(text: string, value: unknown, depth = 0): Inexact | 
       if (names?.has(name) === true) return { offset: previousOffset, problem: `field ${previous} is given twice` };
       names?.add(name);
     } else if (/^[-\d]/.test(token) && !isExactNumber(token)) {
-      return { offset, problem: `number ${token.slice(0, 40)} cannot be held exactly; write it as a text` };
+      return {
+        offset,
+        problem: `number ${token.slice(0, 40)} cannot be represented exactly in JavaScript; write it as a string`,
+      };
     }
     previous = token;
     previousOffset = offset;

@@ -65,7 +65,7 @@ describe("history.jsonl", () => {
 
   test("an empty file and a torn header say so", () => {
     expect(malformed("").message).toMatch(/found nothing/);
-    expect(malformed(header.slice(0, 30)).message).toMatch(/header on the first line is torn/);
+    expect(malformed(header.slice(0, 30)).message).toMatch(/header on the first line is incomplete/);
   });
 
   test.each([
@@ -94,9 +94,9 @@ describe("history.jsonl", () => {
       "a number that no double holds",
       [header, call.replace('"input":1', '"input":9007199254740993')],
       2,
-      /held exactly/,
+      /represented exactly/,
     ],
-    ["a number beyond all doubles", [header, call.replace('"input":1', '"input":1e999')], 2, /held exactly/],
+    ["a number beyond all doubles", [header, call.replace('"input":1', '"input":1e999')], 2, /represented exactly/],
     [
       "endless nesting",
       [header, call.replace('"input":1', `"input":${"[".repeat(5000)}${"]".repeat(5000)}`)],

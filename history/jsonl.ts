@@ -47,7 +47,7 @@ export function readJsonLines(source: Source, options: ReadOptions = {}): Histor
   for (const { bytes } of partsOf(source, () => reader.line + 1)) reader.read(bytes);
   const { header, torn, packed, pairingError, line } = reader;
   if (header === null) {
-    const tornHeader = "the header on the first line is torn: nothing was recorded";
+    const tornHeader = "the header on the first line is incomplete, so nothing was recorded";
     throw new MalformedHistory(torn === null ? "empty; expected a header on the first line" : tornHeader, placeOf(0));
   }
   if (pairingError !== null) throw pairingError;

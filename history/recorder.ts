@@ -177,7 +177,7 @@ export class Recorder {
 
     const nowNs = this.#now();
     const receivedNs = receiveTime === null ? nowNs : receiveTime.timeNs;
-    if (receivedNs > nowNs) throw new RecorderMisuse("a receive time from the future");
+    if (receivedNs > nowNs) throw new RecorderMisuse("the time at which an answer was received lies in the future");
     if (receivedNs < open.clockNs) throw new RecorderMisuse(`process ${record.process} was answered before it called`);
 
     const { type, process, function: name, key, output, attempts, error, systemIndex } = record;
@@ -220,7 +220,8 @@ export class Recorder {
 
   #now(): TimeNs {
     const now = this.#clock();
-    if (!Number.isSafeInteger(now) || now < 0) throw new RecorderMisuse(`the clock says ${now}, no time`);
+    if (!Number.isSafeInteger(now) || now < 0)
+      throw new RecorderMisuse(`the clock returned ${now}, which is not a valid time in nanoseconds`);
     if (now < this.#lastClockNs) throw new RecorderMisuse(`the clock went back from ${this.#lastClockNs} to ${now}`);
     this.#lastClockNs = now;
     return now;

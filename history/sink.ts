@@ -82,7 +82,7 @@ export class FileSink implements AppendSink {
       // On a nearly full disk, a write may take only some of the bytes, so it is repeated for the rest.
       while (offset < bytes.length) {
         const written = this.#write(this.#descriptor, bytes, offset);
-        if (written <= 0) throw new Error("the operating system wrote nothing");
+        if (written <= 0) throw new Error("a write to the history file stored no bytes");
         offset += written;
         this.bytesWritten += written;
       }

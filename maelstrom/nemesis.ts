@@ -79,7 +79,8 @@ function assertKindSupported(kind: string, nodes: number, canPause: boolean): vo
   if (kind === "pause" && !canPause)
     throw new UsageError(
       "--nemesis pause needs Linux or macOS: Windows has no signal that stops a process",
-      "leave it out, or use WSL",
+      "leave pause out of --nemesis, or run Minos in WSL",
     );
-  if (nodes < 2 && needsLinks(kind)) throw new UsageError(`--nemesis ${kind} needs two nodes or more`);
+  if (nodes < 2 && needsLinks(kind))
+    throw new UsageError(`--nemesis ${kind} needs two nodes or more`, "raise --node-count, or leave this fault out");
 }

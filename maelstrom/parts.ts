@@ -116,7 +116,9 @@ function hashOfCode(paths: readonly string[]): string {
 }
 
 function noPorts(): never {
-  throw new Error("a program on standard input and output has no ports");
+  throw new Error(
+    "Minos asked for a port of a Maelstrom program, but such a program talks only through standard input and output",
+  );
 }
 
 /** The values that a plan gets for the options that the user leaves out. */

@@ -19,7 +19,7 @@ export function programSource(choice: SystemChoice): SystemSource | null {
     options: { program },
     implied: on === "simulation" ? ["system"] : ["system", "on"],
     async load() {
-      const hint = "leave one of the two out";
+      const hint = "leave out one of these two options";
       if (choice.compose !== undefined)
         throw new UsageError(
           "--program cannot be combined with --compose, because Minos starts the program's nodes itself",

@@ -25,7 +25,7 @@ describe("the check", () => {
 
   test("refuses a fault shorter than three operation timeouts, unless it is a glitch", () => {
     expect(problems([{ ...kill, for_ms: 1_499 }])).toEqual([
-      "faults[0] (kill): lasts 1499 ms, less than three operation timeouts (1500 ms), and is not marked as a glitch",
+      'faults[0] (kill): lasts 1499 ms, less than three operation timeouts (1500 ms); raise for_ms, or add "glitch: true" if it is meant to be that short',
     ]);
     expect(problems([{ ...kill, for_ms: 100, glitch: true }])).toEqual([]);
   });
@@ -80,7 +80,9 @@ describe("the check", () => {
   test("refuses a shape in a group too small for it, and custom links of nodes that are not there", () => {
     const pair = { ...limitsOf(2, 2) };
     const bridge: Fault = { ...cut, shape: "bridge" };
-    expect(problemsOf([bridge], pair)).toEqual(['faults[0] (partition): "bridge" needs 3 nodes, and there are 2']);
+    expect(problemsOf([bridge], pair)).toEqual([
+      'faults[0] (partition): the shape "bridge" needs 3 nodes, and there are only 2',
+    ]);
     expect(problemsOf([cut], pair)).toEqual([]);
     const timed = { at_ms: 1_000, for_ms: 1_500 };
     const custom = (links: readonly string[]): Fault => ({
@@ -110,9 +112,11 @@ describe("the check", () => {
     const at = (target: Extract<Fault, { kind: "kill" }>["target"]): Fault => ({ ...kill, target });
     expect(problems([at({ by: "name", nodes: ["n1", "n9"] })])).toEqual(["faults[0] (kill): there is no node n9"]);
     expect(problems([at({ by: "leader", group: 2 })])).toEqual(["faults[0] (kill): there is no group 2"]);
-    expect(problems([at({ by: "random", count: 7 })])).toEqual(["faults[0] (kill): 7 of 6 nodes"]);
+    expect(problems([at({ by: "random", count: 7 })])).toEqual([
+      "faults[0] (kill): the target asks for 7 nodes, but the cluster has only 6",
+    ]);
     expect(problemsOf([at({ by: "minority", group: 0 })], limitsOf(2, 2))).toEqual([
-      "faults[0] (kill): a group of fewer than three has no minority",
+      "faults[0] (kill): the target is a minority, but a group of fewer than three nodes has no minority",
     ]);
   });
 });

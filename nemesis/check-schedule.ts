@@ -6,6 +6,8 @@
 // A *group* is a set of nodes that hold copies of the same keys, and the *load* is the part of a run in which the
 // clients send their operations. `schedule.ts` explains the three timings: timetable, paced and overlapping.
 import type { Capabilities, GroupLayout, NodeName, AdminActions, System } from "../cluster/index.js";
+import { plural } from "../common/index.js";
+import { transitionKinds } from "../history/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { isStep } from "./faults/definition.js";
 import { shapeNamed } from "./faults/partition-shapes.js";
@@ -105,7 +107,10 @@ function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLi
 
   for (const name of new Set(namesOf(fault))) {
     const awaitsTransition = fault.when !== undefined && fault.when !== "new-leader";
-    if (isParticipant(name) && !awaitsTransition) problems.push(`names ${name}, so its "when" must be a transition`);
+    if (isParticipant(name) && !awaitsTransition)
+      problems.push(
+        `"${name}" stands for a node that takes part in a transition, so set "when" to one of ${transitionKinds.join(", ")}`,
+      );
     if (!isParticipant(name) && !isNodeOrRole(name, limits)) problems.push(`there is no node ${name}`);
   }
   if ("scope" in fault) problems.push(...checkShape(fault, limits));
@@ -118,13 +123,13 @@ function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLi
 function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
   const problems: string[] = [];
   // These comparisons are negated so that NaN fails them too.
-  if (!(fault.at_ms >= 0)) problems.push(`starts at ${fault.at_ms} ms`);
-  if (!(fault.for_ms > 0)) problems.push(`lasts ${fault.for_ms} ms`);
+  if (!(fault.at_ms >= 0)) problems.push(`starts at ${fault.at_ms} ms, but at_ms must be 0 or more`);
+  if (!(fault.for_ms > 0)) problems.push(`lasts ${fault.for_ms} ms, but for_ms must be more than 0`);
 
   const shortestMs = shortestFaultMs(limits);
   if (fault.glitch !== true && fault.for_ms < shortestMs) {
     problems.push(
-      `lasts ${fault.for_ms} ms, less than three operation timeouts (${shortestMs} ms), and is not marked as a glitch`,
+      `lasts ${fault.for_ms} ms, less than three operation timeouts (${shortestMs} ms); raise for_ms, or add "glitch: true" if it is meant to be that short`,
     );
   }
 
@@ -132,7 +137,9 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
   // schedules, in which a fault or a sequence begins when the system serves again, and not at a fixed time.
   const hasFieldOfStep = (fault.when ?? fault.until ?? fault.election_ms) !== undefined;
   if (isStep(fault) && (fault.paced !== true || fault.series === undefined))
-    problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
+    problems.push(
+      'start_ms makes this fault a step of a sequence, so add "paced: true", and name the sequence in the field series',
+    );
   if (!isStep(fault) && hasFieldOfStep)
     problems.push(
       "the fields when, until and election_ms belong to a step of a sequence: add start_ms to make this fault a step",
@@ -141,13 +148,15 @@ function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
   if (fault.background === true && fault.paced !== true)
     problems.push('is a background fault, so it must be paced: give it "paced: true"');
   if (fault.trial === undefined && (fault.family ?? fault.background) !== undefined)
-    problems.push("only a fault of a trial takes family and background: give it the number of its trial");
+    problems.push(
+      "the fields family and background belong to a fault of a trial: put the number of that trial into the field trial",
+    );
   if (fault.background === true && isStep(fault))
-    problems.push("a background fault begins with its trial, so it cannot be a step: leave start_ms out");
+    problems.push("a background fault begins with its trial, so it cannot be a step of a sequence: leave start_ms out");
   if (fault.wait_ms !== undefined && fault.when === undefined)
     problems.push("wait_ms is the delay after an event: name that event in the field when");
   if ("for_trials" in fault && fault.paced !== true)
-    problems.push('only a paced fault takes for_trials: give it "paced: true"');
+    problems.push('the field for_trials works only in a paced fault: add "paced: true"');
 
   const endMs = endOf(fault, limits.kinds);
   if (endMs > limits.timeLimitMs)
@@ -162,14 +171,17 @@ const isNodeOrRole = (name: string, { nodes, groups }: ScheduleLimits): boolean 
 function checkTarget(target: Target, limits: ScheduleLimits): readonly string[] {
   if (target.by === "all" || target.by === "name") return [];
   if (target.by === "random")
-    return target.count > limits.nodes.length ? [`${target.count} of ${limits.nodes.length} nodes`] : [];
+    return target.count > limits.nodes.length
+      ? [`the target asks for ${plural(target.count, "node")}, but the cluster has only ${limits.nodes.length}`]
+      : [];
 
   const problems = checkGroup(target.group, limits);
   for (const { group, spares } of candidateGroups(target.group, limits)) {
-    if (target.by === "spare" && spares === undefined) problems.push(`group ${group} has no spare`);
+    if (target.by === "spare" && spares === undefined)
+      problems.push(`the target is a spare node, but group ${group} has no spare`);
   }
   if (target.by === "minority" && smallestGroupSize(target.group, limits) < 3)
-    problems.push("a group of fewer than three has no minority");
+    problems.push("the target is a minority, but a group of fewer than three nodes has no minority");
   return problems;
 }
 
@@ -184,9 +196,9 @@ function checkShape(fault: ShapedPartition, limits: ScheduleLimits): readonly st
   const nodeCount = fault.scope === "all" ? limits.nodes.length : smallestGroupSize(fault.group, limits);
   const { minMembers } = shapeNamed(fault.shape);
 
-  if (nodeCount < 2) problems.push("a single node has no link to cut");
+  if (nodeCount < 2) problems.push("a partition needs at least two nodes, because a single node has no link to cut");
   else if (nodeCount < minMembers)
-    problems.push(`"${fault.shape}" needs ${minMembers} nodes, and there are ${nodeCount}`);
+    problems.push(`the shape "${fault.shape}" needs ${minMembers} nodes, and there are only ${nodeCount}`);
   return problems;
 }
 
@@ -251,7 +263,7 @@ function checkPace({ timing, faults }: Schedule): readonly string[] {
   if (index < 0) return [];
 
   return isPaced
-    ? [`faults[${index}]: is not paced, and others are; give "paced: true" to all or to none`]
+    ? [`faults[${index}]: is not paced, but other faults are; give "paced: true" to all faults or to none`]
     : [`faults[${index}]: is paced, but the timing of its schedule is "${timing}"`];
 }
 
@@ -279,7 +291,11 @@ function checkSurvivors(faults: readonly Fault[], { system, kinds }: ScheduleLim
   const index = faults.findIndex(
     (fault) => fault.kind !== "damage-file" && definitionOf(fault, kinds).layer !== "clients",
   );
-  return index < 0 ? [] : [`faults[${index}]: this system needs survivors, so give damage-file a run of its own`];
+  return index < 0
+    ? []
+    : [
+        `faults[${index}]: this system needs some nodes to stay up, so do not combine damage-file with other faults in one run`,
+      ];
 }
 
 /**
@@ -304,6 +320,6 @@ function checkServers(faults: readonly Fault[], { system, nodes, groups }: Sched
   };
   if (!servers.every((server) => faults.some((fault) => mayDamage(fault, server)))) return [];
 
-  const advice = "name another node, or use --nemesis damage";
+  const advice = "aim the fault at another node, or use --nemesis damage";
   return [`damage-file may target all nodes that get clients (${servers.join(", ")}): ${advice}`];
 }

@@ -103,5 +103,5 @@ test.each(wrong)("refuses %s", (_, composition, message) => {
 
 test("a schedule of compositions has a bound", () => {
   const loop = { ...exampleOf("crash-loop"), times: 1_000 };
-  expect(() => parseBuiltIn(Array.from({ length: 11 }, () => loop))).toThrow("faults: more than 10000");
+  expect(() => parseBuiltIn(Array.from({ length: 11 }, () => loop))).toThrow("faults: the list has more than 10000");
 });

@@ -138,7 +138,9 @@ type Loop = Frozen<v.InferOutput<v.ObjectSchema<typeof loopFields, undefined>>>;
  */
 function looped({ faults, times: passCount, every_ms: everyMs }: Loop, where: string): readonly JsonValue[] {
   if (everyMs === undefined && faults.some(({ paced }) => paced !== true))
-    throw new Error(`${where}.every_ms: faults with fixed times need the time from one pass to the next`);
+    throw new Error(
+      `${where}.every_ms: this field is missing; faults with fixed times need it as the time from one repetition to the next`,
+    );
 
   const trials = faults.flatMap(({ trial }) => trial ?? []);
   const trialsPerPass = Math.max(...trials) - Math.min(...trials) + 1;

@@ -196,6 +196,6 @@ test("a loop of faults with fixed times needs the time between its passes", () =
     faults: [{ kind: "kill", target: { by: "all" }, at_ms: 9, for_ms: 1 }],
   };
 
-  expect(() => parseFaults([loop], null)).toThrow("faults[0].every_ms: faults with fixed times need the time");
+  expect(() => parseFaults([loop], null)).toThrow("faults[0].every_ms: this field is missing");
   expect(parseFaults([{ ...loop, every_ms: 100 }], null).map(({ at_ms }) => at_ms)).toEqual([9, 109]);
 });

@@ -27,7 +27,8 @@ export function parseFaults(value: JsonValue, kinds: FaultKinds | null): readonl
   for (const [index, entry] of (value as readonly JsonValue[]).entries()) {
     const where = `faults[${index}]`;
     const expanded = isComposition(entry) ? expandComposition(entry, where, String(index)) : [entry];
-    if (faults.length + expanded.length > maxFaults) throw new Error(`faults: more than ${maxFaults}`);
+    if (faults.length + expanded.length > maxFaults)
+      throw new Error(`faults: the list has more than ${maxFaults} faults, which is the limit`);
     faults.push(...expanded.map((fault) => parseFault(fault, kinds, where)));
   }
   return faults;

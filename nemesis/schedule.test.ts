@@ -19,5 +19,5 @@ test("a paced fault in a timetable is refused, because its plan would be read as
 
 test("a nemesis that draws a plain list is told what to draw", () => {
   const nemesis = { name: "own", draw: () => [kill] } as unknown as Nemesis;
-  expect(() => drawSchedule(nemesis, 1, limitsOf())).toThrow("must draw { timing, faults }");
+  expect(() => drawSchedule(nemesis, 1, limitsOf())).toThrow("must return { timing, faults }");
 });

@@ -132,7 +132,10 @@ export async function testOf(
   if (options.synced_copies !== "on") return test;
 
   if (test.on.name !== "local")
-    throw new UsageError(`--synced-copies cannot trace nodes on ${test.on.name}`, "use --system with --on local");
+    throw new UsageError(
+      `--synced-copies traces the system calls of local processes, so it does not work on ${test.on.name}`,
+      "use --system with --on local",
+    );
   if ((request.file?.faults?.length ?? 0) > 0)
     throw new UsageError("--synced-copies needs a run without faults", "remove the faults from the plan");
   return withSyncedCopies(test);

@@ -18,9 +18,9 @@ test("a stored plan keeps the exact versions, and its faults are those of an upg
 test.for<[string, Partial<Test>]>([
   ["upgrade no node", { nemesis: faults("standard") }],
   ["add --upgrade-to", { nemesis: faults("upgrade"), upgradeTo: undefined }],
-  ["run 1 already", { upgradeTo: "1" }],
-  ["two steps lead to 3", { upgradeTo: "3,4,3" }],
-  ["describes no other versions", { system: tinySystem() }],
+  ["already run version 1", { upgradeTo: "1" }],
+  ["two steps of the upgrade lead to version 3", { upgradeTo: "3,4,3" }],
+  ["its module has no function upgradeTo", { system: tinySystem() }],
   ["which version a node runs", { system: { ...tinySystem(), upgradeTo } }],
 ])("a run that could confirm no upgrade is refused: %s", async ([message, change]) => {
   await expect(prepare({ ...baseTest, ...change })).rejects.toThrow(message);

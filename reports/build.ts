@@ -69,7 +69,8 @@ function dataOf(input: StreamedReport): { readonly elements: string; readonly st
 export function fillViewer(viewerHtml: string, input: StreamedReport, { elements } = dataOf(input)): string {
   const bodyEnd = viewerHtml.lastIndexOf("</body>");
   const title = /<title>[^<]*<\/title>/.exec(viewerHtml);
-  if (bodyEnd === -1 || title === null) throw new Error("the report's viewer has no title or no end of its body");
+  if (bodyEnd === -1 || title === null)
+    throw new Error("the built viewer of the report lacks its <title> or its </body>; build it again");
 
   const windowTitle = escapeHtml(`${headline(input)} · ${input.plan.name} · Minos`);
   const sentence = (text: string): string => redacted(text, { isOwnSentence: true });

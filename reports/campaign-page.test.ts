@@ -128,7 +128,7 @@ test("a cell says how its worst runs ended, and names the seeds", () => {
     run(2, "set", "none", "unknown", { seed: 12 }),
     run(3, "set", "brutal", "valid", { seed: 4_000_000_000 }),
   ]);
-  expect(html).toContain('<td class="cell unsure"><strong>? 1 of 2 unknown</strong>');
+  expect(html).toContain('<td class="cell unsure"><strong>? unknown in 1 of 2</strong>');
   expect(html).toContain('<td class="cell good"><strong>✓ valid</strong>');
   expect(html).toContain("✓<small>11</small>");
   expect(html).not.toContain("<small>4000000000</small>");

@@ -203,11 +203,11 @@ function worstOf(runs: readonly CampaignPageRun[]): RunState {
   return statesWorstFirst.find((state) => runs.some((run) => run.state === state)) ?? "valid";
 }
 
-/** The label of a cell of the matrix, such as `valid` or `2 of 5 violation`. */
+/** The label of a cell of the matrix, such as `valid` or `violation in 2 of 5`. */
 function cellLabel(runs: readonly CampaignPageRun[]): string {
   const worst = worstOf(runs);
   const count = runs.filter(({ state }) => state === worst).length;
-  return count === runs.length ? worst : `${count} of ${runs.length} ${worst}`;
+  return count === runs.length ? worst : `${worst} in ${count} of ${runs.length}`;
 }
 
 const legend = markup`<p class="muted">${(["valid", "violation", "unknown", "crash", "not run"] as const).map(

@@ -109,7 +109,9 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
 
   test("a page without data, or with data that is damaged, says so instead of staying empty", async () => {
     const empty = await openText(viewer());
-    expect(await empty.locator("body").innerText()).toContain("This report cannot be read: this page carries no run");
+    expect(await empty.locator("body").innerText()).toContain(
+      "This report cannot be read: this page is the empty template of a report",
+    );
     await close();
     const whole = text(sampleRun({ outcome: "valid", loadSeconds: 12 }));
     const [, data = ""] = /id="minos-data">([^<]*)</.exec(whole) ?? [];

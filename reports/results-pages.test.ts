@@ -72,7 +72,7 @@ test("a long list has pages whose links keep the filters", () => {
   expect(page.match(/<a class="mark /g)).toHaveLength(100);
   expect(page).toContain("page 2 of 3");
   expect(page).toContain("workload=register");
-  expect(page).toContain("250 of 250 runs: 250 valid, 0 violation, 0 unknown, 0 no verdict");
+  expect(page).toContain("250 of 250 runs: 250 valid, 0 violations, 0 unknown, 0 no verdict");
   expect(runsPage(many, anything, 99)).toContain("page 3 of 3");
 });
 

@@ -78,9 +78,10 @@ export function runsPage(runs: readonly ListedRun[], filter: RunFilter, page: nu
   const pageRuns = shown.slice((currentPage - 1) * runsPerPage, currentPage * runsPerPage);
 
   const damaged = runs.some(({ valid }) => valid === "damaged") ? ["damaged"] : [];
-  const tally = ["valid", "violation", "unknown", "no verdict", ...damaged].map(
-    (label) => `${shown.filter((run) => styleOf(run.valid).label === label).length} ${label}`,
-  );
+  const tally = ["valid", "violation", "unknown", "no verdict", ...damaged].map((label) => {
+    const count = shown.filter((run) => styleOf(run.valid).label === label).length;
+    return label === "violation" ? plural(count, label) : `${count} ${label}`;
+  });
 
   const rows = pageRuns.map((run) => [
     mark(run),
@@ -93,7 +94,7 @@ export function runsPage(runs: readonly ListedRun[], filter: RunFilter, page: nu
   const emptyMessage = runs.length === 0 ? "The results folder holds no run yet." : "No run matches these filters.";
   const heads = ["", "began (UTC)", "what", "answered", "faults", "in a sentence"];
   const list = [table(heads, rows), markup`<p>${pager(filter, currentPage, pages)}</p>`];
-  return pageWithNavigation("Runs", `${shown.length} of ${runs.length} runs: ${tally.join(", ")}`, [
+  return pageWithNavigation("Runs", `${shown.length} of ${plural(runs.length, "run")}: ${tally.join(", ")}`, [
     markup`<section><form class="filter" method="get" action="/">${filterFields(runs, filter)}<button>Filter</button> <a href="/">all</a></form></section>`,
     markup`<section>${rows.length === 0 ? markup`<p class="muted">${emptyMessage}</p>` : list}</section>`,
   ]);
@@ -245,7 +246,7 @@ export function violationsPage(groups: readonly ListedViolation[], leftOut = 0):
   const emptyMessage = markup`<p class="muted">No judged run in this results folder shows one.</p>`;
   const violationTable = table(["", "fingerprint", "times", "first, last", "the cheapest run that shows it"], rows);
   const headline =
-    groups.length === 0 ? "none in this results folder" : `${groups.length} different ones, by fingerprint`;
+    groups.length === 0 ? "none in this results folder" : `${plural(groups.length, "different one")}, by fingerprint`;
   const leftOutNote = leftOut === 0 ? "" : `; runs left out as damaged or without a verdict: ${leftOut}`;
   return pageWithNavigation(
     "Violations",

@@ -63,13 +63,15 @@ export function progressLine(progress: Progress): string {
   const okCount = fail + info === 0 ? "" : ` (${countFormat.format(ok)} ok)`;
   const operations = `${countFormat.format(ok + fail + info)} operations${okCount}`;
   const faults =
-    faultsPlanned === null ? plural(faultsConfirmed, "fault") : `${faultsConfirmed} of ${faultsPlanned} faults`;
+    faultsPlanned === null
+      ? plural(faultsConfirmed, "fault")
+      : `${faultsConfirmed} of ${plural(faultsPlanned, "fault")}`;
   const line = `${clock}  ${operations}  ${faults}`;
   if (active.length === 0) return line;
 
   // Show the active faults with their targets if that fits, else their kinds, else their number.
   const withTargets = active.map(({ kind, targets }) => `${kind} ${targets.join(",")}`).join(", ");
   const kinds = active.map(({ kind }) => kind).join(", ");
-  const candidates = [withTargets, kinds, `${active.length} faults`].map((text) => `${line}  now ${text}`);
+  const candidates = [withTargets, kinds, plural(active.length, "fault")].map((text) => `${line}  now ${text}`);
   return candidates.find((candidate) => candidate.length <= maxLineLength) ?? line;
 }

@@ -35,7 +35,7 @@ test.each<[model: string, rows: string, code: number, message: string]>([
   ["", "0 generate nil -> 7; 1 generate nil -> 7", 1, "by process 0 on line 2, and by process 1 on line 4"],
   ["unique-ids", "0 generate nil -> 7; 1 generate nil -> ?", 2, "fewer than two ids"],
   ["unique-ids", "0 generate nil -> 7; 1 generate nil -> nil", 2, "generate answers an id"],
-  ["unique-ids", "0 write 1; 0 read nil -> 1", 2, "say --model cas-register"],
+  ["unique-ids", "0 write 1; 0 read nil -> 1", 2, "pass --model cas-register"],
   ["echo", '0 echo "a" -> {:type "echo_ok", :echo "a"}; 0 echo "b"', 0, "✓ valid"],
   ["", '0 echo "a" -> nil', 1, "asked to echo"],
   ["at-least-once-queue", "0 enqueue 1; 1 dequeue nil -> 1; 1 drain nil -> [1]", 0, "1 redelivered"],

@@ -47,7 +47,7 @@ test("a single node is valid under --nemesis partition, with a warning and witho
   expect([code, summary, out]).toEqual([
     0,
     expect.not.stringContaining("fault"),
-    expect.stringContaining("No fault of the network ran"),
+    expect.stringContaining("asks for network faults, but none was injected"),
   ]);
 });
 

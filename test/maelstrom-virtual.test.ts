@@ -138,7 +138,7 @@ test("a node that ends before its first message is unknown, with its error", asy
 
 test("a program in another language is refused", async () => {
   const program = join(folderWith({ "node.py": "" }).cwd, "node.py");
-  await expect(prepared({ program })).rejects.toThrow(/node.py is not simulated/);
+  await expect(prepared({ program })).rejects.toThrow(/node.py cannot be simulated/);
 });
 
 test("a disk that hangs is refused before the run", async () => {

@@ -4,6 +4,7 @@
 // Clients also subtract, so totals recur (5 → 6 → 5). A cas that runs twice, or that two nodes grant, is therefore
 // likely to find the value that it expects. Such a bug shows as a total that the sum of the additions cannot explain.
 import { checkCounter, countsOf, sequencesOf, type CheckerResult, type Recorded } from "../checker/index.js";
+import { plural } from "../common/index.js";
 import type { Operation } from "../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
 import { objectText, swap, transitionsOf, type Change } from "./objects.js";
@@ -36,7 +37,7 @@ function check(run: Recorded): CheckerResult {
 
   const { ok, info } = countsOf(derived.filter((operation) => operation.function === "add"));
   const reads = derived.length - ok - info;
-  const message = `${ok} additions to counters were acknowledged and ${info} are indeterminate; ${reads} times a total was seen.`;
+  const message = `${ok} additions to counters were acknowledged and ${info} are indeterminate; a total was seen ${plural(reads, "time")}.`;
   const details = { adds_ok: ok, adds_unknown: info, counter: counter.details ?? null };
   return judgeDerived("counter", [counter], {
     acknowledged: ok,

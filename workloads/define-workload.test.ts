@@ -83,7 +83,7 @@ test("a choice must use one of its functions and one of the run's keys", () => {
 test.each([
   [{ name: "My workload" }, "lowercase letters, digits and dashes"],
   [{ begin: undefined }, 'has no function "begin"'],
-  [{ model: "counter" }, 'has the field "model"; known are name,'],
+  [{ model: "counter" }, 'has the field "model"; the known fields are name,'],
   [{ functions: [] }, 'needs a list of "functions"'],
   [{ functions: ["get", "two words"] }, 'needs a list of "functions"'],
   [{ functions: ["put"] }, 'needs "reads": the list of those among put that change nothing'],
@@ -98,7 +98,7 @@ test.each([
 
 test("a choice with a misspelt input is refused, because every write would be null", () => {
   const workload = defineWorkload({ ...definition, begin: () => ({ next: () => ({ function: "put", value: 1 }) }) });
-  expect(() => driven(workload)).toThrow('mine chose the field "value"');
+  expect(() => driven(workload)).toThrow('mine chose an operation with the field "value"');
 });
 
 test("a second checker does not cost a register its requirements", () => {

@@ -156,7 +156,7 @@ function finalReadsOf(definition: WorkloadDefinition, keys: readonly string[]): 
   const needsReads = keys.length > 0 && reads.length > 0;
   if (!Array.isArray(chosen) || (chosen.length === 0 && needsReads)) {
     throw new Error(
-      `"finalReads" of the workload ${name} must return a list of at least one read; without it, each key is read`,
+      `"finalReads" of the workload ${name} must return a list of at least one read; if you leave this function out, Minos reads each key`,
     );
   }
 
@@ -189,7 +189,8 @@ function problemOfDefinition(
   const { name, functions, begin, finalReads, effects = {}, buffered = [] } = definition;
 
   const unknownField = Object.keys(definition).find((field) => !knownFields.includes(field));
-  if (unknownField !== undefined) return `has the field "${unknownField}"; known are ${knownFields.join(", ")}`;
+  if (unknownField !== undefined)
+    return `has the field "${unknownField}"; the known fields are ${knownFields.join(", ")}`;
   if (typeof name !== "string" || !workloadNamePattern.test(name))
     return "needs a name of lowercase letters, digits and dashes";
   if (typeof begin !== "function") return 'has no function "begin"';
@@ -221,7 +222,9 @@ function requestOf(definition: WorkloadDefinition, chosen: Chosen, keys: readonl
 
   const [unknownField] = Object.keys(otherFields);
   if (unknownField !== undefined)
-    throw new Error(`the workload ${name} chose the field "${unknownField}"; known are function, input, key`);
+    throw new Error(
+      `the workload ${name} chose an operation with the field "${unknownField}", but an operation has only function, input and key`,
+    );
   if (!functions.includes(functionName))
     throw new Error(`the workload ${name} chose "${functionName}", which is not one of its functions`);
 
@@ -262,7 +265,7 @@ function createLoad(definition: WorkloadDefinition, { keys, options, seed, numbe
 
   const choose = (thread: number, intendedMs: number) => {
     const node = options.nodes[thread % options.nodes.length];
-    if (node === undefined) throw new Error("a run has nodes");
+    if (node === undefined) throw new Error("a workload needs at least one node, but the run has none");
 
     const unusedKey = keys.find((candidate) => countsByKey.get(candidate) === 0);
     const key = unusedKey ?? drawKey(intendedMs);

@@ -77,7 +77,8 @@ export function derivedOf(
   const candidates = outcome === "fail" ? attempts : attempts.filter(({ effect }) => effect !== "none");
   const [first] = candidates;
   const decisive = candidates.find(({ effect }) => effect === "done") ?? candidates.at(-1);
-  if (first === undefined || decisive === undefined) throw new Error("a derived operation needs at least one try");
+  if (first === undefined || decisive === undefined)
+    throw new Error("expected at least one try of an operation that is built from get, put and cas, but found none");
 
   return {
     ...decisive.operation,

@@ -67,6 +67,8 @@ export function keySuccessors(
       const candidate = `${keyPrefix}${lastNumber}`;
       if (groupOfKey(candidate) === group) return candidate;
     }
-    throw new Error(`none of ${maxCandidates} names belongs to group ${group}`);
+    throw new Error(
+      `Minos tried ${maxCandidates} key names, but the system assigns none of them to group ${group}; check its groupOfKey`,
+    );
   };
 }

@@ -83,7 +83,8 @@ export function objectWorkload(specification: Specification): Workload {
  */
 function taskOf(requests: TaskRequests, onAnswer: (answer: Answer | null, key: JsonValue) => void): Task {
   const first = requests.next();
-  if (first.done === true) throw new Error("a task needs at least one step");
+  if (first.done === true)
+    throw new Error("a task of the workload ended without a single operation, but it needs at least one");
 
   return {
     first: first.value,

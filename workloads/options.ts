@@ -53,7 +53,8 @@ export function oneOf(name: string, choices: readonly string[], meaning: string)
  */
 export function valueOf(table: readonly OptionDeclaration[], values: WorkloadOptions["own"], name: string): JsonValue {
   const option = table.find((row) => row.name === name);
-  if (option === undefined) throw new Error(`no own option is called ${name}`);
+  if (option === undefined)
+    throw new Error(`the workload asked for its option ${name}, but has not declared that option`);
   return values[name] ?? option.default;
 }
 

@@ -4,6 +4,7 @@
 //
 // No two steps on a key overlap, so linearizability allows only the expected answers. The checkers here add that each
 // step was answered at all.
+import { plural } from "../common/index.js";
 import { overRegisters } from "./derived.js";
 import {
   canonical,
@@ -67,7 +68,7 @@ function judgeChains(checker: string, chains: Script["chains"], run: Recorded): 
   const unknown = unansweredSteps(chains, run).map(({ description, tries }) =>
     unknownReason(
       "function-fails",
-      `${checker}: ${description} was never answered (${tries.length} tries).`,
+      `${checker}: ${description} was never answered (${plural(tries.length, "try", "tries")}).`,
       "nothing-to-judge",
     ),
   );

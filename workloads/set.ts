@@ -2,6 +2,7 @@
 // numbers with commas (objects.ts). To add an element, a client reads the set and replaces it by cas. A lost cas, a
 // stale read, and a cas that two nodes granted each show as a missing element.
 import { checkMonotonic, checkSet, countsOf, groupBy, sequencesOf, type Recorded } from "../checker/index.js";
+import { plural } from "../common/index.js";
 import type { Operation } from "../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
 import { objectText, swap, transitionsOf, type Change } from "./objects.js";
@@ -47,7 +48,7 @@ function check(run: Recorded) {
   const { ok, info, fail } = countsOf(derived.filter((operation) => operation.function === "add"));
   const reads = derived.length - ok - info - fail;
   const sets = new Set(derived.map(({ key }) => JSON.stringify(key))).size;
-  const message = `${ok} additions to ${sets} sets were acknowledged, ${info} are indeterminate and ${fail} were refused; ${reads} times a set was seen.`;
+  const message = `${ok} additions to ${plural(sets, "set")} were acknowledged, ${info} are indeterminate and ${fail} were refused; a set was seen ${plural(reads, "time")}.`;
   const details = { adds_ok: ok, adds_unknown: info, adds_refused: fail, sets, set: set.details ?? null };
   const counts = { acknowledged: ok, changeName: "addition to a set", message, details };
   return judgeDerived("set", [set, checkMonotonic(derived)], counts);

@@ -137,7 +137,8 @@ export class TaskLoad implements Generator {
   update({ nowMs, operation, reply }: GeneratorUpdate): void {
     const { thread } = operation;
     const running = this.#taskByThread.get(thread);
-    if (running === undefined) throw new Error(`thread ${thread} answered without a task`);
+    if (running === undefined)
+      throw new Error(`the workload got an answer from client thread ${thread}, which has no task under way`);
 
     if (reply.outcome === "ok" && operation.function !== "get") this.#queueFollowUp(operation);
 

@@ -27,7 +27,8 @@ import { withoutProof, summaryOfError, type RunSummary } from "./run-summary.js"
 import type { ThreadRequest, ToThread } from "./threads.js";
 
 const port = parentPort;
-if (port === null) throw new Error("this file runs in a worker thread only");
+if (port === null)
+  throw new Error("the batch worker was loaded in the main thread, but it must run in a worker thread");
 /** Aborted by the message "stop". A run on a real cluster then stops its nodes, and ends. */
 const stop = new AbortController();
 /** Returns, and then forgets, an error that a user's module has thrown outside of any call, such as in a timer. */

@@ -23,7 +23,7 @@ export async function withWatchdog<T>(use: (tryRun: TryRun) => Promise<T>): Prom
   try {
     return await use(async (plan) => {
       const run = await threads.run({ plan, build: buildOf(plan), isHashed: true });
-      if (run === null) throw new Error("unreachable: the run was aborted, but its AbortSignal never fires");
+      if (run === null) throw new Error("the run was aborted, although Minos gave it an AbortSignal that never fires");
       return run;
     });
   } finally {

@@ -119,13 +119,13 @@ export function summaryOfAnswer({ code, signal, document, stderrTail }: CommandR
     return { valid, ...summaryWith(code, rest.summary ?? errorText) };
 
   if (signalsFromOutside.includes(signal)) {
-    const message = `its process was ended from outside by ${signal}: by a person, or for lack of memory`;
+    const message = `the run's process got ${signal} from outside of Minos; either a person ended it, or the machine ran out of memory`;
     return { ...summaryWith(exitCodes.unknown, message), error: { code: "killed", message }, stderr_tail: stderrTail };
   }
 
   const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
   const error = rest.error ?? {
-    message: `its process ended with ${code ?? signal ?? "a signal"} and no verdict: ${lastLine}`,
+    message: `the run's process ended with ${code ?? signal ?? "a signal"} and no verdict: ${lastLine}`,
   };
   // The process has refused its options if it printed an error as JSON, and ended with the code for wrong usage.
   const isRefused = document !== null && valid === undefined && code === exitCodes.usage;

@@ -120,7 +120,8 @@ export class Threads {
         resolve(answer);
       };
       const onError = (error: Error): void => fail(failureOfThread(plan, error));
-      const onExit = (): void => fail({ code: "crash", message: "the run's thread ended before its time" });
+      const onExit = (): void =>
+        fail({ code: "crash", message: "the run's worker thread ended before it had reported a result" });
       const onAbort = (): void => {
         // A simulation would not read a "stop" before it ends. It has nothing to clean up, so drop its thread at once.
         if (isVirtualBackend(plan.on)) return resolve(null);

@@ -49,7 +49,12 @@ export async function serveResults({ resultsFolder, port, onError }: ResultsServ
       // A client that disconnects is not an error.
       if (!response.destroyed && !isDisconnect(error)) onError(error);
       if (response.headersSent) response.destroy();
-      else send(response, 500, messagePage("It failed", "The answer could not be made; see the terminal."));
+      else
+        send(
+          response,
+          500,
+          messagePage("It failed", "Minos could not build this page. The terminal of minos serve shows the error."),
+        );
     });
   });
   await once(server.listen(port, "127.0.0.1"), "listening");
@@ -84,7 +89,9 @@ interface Context {
 
 async function answer(request: IncomingMessage, response: ServerResponse, context: Context): Promise<void> {
   if (request.method !== "GET" && request.method !== "HEAD")
-    return send(response, 405, messagePage("Not allowed", "This server is for reading."), { allow: "GET, HEAD" });
+    return send(response, 405, messagePage("Not allowed", "This server only shows results, and cannot change them."), {
+      allow: "GET, HEAD",
+    });
   const hosts = ["127.0.0.1", "localhost"].map((name) => `${name}:${context.port}`);
   if (!hosts.includes(request.headers.host ?? ""))
     return send(response, 421, messagePage("Wrong host", `Ask for it as http://${hosts[0] ?? ""}/`));

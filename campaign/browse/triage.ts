@@ -83,7 +83,8 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonl
   const first = shown[0];
   const last = shown.at(-1);
   const cheapest = shown.toSorted((one, other) => one.operations - other.operations)[0];
-  if (first === undefined || last === undefined || cheapest === undefined) throw new Error("a group without runs");
+  if (first === undefined || last === undefined || cheapest === undefined)
+    throw new Error("expected at least one run in each group of violations, but a group is empty");
 
   const ofSubject = all.filter((run) => run.subject === first.subject);
   const currentBuild = ofSubject.at(-1)?.build ?? "";

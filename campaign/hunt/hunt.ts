@@ -54,7 +54,7 @@ async function baseOf(load: HuntWork["load"], system: System): Promise<HuntBase>
   // A hunt ends its faults one election timeout before the load ends, so a shorter load could have none.
   if (timeLimitMs <= electionTimeoutMs)
     throw new UsageError(
-      `a --time-limit of ${timeLimitMs} ms is too short for a fault`,
+      `a --time-limit of ${timeLimitMs} ms is too short to inject a fault and recover from it`,
       `raise --time-limit well above the election timeout of ${electionTimeoutMs} ms`,
     );
   return { ...load, timeLimitMs, ratePerS, system, deterministic };

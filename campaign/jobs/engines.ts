@@ -168,12 +168,12 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
   const [inDocker] = kinds.flatMap((kind) => sourceOf(kind).needsDockerFor ?? []);
   if (inDocker !== undefined)
     throw new UsageError(
-      `a worker of ${engine} has no Docker engine for ${inDocker}`,
+      `${inDocker} needs Docker, but the workers on ${engine} have no Docker engine`,
       "use minos jobs github, or minos campaign --shard on machines with Docker (docs/campaigns.md#use-many-machines)",
     );
   if (kinds.some((kind) => needsOf(kind).docker))
     throw new UsageError(
-      `a worker of ${engine} has no Docker engine for runs on docker`,
+      `these runs need Docker, but the workers on ${engine} have no Docker engine`,
       "to run the nodes as local processes, end the command with: -- --on local",
     );
 
@@ -186,7 +186,7 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
   if (missing !== undefined)
     throw new UsageError(
       `the image ${defaultImage} lacks ${missing}`,
-      `build an image FROM ${defaultImage} that has it (paths start at /work), and name it with --image`,
+      `build an image FROM ${defaultImage} that adds what is missing, and pass it with --image; relative paths in the image start at /work`,
     );
 }
 

@@ -100,9 +100,9 @@ describe("errors name their location", () => {
     ["matrix: {}\nexclude: [{nodes: 3}]\n", /c\.yaml:2: exclude\.0\.nodes: unknown field nodes/],
     [
       "matrix: {workloads: [set]}\nexclude: [{workload: sett}]\n",
-      /c\.yaml:2: exclude\.0: no run of the matrix is {"workload":"sett"}/,
+      /c\.yaml:2: exclude\.0: {"workload":"sett"} matches no run of the matrix/,
     ],
-    ["matrix: {workloads: [set]}\nexclude: [{}]\n", /c\.yaml:2: exclude\.0: no run of the matrix is {}/],
+    ["matrix: {workloads: [set]}\nexclude: [{}]\n", /c\.yaml:2: exclude\.0: {} matches no run of the matrix/],
     ["matrix: [\n", /c\.yaml is neither YAML nor JSON.*line/s],
     ["matrix: {workloads: [set]}\nexclude: [{workload: set}]\n", /has no runs/],
   ])("%j", (text, message) => {

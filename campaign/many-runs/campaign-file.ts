@@ -188,7 +188,11 @@ export function campaignOf(value: unknown, locate: Locate = () => "campaign"): C
 
   const { runs, time } = budget ?? {};
   const kept = withoutExcluded(cells, exclude, locate).slice(0, runs);
-  if (kept.length === 0) throw new UsageError(`the campaign ${name} has no runs`);
+  if (kept.length === 0)
+    throw new UsageError(
+      `the campaign ${name} has no runs`,
+      'check that "matrix" lists some, and that "exclude" does not remove them all',
+    );
 
   const timeMs =
     time === undefined ? null : withLocation(locate, "budget.time", () => parseDuration(time, "budget.time"));
@@ -253,7 +257,9 @@ function withoutExcluded(
 
     // An entry without a match is probably a typo.
     if (conditions.length === 0 || matching.length === 0)
-      throw new UsageError(`${locate("exclude")}: exclude.${index}: no run of the matrix is ${JSON.stringify(entry)}`);
+      throw new UsageError(
+        `${locate("exclude")}: exclude.${index}: ${JSON.stringify(entry)} matches no run of the matrix; correct this entry, or remove it`,
+      );
     for (const cell of matching) excludedCells.add(cell);
   }
   return cells.filter((cell) => !excludedCells.has(cell));

@@ -144,7 +144,7 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
     if (runProcess !== null && runProcess.parent === sessionPid)
       throw new UsageError(
         `the ${header.work.kind} in ${folder.directory} is still under way, in process ${sessionPid}`,
-        "end that process first, or give --resume the folder of the one that was interrupted",
+        `end that process first; if you meant another ${header.work.kind}, pass its folder to --resume`,
       );
   }
 

@@ -90,7 +90,10 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const queue = queueOf(candidates, rotation);
 
   const [head] = queue;
-  if (head === undefined) throw new Error("a hunt has no pair of a workload and a family");
+  if (head === undefined)
+    throw new Error(
+      "the hunt cannot choose its next run, because no workload can be combined with any family of faults",
+    );
   const choice = choiceFor(head, rotation, seed);
   const leftOut = choice.pairs.filter((pair) => !includesPair(queue, pair));
 

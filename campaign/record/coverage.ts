@@ -1,6 +1,7 @@
 // What the runs of a campaign have covered together. Coverage is counted in pairs of a fault and an operation, such as
 // a kill of the leader while a put was in flight. The fault is given by its kind and by the role of its target.
 // Each run lists the pairs that it has seen, and those that its plan made possible.
+import { plural } from "../../common/index.js";
 import { violationBound, type Coverage } from "../../run/index.js";
 import type { Untested } from "../batch/run-summary.js";
 
@@ -71,7 +72,7 @@ export function coverageLines(coverage: CampaignCoverage, valid: number, violati
   if (bound !== null) {
     const percent = Number((bound * 100).toPrecision(3));
     const rate = `at 95 % confidence, fewer than ${percent} % of such runs show one`;
-    lines.push(`bound    ${valid} valid runs and no violation: ${rate}`);
+    lines.push(`bound    ${plural(valid, "valid run")} and no violation: ${rate}`);
   }
   return lines;
 }

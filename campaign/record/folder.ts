@@ -67,15 +67,18 @@ export function assertNoWorkerRejected(directory: string): void {
   const note = orDamage(() => readStoredText(join(notes, name)).trim());
   const reason = note instanceof DamagedFile ? note.message : note;
   throw new UsageError(
-    `there is no verdict, because the worker of shard ${name} was refused: ${reason}`,
-    `remove the cause, and start the job under a new name. To merge the runs that are there, delete ${notes}`,
+    `there is no verdict, because the worker of shard ${name} could not join the job: ${reason}`,
+    `correct that, and start the job again under a new name; to merge the runs that exist so far, delete ${notes}`,
   );
 }
 
 /** Throws UsageError unless the text can name a job's folder. */
 export function parseJobId(text: string): string {
   if (/^[A-Za-z0-9][\w.-]{0,127}$/.test(text) && text !== "latest") return text;
-  throw new UsageError(`--job: "${text}" cannot name a folder`, 'use letters, digits, "-", "_" and "."');
+  throw new UsageError(
+    `--job: "${text}" cannot be used as the name of the job's folder`,
+    'use letters, digits, "-", "_" and "."',
+  );
 }
 
 export const headerFile = (directory: string): string => join(directory, "batch.json");
@@ -173,7 +176,7 @@ export class BatchFolder {
   /** Why a worker with this header may not join, as the end of "the job has …". Null if it may. */
   #obstacleTo(header: Header): string | null {
     if (this.header.shards !== header.shards) return plural(this.header.shards ?? 1, "shard");
-    if (this.hash !== hashOf(header)) return "other runs, options or another build";
+    if (this.hash !== hashOf(header)) return "different runs, different options or a different build";
     // An ended job accepts no worker even if the hashes are equal. The hash misses some changes of a system, such as
     // another binary that the same module starts, and the old results must not be taken for those of the new binary.
     return this.hasEnded ? "ended" : null;

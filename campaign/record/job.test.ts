@@ -127,7 +127,7 @@ test("another build or division cannot join a job, not even as a copy", () => {
   const store = newResultsFolder();
   const other = newResultsFolder();
   const { directory } = finish(worker(store, 1)).folder;
-  expect(() => worker(store, 2, { build: "b" })).toThrow("another build");
+  expect(() => worker(store, 2, { build: "b" })).toThrow("a different build");
   expect(() => worker(store, 2, { of: 3 })).toThrow("has 2 shards");
   cpSync(finish(worker(other, 2, { build: "b" })).folder.directory, directory, { recursive: true });
   expect(() => summaryOfFolder(directory)).toThrow("another build than batch.json");

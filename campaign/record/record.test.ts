@@ -103,7 +103,7 @@ test("a folder that is not a campaign is refused", () => {
   const store = newResultsFolder();
   expect(() => folderToResume(store, join(store, "nowhere"), "campaign")).toThrow("batch.json is missing");
   const { directory } = newRecord(store, huntWork(1)).folder;
-  expect(() => folderToResume(store, directory, "campaign")).toThrow("is a hunt");
+  expect(() => folderToResume(store, directory, "campaign")).toThrow("holds a hunt, not a campaign");
 });
 
 test("the hash depends on options, build and the number of shards, but not on the shard", () => {

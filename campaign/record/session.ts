@@ -62,7 +62,8 @@ const isHopeless = ({ valid, error, unknown = [] }: RunSummary): boolean =>
 export function folderToResume<Kind extends Header["work"]["kind"]>(resultsFolder: string, path: string, kind: Kind) {
   const folder = BatchFolder.at(path === "latest" ? join(resultsFolder, `${kind}s`, "latest") : path);
   const { work } = folder.header;
-  if (work.kind !== kind) throw new UsageError(`${path} is a ${work.kind}`, `use minos ${work.kind} --resume`);
+  if (work.kind !== kind)
+    throw new UsageError(`${path} holds a ${work.kind}, not a ${kind}`, `resume it with minos ${work.kind} --resume`);
   return { folder, work: work as Extract<Header["work"], { readonly kind: Kind }> };
 }
 
@@ -195,7 +196,9 @@ export async function performRuns(
 
   if (signal.aborted) return "interrupted";
   const hasGivenUp = [...kindGivesVerdicts.values()].includes(false);
-  return stopped ?? (hasGivenUp ? "a run came to no verdict, and other seeds may fail for the same cause" : null);
+  return (
+    stopped ?? (hasGivenUp ? "a run came to no verdict, and other seeds would probably fail for the same reason" : null)
+  );
 }
 
 /**

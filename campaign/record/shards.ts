@@ -27,7 +27,10 @@ export function parseShard(text: string | undefined, runs: number): Shard | null
   const index = Number(match?.[1]);
   const of = Number(match?.[2]);
   if (match === null || index < 1 || index > of)
-    throw new UsageError(`--shard: "${text}" does not name a shard`, 'write "1/4"');
+    throw new UsageError(
+      `--shard: "${text}" does not name a shard`,
+      'write the number of the shard and the total, such as "1/4" for the first of four',
+    );
   if (of > runs)
     throw new UsageError(
       `--shard: ${plural(runs, "run")} cannot be divided into ${of} shards`,

@@ -290,7 +290,8 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
 
 /** Summarises everything that these folders have recorded so far. Throws UsageError unless they hold the same work. */
 export function summaryOfFolders([first, ...others]: readonly BatchFolder[], stopped: string | null = null): Summary {
-  if (first === undefined) throw new UsageError("nothing to merge");
+  if (first === undefined)
+    throw new UsageError("there is nothing to merge", "name the folder of a job, or the folders of its shards");
   const { kind } = first.header.work;
   const foreign = others.find(({ hash }) => hash !== first.hash);
   if (foreign !== undefined)

@@ -42,5 +42,5 @@ test("it ends as soon as a worker is refused", async () => {
   const { directory } = begin();
   const waiting = wait({ limitMs: 5 }).catch((error: Error) => error.message);
   refuse(directory, 2, { message: "no such workload", hint: null });
-  expect(await inVirtualTime(waiting)).toContain("shard 2 was refused: no such workload");
+  expect(await inVirtualTime(waiting)).toContain("shard 2 could not join the job: no such workload");
 });

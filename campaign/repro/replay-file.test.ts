@@ -37,6 +37,6 @@ test("a patch changes no file outside of the sources", async () => {
   const folder = temporaryFolder();
   writeFileSync(join(folder, "beside"), "old");
   const patch = { file: "../beside", find: "old", replace: "new" };
-  await expect(buildPatched(patch, join(folder, "out"))).rejects.toThrow("not among the sources");
+  await expect(buildPatched(patch, join(folder, "out"))).rejects.toThrow("not among the store's sources");
   expect(readFileSync(join(folder, "beside"), "utf8")).toBe("old");
 });

@@ -75,7 +75,7 @@ export function readReplayFile(path: string): ReplayFile {
   // Only a Maelstrom program (`isEditedInPlace`) stores its hunt. `options` has the path of that program.
   const { isEditedInPlace, options } = sourceOf(plan);
   if (rest.hunt !== undefined && !(isEditedInPlace && isDeepStrictEqual(sourceOf(rest.hunt).options, options)))
-    throw new UsageError(`${path} is damaged: its hunt and its plan must name the same program`);
+    throw new UsageError(`${path} is damaged: its fields "hunt" and "plan" name different programs`);
   return { format: "minos-replay", version: replayVersion, plan, ...rest };
 }
 

@@ -92,7 +92,7 @@ const hasRequirements = v.looseObject({ requirements: v.record(v.string(), v.unk
 export function assertViolation({ path, valid, summary }: StoredRepro): void {
   if (valid === undefined)
     throw new UsageError(`${path} has no verdict: its run did not end`, "give a run that has ended with a violation");
-  if (valid !== false) throw new UsageError(`${path} holds no violation: there is nothing to look for`, summary);
+  if (valid !== false) throw new UsageError(`${path} holds no violation, so there is no failure to reproduce`, summary);
 }
 
 /** Throws UsageError unless the recorded run had a violation that another build of its system could fix. */
@@ -101,7 +101,11 @@ export function assertBugOfBuild(repro: StoredRepro): void {
   if (sourceOf(plan).isEditedInPlace) throw noBuildsToCompare(path);
   assertViolation(repro);
   // In a canary run, Minos itself has falsified answers.
-  if (plan.canary !== undefined) throw new UsageError(`${path} is a canary run, so the system is not to blame`);
+  if (plan.canary !== undefined)
+    throw new UsageError(
+      `${path} is a canary run: Minos falsified some answers on purpose, so its violation is no bug of the system`,
+      "name a run that was made without --canary",
+    );
 }
 
 /** The error for a Maelstrom program. Minos knows only its current files, and so cannot compare two builds of it. */

@@ -93,6 +93,6 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   const before =
     shown > 0
       ? `before the change, the bug was reproduced in ${shown} of ${runs}`
-      : "no variation is known to reproduce the bug, so this says little";
+      : "no variation is known to reproduce the bug, so this result says little about whether the bug is fixed";
   return { kind: "passed", why: `no violation in ${tried}; ${before}` };
 }

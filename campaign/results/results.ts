@@ -68,7 +68,8 @@ export function resultsOfError(exitCode: ExitCode, why: string, hint: string | n
   return {
     exitCode,
     lines: [`NO VERDICT  ${why}`, ...more],
-    advice: "Minos came to no verdict, which says nothing of the system. Remove the cause above.",
+    advice:
+      "Minos came to no verdict, so this result says nothing about your system. Correct the problem that is named above, and run the job again.",
     cases: [{ ...wholeCase(exitCode, why, more), state: "failed", label: "no verdict" }],
   };
 }

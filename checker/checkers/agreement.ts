@@ -1,6 +1,7 @@
 // Checks agreement, the safety property of consensus: replicas of a group that have decided the same number of entries
 // have decided the same entries. Nodes report a hash of their log up to an index, in their status and in their final
 // logs. Two different hashes for one index prove that replicas have diverged, even if no client has noticed yet.
+import { plural } from "../../common/index.js";
 import { getOrCreate } from "../common/values.js";
 import { seconds } from "../explain/moments.js";
 import type { NodeDecisions, StatusSample } from "../common/judge-input.js";
@@ -75,6 +76,6 @@ function divergenceViolation(group: number, { index, first, second }: Divergence
       ? `node ${first.node} itself gave two`
       : `nodes ${first.node} and ${second.node} have different`;
 
-  const message = `In group ${group}, ${subject} logs of the first ${index} decisions: ${first.hash} and ${second.hash}${seenAt}.`;
+  const message = `In group ${group}, ${subject} logs of the first ${plural(index, "decision")}: ${first.hash} and ${second.hash}${seenAt}.`;
   return systemViolation("replica divergence", "agreement", "log", timeNs, message);
 }

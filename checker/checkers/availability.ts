@@ -7,6 +7,7 @@
 //
 // One answer does not show a whole recovery. So the groups that have answered are then searched for writes that are
 // never accepted again, for values that cannot be read, and for nodes that hang while they start (../recovery/).
+import { plural } from "../../common/index.js";
 import { lackedProcess, transactionFunction } from "../../history/index.js";
 import type { JsonValue, TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
@@ -158,7 +159,7 @@ function judgeMissedBound(recovery: Recovery, run: RecoveringRun): Violation | U
     if (isRequest(index)) operations.push(index);
 
   const capitalised = subject.charAt(0).toUpperCase() + subject.slice(1);
-  const message = `${capitalised} ${silence}, although all faults were healed by ${healedAt} and it must recover within ${boundMs / 1000} s (${requests} operations tried${errors}).`;
+  const message = `${capitalised} ${silence}, although all faults were healed by ${healedAt} and it must recover within ${boundMs / 1000} s (${plural(requests, "operation")} tried${errors}).`;
   return { ...systemViolation("unavailable", "availability", "group", deadlineNs, message), operations };
 }
 

@@ -4,6 +4,7 @@
 // then has one replica less, and the next crash can take its majority. A busy group always has some lag, so a replica's
 // last status is compared with what the group had decided (committed) one *recovery bound* earlier. That bound is the
 // time that the system may take to recover.
+import { plural } from "../../common/index.js";
 import { seconds } from "../explain/moments.js";
 import type { JudgeGroup, StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -71,6 +72,6 @@ function progressOf(statuses: readonly StatusSample[], group: number, members: r
 }
 
 function lagViolation(peers: string, node: string, last: Progress, target: number, boundMs: number): Violation {
-  const message = `Node ${node} never caught up with ${peers}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
+  const message = `Node ${node} never caught up with ${peers}: at ${seconds(last.timeNs)} it had ${plural(last.decided, "decision")}, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
   return systemViolation("unavailable", "catch-up", "replica", last.timeNs, message);
 }

@@ -7,7 +7,7 @@
 //   node       ── ok ── ok ── panic ── time-out ── time-out ── time-out ── killed ── started ── ok ──►
 //
 // So a run is unknown if a node served until its panic, and then answered nothing although no fault was active.
-import { kindOfCrash } from "../../common/index.js";
+import { kindOfCrash, plural } from "../../common/index.js";
 import { nodeEvents, type History, type NodeEvent, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { faultSpans } from "../common/faults.js";
@@ -34,7 +34,10 @@ export function warnOfCaughtPanics(history: History): readonly string[] {
     .map((panic) => `${panic.node} logged a panic at ${seconds(panic.time)}, and did not end: ${quoteOf(panic)}`);
 
   if (panics.length <= maxWarnings) return warnings;
-  return [...warnings, `The nodes survived ${panics.length - maxWarnings} more kinds of panics. Their logs show them.`];
+  return [
+    ...warnings,
+    `The nodes survived ${plural(panics.length - maxWarnings, "more kind")} of panics. Their logs show them.`,
+  ];
 }
 
 /** One reason for each node that stopped serving after a panic. */

@@ -83,7 +83,7 @@ describe("the log used as evidence", () => {
       () => 0,
     );
     expect(checkAcknowledged(historyOf(operations(put(1, 0, 10), put(2, 20, 30))), logs).violations).toEqual([]);
-    expect(logs.gaps).toEqual([expect.stringContaining("1 decisions of group 0 were trimmed")]);
+    expect(logs.gaps).toEqual([expect.stringContaining("trimmed 1 decision of group 0")]);
   });
 
   test("shows the loss of a key's last write by a later write to another key", () => {

@@ -2,6 +2,7 @@
 //
 // That log is evidence of what the system really did: a write that it lacks was lost, and a write that it has twice was
 // applied twice. Such claims need the complete log, so the log of a group is not used if it has a gap.
+import { plural } from "../../common/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Decided, JudgeGroup, LoggedCommand, NodeDecisions } from "../common/judge-input.js";
 import { addTo, canonical } from "../common/values.js";
@@ -33,7 +34,7 @@ export function decidedLogs(
     const truncated = groupLogs.find(({ isTooLong }) => isTooLong === true);
     if (truncated !== undefined) {
       gaps.push(
-        `Minos kept only ${truncated.decisions.length} decisions of group ${group}, so its log was not searched for acknowledged writes`,
+        `Minos kept only ${plural(truncated.decisions.length, "decision")} of group ${group}, so its log was not searched for acknowledged writes`,
       );
       continue;
     }
@@ -47,7 +48,7 @@ export function decidedLogs(
     const trimmedCount = (log.at(-1)?.index ?? 0) - log.length;
     if (trimmedCount > 0) {
       gaps.push(
-        `${trimmedCount} decisions of group ${group} were trimmed before Minos read them, so its log was not searched for acknowledged writes`,
+        `the nodes trimmed ${plural(trimmedCount, "decision")} of group ${group} before Minos had read that far, so its log was not searched for acknowledged writes`,
       );
       continue;
     }

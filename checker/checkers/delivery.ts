@@ -134,7 +134,7 @@ function findLoss(
   const undelivered: Operation[] = [];
   for (const message of messages) {
     if (copiesOf(message) > 1) {
-      const problem = `got ${show(message.value)} twice, so a redelivery could hide a loss`;
+      const problem = `got the value ${show(message.value)} in two messages, so a second delivery of one could hide the loss of the other`;
       return { code: "not-applicable", message: problem, advice: "give each message a value of its own" };
     }
     const enqueue = acknowledgedEnqueueOf(message);

@@ -141,7 +141,7 @@ test("agreement: a status and a log", () => {
       {
         class: "replica divergence",
         checker: "agreement",
-        message: "In group 0, nodes n2 and n1 have different logs of the first 1 decisions: a and b (seen at 2.000 s).",
+        message: "In group 0, nodes n2 and n1 have different logs of the first 1 decision: a and b (seen at 2.000 s).",
         key: null,
         operations: [],
         timeNs: 2000000000,

@@ -91,7 +91,7 @@ describe("an exhausted budget", () => {
     expect(result.violations).toEqual([]);
     expect(result.unknown[0]?.code).toBe("budget");
     expect(result.unknown[0]?.message).toMatch(
-      /the configurations budget ran out .* of 26 operations, \d+ % of its events swept/,
+      /the configurations budget ran out .* of 26 operations, \d+ % of its events searched/,
     );
     expect(result.keys[0]?.valid).toBe("unknown");
   });

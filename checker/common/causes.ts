@@ -102,13 +102,13 @@ export const causes = {
     meaning:
       "A program needs something that the simulation does not offer, or it never waits, so that virtual time cannot " +
       "advance.",
-    advice: "test it in real time: minos maelstrom --program FILE",
+    advice: "test the program in real time: minos maelstrom --program FILE",
   },
   "cut-short": {
     owner: "machine",
     code: "interrupted",
     meaning: "A signal, such as Ctrl-C, or an error ended the run early.",
-    advice: "remove what cut the run short, and let it run to its end",
+    advice: "find out what ended the run early, and repeat the run so that it reaches its end",
   },
   "may-be-a-job": {
     owner: "setup",
@@ -116,7 +116,8 @@ export const causes = {
     meaning:
       "A node ended with code 0, and was never seen to listen on a port. It may be a job, such as a migration, that " +
       "has done its work.",
-    advice: "if it is a job, list it in `x-minos.exclude`; if it is a server, minos logs shows why it ended",
+    advice:
+      "if that service is a job that is meant to end, list it in `x-minos.exclude`; if it is a server, minos logs shows why it ended",
   },
   "may-be-caught": {
     owner: "system",
@@ -124,7 +125,8 @@ export const causes = {
     meaning:
       "A node logged a panic, and one of its processes ended. That process may only have been a helper, so this " +
       "need not be a crash.",
-    advice: "read the node's log at that time; if the line means a crash, list it in the system's crash patterns",
+    advice:
+      "read the node's log at that time; if the line means a crash, add a pattern for it to `x-minos.crash_patterns`, or to `crashPatterns` in a module",
   },
   "may-exit-by-design": {
     owner: "system",
@@ -201,15 +203,14 @@ export const causes = {
     owner: "machine",
     code: "starved",
     meaning: "Minos itself waited too long for a processor.",
-    advice: "give Minos a free processor: end what else keeps this machine busy, or lower --rate",
+    advice: "give Minos more processor time: stop other programs that keep this machine busy, or lower --rate",
   },
   "nodes-starved": {
     owner: "machine",
     code: "starved",
     meaning: "The nodes waited so long for a processor that their delays say nothing about the system.",
     advice:
-      "give the nodes more processor time: end what else keeps this machine busy, raise their quota or their " +
-      "priority, or run fewer nodes",
+      "give the nodes more processor time: stop other programs that keep this machine busy, raise the nodes' CPU quota or priority, or run fewer nodes",
   },
   "runner-busy": {
     owner: "setup",
@@ -272,7 +273,7 @@ export const causes = {
     code: "vacuous",
     meaning: "A fault was aimed at the leader, but the nodes did not agree on one.",
     advice:
-      "let `status` name the same leader on all members of a group; if the system has no leader, set " +
+      "make `status` name the same leader on all members of a group; if the system has no leader, set " +
       "`electsLeaders: false` in its module, or take `status` out of the functions of a client command",
   },
   "old-version": {
@@ -373,7 +374,7 @@ export const causes = {
     owner: "setup",
     code: "nothing-to-judge",
     meaning: "No answer could have contradicted the model, as in a history that has only writes.",
-    advice: "let the workload read what it writes, and raise --rate or --time-limit until some reads succeed",
+    advice: "use a workload that reads what it writes, and raise --rate or --time-limit until some reads succeed",
   },
   "no-handover": {
     owner: "setup",
@@ -401,7 +402,7 @@ export const causes = {
     owner: "setup",
     code: "weak",
     meaning: "Too few operations used the same key at the same time, so a race could hardly have shown.",
-    advice: "let more operations meet on a key: use fewer keys, or raise --rate and --concurrency",
+    advice: "make more operations overlap on the same key: use fewer keys, or raise --rate and --concurrency",
   },
   "reads-show-little": {
     owner: "setup",
@@ -414,7 +415,7 @@ export const causes = {
     code: "weak",
     meaning: "The run made fewer operations or faults than its requirements ask for.",
     advice:
-      "the run is too short for what it must show: raise --time-limit, or lower the minimum that it missed under " +
+      "the run was too short to reach this minimum: raise --time-limit, or lower the minimum under " +
       "`requirements` in the plan",
   },
   "checker-limit": {
@@ -429,7 +430,8 @@ export const causes = {
     owner: "setup",
     code: "vacuous",
     meaning: "A checker of your own did not see what it needs for a valid verdict.",
-    advice: "change the load or the faults, so that the checker sees what it asks for",
+    advice:
+      "the history lacks something that the checker needs for a verdict; change the workload or the faults so that it occurs",
   },
 } as const satisfies Record<string, CauseRow>;
 

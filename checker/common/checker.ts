@@ -118,7 +118,9 @@ export const judgesRegisters = ({ functions }: Checker) => ["get,put", "get,put,
 export function assertChecker(value: unknown, subject: string): void {
   const { name, check } = (value ?? {}) as Partial<Checker>;
   if (typeof name === "string" && name !== "" && typeof check === "function") return;
-  throw new Error(`${subject} is not a checker: give { name, check(run) }, or one such as linearizable("counter")`);
+  throw new Error(
+    `${subject} is not a checker: pass an object { name, check(run) }, or a built-in checker such as linearizable("counter")`,
+  );
 }
 
 /** Combines several results into one, which keeps them as its `parts`. */

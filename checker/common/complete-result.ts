@@ -2,6 +2,7 @@
 //
 // A result may come from a user's JavaScript or from a stored file, so nothing in it is trusted. A result of the wrong
 // shape, or one that contradicts itself, becomes unknown with a message that says what is wrong.
+import { plural } from "../../common/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
 import {
   resultOf,
@@ -131,5 +132,5 @@ function describeInvalidResult(result: Result | null, operationCount: number): s
   if (valid === true && unknownField !== undefined && !isFromMinos) return `the unknown field "${unknownField}"`;
 
   if (valid === validityOf(violations, unknown)) return null;
-  return `valid: ${valid} with ${violations.length} violations and ${unknown.length} reasons in "unknown"`;
+  return `valid: ${valid} with ${plural(violations.length, "violation")} and ${plural(unknown.length, "reason")} in "unknown"`;
 }

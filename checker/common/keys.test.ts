@@ -84,9 +84,9 @@ describe("operations are refused", () => {
         [first, second, third].map((one, at) => ({ ...one, index: indices[at] ?? 0 })),
         casRegister,
       )?.message;
-    expect(message(0, 0, 1)).toMatch(/its index is taken/);
-    expect(message(5, 3, 5)).toMatch(/its index is taken/);
-    expect(message(5, 3, 3)).toMatch(/its index is taken/);
+    expect(message(0, 0, 1)).toMatch(/another operation has the same index/);
+    expect(message(5, 3, 5)).toMatch(/another operation has the same index/);
+    expect(message(5, 3, 3)).toMatch(/another operation has the same index/);
     expect(message(5, 3, 4)).toBeUndefined();
     expect(message(0, 10, 2 ** 40)).toBeUndefined();
   });
@@ -168,8 +168,8 @@ describe("what is refused, in full", () => {
         list.map((one, at) => ({ ...one, index: indices[at] ?? 0 })),
         casRegister,
       )?.message;
-    expect(taken(-5, -5, 1)).toMatch(/its index is taken/);
-    expect(taken(1, 2, 1)).toMatch(/its index is taken/);
+    expect(taken(-5, -5, 1)).toMatch(/another operation has the same index/);
+    expect(taken(1, 2, 1)).toMatch(/another operation has the same index/);
     expect(taken(-3, -9, 7)).toBeUndefined();
   });
 });

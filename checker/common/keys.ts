@@ -107,7 +107,8 @@ export function refusedOperation(operations: Sequence<Operation>, model: AnyMode
     let position = 0;
     for (const operation of ordered) {
       let problem: string | null = null;
-      if (!isPacked) problem = position === repeatedPosition ? "its index is taken" : clients.take(operation);
+      if (!isPacked)
+        problem = position === repeatedPosition ? "another operation has the same index" : clients.take(operation);
       if (operation.outcome !== "fail") problem ??= typedModel.validate(operation);
       if (problem !== null) {
         const { index, function: name, callEvent: event } = operation;

@@ -71,7 +71,7 @@ export function problemOfLevel(model: string, { levels }: ModelTraits, level: st
 export const noWriteReason: UnknownReason = {
   code: "nothing-to-judge",
   message: "no write that changes anything was acknowledged, so none could be lost",
-  advice: "find out why no write succeeded, and let the test go on until some do",
+  advice: "find out why no write succeeded, and run the test until some writes succeed",
 };
 
 /** Turns a valid result into unknown, unless an answer proves that a write took effect. */

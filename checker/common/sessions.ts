@@ -13,14 +13,14 @@ const unnamedSessions: UnknownReason = {
   message:
     "the model needs sessions, but the history does not show for each operation which client made it, and in which order",
   advice:
-    'name the client of each operation ("ClientId", not 0 for all), give concurrent clients different numbers, and list the operations of a client in their order (docs/models.md#sessions)',
+    'give each client a "ClientId" of its own, and list the operations of each client in the order in which it made them (docs/models.md#sessions)',
 };
 
 const trivialSessions: UnknownReason = {
   code: "nothing-to-judge",
   message: "the model needs sessions, but no client made another operation after an acknowledged one",
   advice:
-    'give all operations of a client the same :process or "ClientId", and let each client make several (docs/models.md#sessions)',
+    'give all operations of a client the same :process or "ClientId", and let each client make several operations (docs/models.md#sessions)',
 };
 
 /** Whether the order of some session relates two of the `count` operations, which are numbered in order of call. */

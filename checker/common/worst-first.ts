@@ -81,7 +81,8 @@ export function worstFirst(violations: readonly Violation[]): readonly Violation
 /** Formats sorted violations as `Violation (and 2 more): lost write. put 3 …`. */
 export function headlineOf(violations: readonly Violation[]): string {
   const [worst] = violations;
-  if (worst === undefined) throw new Error("invariant: there is a violation");
+  if (worst === undefined)
+    throw new Error("expected at least one violation to choose the worst from, but the list is empty");
   const more = violations.length > 1 ? ` (and ${violations.length - 1} more)` : "";
   return `Violation${more}: ${worst.name ?? worst.class}. ${worst.message}`;
 }

@@ -100,7 +100,8 @@ export class Explainer {
       return `The id ${id} had an effect, although its submit by ${clientOf(first)} was refused ${at(first)}${error}. ${evidence}`;
     };
 
-    const hint = "If that error leaves open whether the id was stored, the client must answer unknown, and not fail.";
+    const hint =
+      "If that error leaves open whether the id was stored, the client must answer with the outcome `unknown` instead of `fail`.";
     return this.#violation("effect of a refused submit", submits, listing, call?.timeNs, message, [hint]);
   }
 

@@ -156,7 +156,8 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
 /** Why a history without a violation has not shown that the election works. */
 function reasonsOf({ tenures, handovers, excused }: Findings, history: History): readonly UnknownReason[] {
   if (tenures === 0) {
-    const advice = "let a candidate join the election at its first `leads`, and not at `open` (docs/elections.md)";
+    const advice =
+      "make the client join the election when Minos first calls its function `leads`, and not already in `open` (docs/elections.md)";
     return [{ ...unknownReason("no-handover", "no candidate ever answered that it leads"), advice }];
   }
 
@@ -176,12 +177,12 @@ function warningsOf({ excused, handovers, survivedHandovers }: Findings): readon
   if (excused.length > 0) {
     const reasons = [...new Set(excused)].join(", or ");
     warnings.push(
-      `${plural(excused.length, "time")}, an old leader led on beside its successor after ${reasons}. No library can prevent that, so the storage that the leader writes to should check a fencing token`,
+      `${plural(excused.length, "time")}, an old leader still acted as the leader beside its successor after ${reasons}. No library can prevent that, so the storage that the leader writes to should check a fencing token`,
     );
   }
   if (handovers > 0 && survivedHandovers === 0)
     warnings.push(
-      "each old leader was gone when its successor began, so none had to step down, and this run has not tested whether a leader steps down in time",
+      "this run has not tested whether a leader steps down in time, because each old leader was already gone when its successor began",
     );
   return warnings;
 }

@@ -116,7 +116,7 @@ class ClaimWriter {
   at(index: number): Operation {
     const operation = this.operations.get(index);
     if (operation?.index !== index)
-      throw new Error(`invariant: a sentence names operation ${index}, which is not there`);
+      throw new Error(`the explanation refers to operation ${index}, but Minos cannot find that operation`);
     this.named.add(index);
     return operation;
   }

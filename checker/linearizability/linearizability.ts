@@ -269,7 +269,7 @@ function whyUnknown(error: unknown, { key, operations }: KeySequence, budget: Bu
     return { code: "not-applicable", message: `key ${show(key)}: ${error.message}` };
   if (!(error instanceof BudgetExhausted)) throw error;
   const { reached, spent } = budget;
-  const share = reached === null ? "" : `, ${Math.floor(100 * reached)} % of its events swept`;
+  const share = reached === null ? "" : `, ${Math.floor(100 * reached)} % of its events searched`;
   const howFar = `after ${spent} configurations of ${operations.length} operations${share}`;
   const message = `key ${show(key)}: the ${error.budget} budget ran out (${error.message}) ${howFar}`;
   return { code: "budget", message };

@@ -107,13 +107,17 @@ export function defineModel<State, Functions extends FunctionTable<Functions> = 
 ): DefinedModel<State, Functions> {
   const unknownField = Object.keys(definition).find((field) => !fields.includes(field));
   if (unknownField !== undefined)
-    throw new Error(`a model has no field "${unknownField}"; known are ${fields.join(", ")}`);
+    throw new Error(`a model has no field "${unknownField}"; its fields are ${fields.join(", ")}`);
   if (typeof definition.name !== "string" || !kebabCase.test(definition.name))
-    throw new Error(`"${definition.name}" is not a valid name for a model: use kebab-case`);
+    throw new Error(`"${definition.name}" is not a valid name for a model: use kebab-case, such as "my-queue"`);
   if (definition.identify !== undefined && (definition.equal !== undefined || definition.hash !== undefined))
-    throw new Error(`model ${definition.name}: give identify, or equal and hash, not both`);
+    throw new Error(
+      `model ${definition.name}: define either the function identify, or the functions equal and hash, but not all three`,
+    );
   if (definition.hash !== undefined && definition.equal === undefined)
-    throw new Error(`model ${definition.name}: a hash alone does not say when two states are equal; give equal too`);
+    throw new Error(
+      `model ${definition.name}: the function hash alone does not tell whether two states are equal; define the function equal too`,
+    );
 
   const partition = definition.partition?.bind(definition);
   const partitioned = partition && { partition: (operation: Operation) => partition(typed<Functions>(operation)) };
@@ -328,7 +332,10 @@ export function replay<State, Functions extends FunctionTable<Functions>>(
   let states: readonly State[] = [definition.initial(initial)];
   return operations.map((operation) => {
     states = statesAfter(step, identify, states, operation);
-    if (states.length === 0) throw new Error(`model ${model.name}: ${operation.function} cannot have happened here`);
+    if (states.length === 0)
+      throw new Error(
+        `model ${model.name}: the operations cannot be replayed in this order, because the model does not allow this ${operation.function}`,
+      );
     return { operation, states };
   });
 }

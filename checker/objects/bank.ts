@@ -4,6 +4,7 @@
 // total must come from the initial value, or else from the reads themselves.
 //
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
+import { plural } from "../../common/index.js";
 import { fieldsIn, find, some, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { successfulOperations, keysIn } from "../common/keys.js";
@@ -153,9 +154,9 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const guessedTotal = banks.find(({ isGuessed }) => isGuessed)?.total;
   const unobserved = keys.length - banks.filter((bank) => bank.isObserved).length;
   const isObserved = unobserved < keys.length;
-  const warning = `in ${unobserved} of ${keys.length} banks no read shows a transfer, so a mistake there cannot show`;
+  const warning = `in ${unobserved} of ${plural(keys.length, "bank")}, no read shows a transfer, so a wrong transfer there would go unnoticed`;
   const unknown = unknownUnless(isObserved, "no read shows balances after a successful transfer that moves money");
-  const guessText = `each read adds up to ${guessedTotal}; if the bank began with that, say --initial ${guessedTotal}`;
+  const guessText = `each read adds up to ${guessedTotal}; if the bank began with that, pass --initial ${guessedTotal}`;
   if (guessedTotal !== undefined) unknown.push({ code: "not-applicable", message: guessText });
 
   const violations = banks.flatMap((bank) => [...bank.violations.values()]);

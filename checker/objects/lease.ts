@@ -9,6 +9,7 @@
 // - rising tokens: each holder gets a greater token than all earlier holders.
 // - fencing: after a write with some token, no write with a smaller one is accepted.
 // Source: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
+import { plural } from "../../common/index.js";
 import { clockRateOf, sessionOf, some, speedIn, toArray, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { successfulOperations, keysIn, selectOperations } from "../common/keys.js";
@@ -265,7 +266,10 @@ function firstClockFault(run: Recorded, isForeign: boolean) {
   const { operations, others } = sequencesOf(run);
   const isImpossiblyFast = (operation: Operation): boolean => endNs(operation) - operation.callNs < minLatencyNs;
   if (clock !== "times" || (isForeign && some(operations, isImpossiblyFast)))
-    return { fromNs: -Infinity, advice: "the length of a lease needs a :time in nanoseconds on each event" };
+    return {
+      fromNs: -Infinity,
+      advice: "give each event a :time in nanoseconds, so that Minos can tell when a lease ends",
+    };
 
   const clockFaultsNs = faults
     .filter(({ kind, isTolerated = false }) => kind.includes("clock") && !isTolerated)
@@ -273,7 +277,8 @@ function firstClockFault(run: Recorded, isForeign: boolean) {
   if (clockFaultsNs.length > 0)
     return {
       fromNs: Math.min(...clockFaultsNs),
-      advice: "the history must show a refused client before the first clock fault, or the system must tolerate it",
+      advice:
+        "let a client be refused the lock before the first clock fault, or keep the clock faults within what the system tolerates",
     };
 
   // A Jepsen history names many faults just `start`, which does not tell what they did. So every fault counts as a
@@ -282,7 +287,7 @@ function firstClockFault(run: Recorded, isForeign: boolean) {
     if (event.type !== "runner" || event.what !== "nemesis") continue;
     const fault = event.detail.function;
     if (fault.includes("clock") || !faultWithoutClock.test(fault))
-      return { fromNs: event.time, advice: `say --function ${fault}=ignored if the fault "${fault}" moved no clock` };
+      return { fromNs: event.time, advice: `pass --function ${fault}=ignored if the fault "${fault}" moved no clock` };
   }
   return null;
 }
@@ -335,7 +340,7 @@ function check(run: Recorded): CheckerResult {
 
   return {
     ...resultOf(name, violations, counts, violations.length > 0 ? [] : unknown),
-    message: `Leases: ${counts.granted} granted, ${counts.refused} refused, ${counts.expired} ended without a release; ${counts.fenced} writes with an old token were refused.`,
+    message: `Leases: ${counts.granted} granted, ${counts.refused} refused, ${counts.expired} ended without a release; the system refused ${plural(counts.fenced, "write")} with an old token.`,
     warnings,
   };
 }

@@ -46,7 +46,7 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   const names = unread.slice(0, 3).map(({ key }) => show(key));
   const named = (unread.length > 3 ? [...names, "…"] : names).join(", ");
   const were = unread.length === 1 ? "was" : "were";
-  const warning = `${unread.length} of ${written.length} written keys ${were} never read after a write, so a loss there cannot show: ${named}`;
+  const warning = `${unread.length} of ${written.length} written keys ${were} never read after a write, so a lost write there would go unnoticed: ${named}`;
   return withWarnings(result, [warning]);
 }
 

@@ -9,6 +9,7 @@
 //
 // A stuck replica can also cause an outage, because the next fault of another node then takes the majority. The node
 // with that fault looks guilty, and is not. So the verdict of an outage names the replicas that stood still.
+import { plural } from "../../common/index.js";
 import { runnerEvents, type RunnerDetails, type TimeNs } from "../../history/index.js";
 import type { JudgeGroup } from "../common/judge-input.js";
 import type { PackedRun } from "../common/packed-run.js";
@@ -35,7 +36,9 @@ function describeLag(replica: LaggingReplica, timeNs: TimeNs, groups: readonly u
   const { node, group, position, target, group_position: groupPosition, waited_ms: waitedMs } = replica;
   const peers = groups.length > 1 ? `group ${group}` : "the other replicas";
   const period = `from ${seconds(timeNs - waitedMs * 1e6)} to ${seconds(timeNs)}`;
-  const own = replica.is_stuck ? `it stayed at ${position} decisions` : `it came only to ${position} decisions`;
+  const own = replica.is_stuck
+    ? `it stayed at ${plural(position, "decision")}`
+    : `it came only to ${plural(position, "decision")}`;
   const others = groupPosition > target ? `went from ${target} to ${groupPosition}` : `had ${groupPosition}`;
   return `${node} did not catch up with ${peers} ${period}: ${own}, while another replica ${others}`;
 }
@@ -86,7 +89,7 @@ export function replicasStuckAt(atNs: TimeNs, run: PackedRun): string | null {
     .slice(0, maxNamedReplicas)
     .map(({ node, position, sinceNs, ahead, group }) => {
       const ofGroup = groups.length > 1 ? ` of group ${group}` : "";
-      return `${node} had stayed at ${position} decisions${ofGroup} since ${seconds(sinceNs)}, while ${ahead.node} had ${ahead.position}`;
+      return `${node} had stayed at ${plural(position, "decision")}${ofGroup} since ${seconds(sinceNs)}, while ${ahead.node} had ${ahead.position}`;
     });
   return descriptions.length === 0 ? null : descriptions.join("; ");
 }

@@ -136,7 +136,7 @@ function triesAtLeaders(tries: readonly number[], { history, onlyLeaderServes }:
 
 /** For example: `212 tries in 5.1 s without a fault; 212 ended with "the segment is full"`. */
 export function describeTries(tries: readonly number[], forNs: number, history: History): string {
-  const count = tries.length === 1 ? "1 try" : `${tries.length} tries`;
+  const count = plural(tries.length, "try", "tries");
   return `${count} in ${(forNs / 1e9).toFixed(1)} s without a fault${withCommonestError(operationsAt(tries, history))}`;
 }
 

@@ -10,6 +10,7 @@
 // A new write would repair the key and hide the loss, so a real run keeps its load from overwriting such a key
 // (run/execute/read-before-write.ts). That is not possible for every workload. A key that only a write has repaired
 // then gets a warning, because its errors may as well have ended by themselves.
+import { plural } from "../../common/index.js";
 import type { History, JsonValue, TimeNs } from "../../history/index.js";
 import { lackedProcess, nodeEvents, runnerEvents, transactionFunction } from "../../history/index.js";
 import { isRefusedCas, keysOf, keysWritten } from "../common/access.js";
@@ -78,7 +79,7 @@ function ofKeysWrittenOnce(run: RecoveringRun, skippedGroups: ReadonlySet<number
     if (history.count(isFinalAnswer) === 0 || (node !== null && !mustAnswer(node, run))) return [];
 
     const lastError = error === null ? "" : `; the last ended with "${error}"`;
-    const effort = `${tries} tries in ${(triedMs / 1000).toFixed(1)} s without a fault${lastError}`;
+    const effort = `${plural(tries, "try", "tries")} in ${(triedMs / 1000).toFixed(1)} s without a fault${lastError}`;
     const withoutFault = firstFaultNs(run) === Infinity ? "no fault came before it" : null;
     const doubt = withoutFault ?? (triedMs >= boundMs ? null : triedTooShortly);
     const seen = `${describeProblem(node, keys)} (${effort})`;

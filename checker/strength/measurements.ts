@@ -1,6 +1,6 @@
 // The functions that the rows of requirements.ts use. Most compute one number from a run, usually about the clients'
 // activity around faults and leader changes. Each `why…` function finds the cause of a missed requirement.
-import { countWhile } from "../../common/index.js";
+import { countWhile, plural } from "../../common/index.js";
 import { type History, type TimeNs } from "../../history/index.js";
 import type { Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
@@ -265,7 +265,7 @@ export function whyNodeIsIdle({ history, nodes }: MeasuredRun): Diagnosis {
   if (2 * servedCount(idlest) >= servedCount(others.at(-1) ?? idlest)) return ["too-short"];
   const isToIdlest = (index: number): boolean => history.node(index) === idlest;
   const errors = withCommonestError(history.where(isToIdlest));
-  return ["node-serves-little", `: ${idlest} got ${history.count(isToIdlest)} operations${errors}`];
+  return ["node-serves-little", `: ${idlest} got ${plural(history.count(isToIdlest), "operation")}${errors}`];
 }
 
 /** Explains too few leader changes: either the partitions cut only unused links, or the leader outlasted the faults. */

@@ -220,7 +220,7 @@ function* groupFindings(observed: Observed): Generator<Finding> {
     if (field === undefined) continue;
     yield wrong(
       message,
-      `either the system has a bug, or its status reports something else as \`${field}\` than Minos expects; in that case, leave the field out`,
+      `either the system has a bug, or its status gives \`${field}\` another meaning than Minos expects; in that case, leave the field out`,
     );
   }
 }

@@ -332,7 +332,11 @@ async function prepareAll(
     }
   }
 
-  if (first === null) throw moduleError ?? new UsageError("the campaign has no runs");
+  if (first === null)
+    throw (
+      moduleError ??
+      new UsageError("the campaign has no runs", "give --seeds, --workloads and --nemeses at least one value each")
+    );
   return { ...first, build: [...builds].filter(Boolean).join(",") || null };
 }
 

@@ -81,7 +81,7 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
   const parts: readonly Part[] = options.only === undefined ? allParts : ["regressions"];
   makeResultsFolder(options.results);
 
-  const notice = "ending what runs (once more to leave at once)";
+  const notice = "ending the current runs (press Ctrl-C again to quit at once)";
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
     const surroundings = { executable: process.argv[1] ?? "", resultsFolder: options.results, signal, onProgress };

@@ -111,7 +111,7 @@ function parseWorkerArguments(session: Session, name: "hunt" | "campaign", args:
   const register = name === "hunt" ? registerHunt : registerCampaign;
   const program = programOf(new Map([[name, register]]), session);
   const command = program.commands.find((candidate) => candidate.name() === name);
-  if (command === undefined) throw new Error(`there is no command ${name}`);
+  if (command === undefined) throw new Error(`Minos has no command "${name}" for the workers to run`);
 
   const { operands, unknown } = command.parseOptions(args);
   const unexpected = unknown[0] ?? operands[0];

@@ -125,7 +125,7 @@ async function momentOf(
   const seconds = /^-?\d+(?:\.\d+)?(?=s?$)/.exec(text)?.[0];
   if (seconds === undefined && !/^\d+(?:\.\d+)?ms$/.test(text))
     throw new UsageError(
-      `--around: "${text}" is not a moment`,
+      `--around: "${text}" is not a time in the run`,
       'write "12.5" (seconds), "850ms", "op:840" or "violation"',
     );
   const atNs = seconds === undefined ? parseDuration(text, "--around") * 1e6 : Number(seconds) * 1e9;

@@ -71,7 +71,7 @@ async function performMerge(parts: readonly string[], options: MergeOptions, ter
   parts.forEach(assertNoWorkerRejected);
 
   const finish = (signal: AbortSignal) => finishJob(first, options, signal, terminal);
-  const stopped = isLastStep ? await interruptible(terminal, "merging what there is", finish) : null;
+  const stopped = isLastStep ? await interruptible(terminal, "merging the runs that exist so far", finish) : null;
   if (stopped !== null) terminal.err(stopped);
 
   const folders = parts.map(shardedFolderAt);

@@ -190,7 +190,7 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
     throw new UsageError(`--program: ${path} does not come from a Maelstrom program`, "leave --program out");
   if (isEditedInPlace && flags.on !== "simulation")
     throw new UsageError(
-      "the replay file of a Maelstrom program repeats only in virtual time",
+      "the replay file of a Maelstrom program can be repeated only in a simulation",
       inRealTime(stored.plan),
     );
   if (flags.allowCode !== true && commands.length === 0) assertNoCode(stored.plan, path);
@@ -349,7 +349,7 @@ async function replayOnRealCluster(
   await assertFaultsSupported(storedTest(real, system));
 
   terminal.err(
-    `${plural(plan.nodes, "node")} on ${on}, ${plural(real.nemesis.faults.length, "fault")} in ${plan.time_limit_ms / 1000} s, ${repeats} ${repeats === 1 ? "try" : "tries"} of ${summary}`,
+    `${plural(plan.nodes, "node")} on ${on}, ${plural(real.nemesis.faults.length, "fault")} in ${plan.time_limit_ms / 1000} s, ${plural(repeats, "try", "tries")} of ${summary}`,
   );
 
   const runs: { readonly seed: number; readonly valid: Verdict["valid"]; readonly report: string }[] = [];

@@ -48,7 +48,8 @@ function parseTimeNs(text: string, flag: string): number {
 function filterOf(options: TraceOptions): TraceFilter {
   const fromNs = options.from === undefined ? -Infinity : parseTimeNs(options.from, "--from");
   const toNs = options.to === undefined ? Infinity : parseTimeNs(options.to, "--to");
-  if (fromNs > toNs) throw new UsageError("--from is after --to", "give the earlier time to --from");
+  if (fromNs > toNs)
+    throw new UsageError("the time of --from is later than that of --to", "give the earlier time to --from");
   return { ...options, fromNs, toNs, nodes: options.node?.split(",").map((name) => name.trim()) ?? [] };
 }
 

@@ -68,7 +68,7 @@ function printGroup(group: TriageGroup, terminal: Terminal): void {
 
   terminal.out(`${label} ${fingerprint}  in ${subject}, ${plural(count, "time")}`);
   terminal.out(`  ${cheapest.message}`);
-  const counts = `this build ${now.shown} of ${now.runs} runs, earlier ones ${before.shown} of ${before.runs}`;
+  const counts = `this build ${now.shown} of ${plural(now.runs, "run")}, earlier ones ${before.shown} of ${before.runs}`;
   terminal.out(dim(`  ${counts}; first ${first}, last ${last}`));
   terminal.out(`  rerun    ${rerunOfStored(cheapest.path)}`);
 }

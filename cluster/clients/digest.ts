@@ -46,5 +46,7 @@ export async function askDigest(
   // Writing the digest as JSON and parsing it again leaves only JSON values, whatever the user's code has returned.
   const answer: unknown = JSON.parse(JSON.stringify(digest ?? null));
   if (v.is(schema, answer)) return answer as Digest | null;
-  throw new Error("a digest is null, or has the object `data` and optionally `position` and `shard`");
+  throw new Error(
+    "`digest` must answer null, or an object with the object `data` and optionally `position` and `shard`",
+  );
 }

@@ -69,7 +69,7 @@ test("a client that never answers is given up a second after its time-out, and c
     outcome: "info",
     error: "the client gave no answer within its time-out of 500 ms",
   });
-  expect(() => kept[0]?.called()).toThrow("this operation is over");
+  expect(() => kept[0]?.called()).toThrow("an operation that has already ended");
   kept[0]?.returned();
   expect(stamps).toEqual([]);
 });

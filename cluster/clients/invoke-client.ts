@@ -33,7 +33,7 @@ export class OpenInvocation {
     called: (connection) => {
       // The history has already closed the operation, so a request that is sent now would be missing from it. The error
       // keeps the client from sending it.
-      if (this.#isOver) throw new Error("this operation is over: nothing may be sent for it any more");
+      if (this.#isOver) throw new Error("the client tried to send a request for an operation that has already ended");
       this.#isCalled = true;
       this.hooks.called(connection);
     },

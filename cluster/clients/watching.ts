@@ -109,7 +109,8 @@ class Inbox implements EventSink {
   event(event: WatchEvent | number): void {
     if (this.#end !== null) return;
     this.#events.push(event);
-    if (this.#events.length >= maxUnfetched) this.end(new Error("too many unfetched events"));
+    if (this.#events.length >= maxUnfetched)
+      this.end(new Error("the watcher has received too many events that nobody has fetched"));
   }
 
   end(reason: Error | { readonly oldest: number } = new Error("the watcher was closed")): void {

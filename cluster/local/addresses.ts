@@ -42,7 +42,7 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
   const byPurpose = new Map([...purposes].map((purpose, index) => [purpose, lease.ports[index]]));
   const address = (purpose: string): Address => {
     const port = byPurpose.get(purpose);
-    if (port === undefined) throw new Error(`no port was drawn for "${purpose}"`);
+    if (port === undefined) throw new Error(`Minos needs a port for "${purpose}", but has not reserved one`);
     return { host: "127.0.0.1", port };
   };
 
@@ -61,7 +61,9 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
     })),
     proxy: (role) => {
       if (role.kind === "link") return address(`link ${role.from} ${role.to} ${peerPorts[role.portIndex]}`);
-      throw new Error("the local cluster reaches client and admin ports directly");
+      throw new Error(
+        "Minos asked for the proxy of a client or admin port, but a local cluster has proxies only between nodes",
+      );
     },
     proxyApi: address("proxy-api").port,
     routerApi: address("router-api").port,

@@ -98,9 +98,12 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   protected async launch(signal: AbortSignal): Promise<BootReport["details"]> {
     if (process.platform !== "linux" && process.platform !== "darwin")
-      throw new ClusterError("the local cluster needs Linux or macOS", "use --on simulation");
+      throw new ClusterError("--on local needs Linux or macOS", "use --on simulation");
     if (process.platform !== "linux" && typeof this.options.toxiproxy === "string")
-      throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
+      throw new ClusterError(
+        "a real Toxiproxy needs Linux, because Minos confirms faults by the kernel's counters of its traffic",
+        "use the built-in proxy",
+      );
 
     await this.#createNodes();
     if (this.loopDisks.size > 0) this.#socketRemover = new SocketRemover();
@@ -244,7 +247,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     this.#servers.push(server);
 
     const facts = (await this.#os.processes([server.pid])).factsOf(server.pid);
-    if (facts === null) throw new ClusterError("the proxy server was gone before it could be recorded");
+    if (facts === null) throw new ClusterError("the proxy server ended immediately after its start");
     registration.add("proxy server", facts);
     return server;
   }

@@ -93,8 +93,8 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
 
   if (!isRoot) return unconfined;
   throw new ClusterError(
-    `a node cannot give up the rights of root: ${obstacle}`,
-    "run Minos as an ordinary user; or install util-linux, and choose a --results that all users may reach",
+    `Minos runs as root, and cannot start the nodes without root's rights: ${obstacle}`,
+    "run Minos as an ordinary user; or install util-linux, and pass --results a folder that all users can access",
   );
 }
 

@@ -74,8 +74,8 @@ test.each(sharings)("a file that %s is not chosen, nor damaged if it was chosen 
   arrange(at);
 
   expect(await candidates()).toEqual([]);
-  await expect(damage("wal/log")).rejects.toThrow("no longer belongs to the node alone");
-  await expect(damage("wal/log", null)).rejects.toThrow("no longer belongs to the node alone");
+  await expect(damage("wal/log")).rejects.toThrow("no longer belongs to this node alone");
+  await expect(damage("wal/log", null)).rejects.toThrow("no longer belongs to this node alone");
   expect([textOf(other), textOf("n1/wal/log")]).toEqual([original, original]);
 });
 

@@ -27,7 +27,7 @@ export async function writeConfiguration(directory: string, files: Launch["files
     const present = await readFile(target).catch(() => null);
     if (present?.equals(Buffer.from(content)) !== true)
       throw new ClusterError(
-        `the configuration file ${path} is not written, because a link or a mount leads out of the data directory`,
+        `Minos refuses to write the configuration file ${path}, because a link or a mount leads out of the data directory`,
         "keep the files of `launch` in a plain folder below `dataDirectory`",
       );
   }
@@ -95,7 +95,7 @@ export async function writeDamage(
     else await writeFile(contentPath, after, { flush: true });
     return;
   }
-  throw new ClusterError(`${path} is not damaged, because it no longer belongs to the node alone`);
+  throw new ClusterError(`Minos refuses to damage ${path}, because the file no longer belongs to this node alone`);
 }
 
 /** Creates a removed file again, with its owner and mode, unless the node has put something else in its way. */
@@ -126,7 +126,8 @@ async function restoreRemoved(directory: string, { path, bytes, access }: DiskFi
  */
 export async function wipe(directory: string, usedByOthers: ReadonlySet<FileId>): Promise<void> {
   for (const { path, stats, sharing } of walkData(directory, { usedByOthers })) {
-    const refusal = (why: string) => new ClusterError(`the disk is not wiped, because ${join("data", path)} ${why}`);
+    const refusal = (why: string) =>
+      new ClusterError(`Minos refuses to wipe the node's disk, because ${join("data", path)} ${why}`);
     if (path === "." && stats.isSymbolicLink()) throw refusal("is a link to another folder");
     if (sharing === "mount") throw refusal("is a mount");
     if (sharing === "other-node") throw refusal("is used by another node");

@@ -117,8 +117,9 @@ export class NodeProcess {
 
   /** Starts the node, after any exit that Minos has requested. Does not wait until the node is ready. */
   async start(): Promise<void> {
-    if (this.#destroyed) throw new ClusterError(`${this.node} has been torn down`);
-    if (this.#starting) throw new ClusterError(`${this.node} runs already`);
+    if (this.#destroyed)
+      throw new ClusterError(`${this.node} cannot be started, because its cluster has been torn down`);
+    if (this.#starting) throw new ClusterError(`${this.node} is already running`);
 
     this.#starting = true;
     try {
@@ -152,7 +153,7 @@ export class NodeProcess {
     const current = this.#current;
     if (current === null) return;
     const isAlive = (await this.#processes.observe()).state !== "exited";
-    if (isAlive && current.endRequested === null) throw new ClusterError(`${this.node} runs already`);
+    if (isAlive && current.endRequested === null) throw new ClusterError(`${this.node} is already running`);
 
     const graceMs = Math.max(signalGraceMs, current.endRequested === "SIGKILL" ? 0 : this.options.stopTimeoutMs);
     if (!(await endsWithin(current, graceMs)))
@@ -172,8 +173,8 @@ export class NodeProcess {
     while ((await this.#processes.zombies()).some((pid) => named.has(pid))) {
       if (performance.now() > giveUpMs)
         throw new ClusterError(
-          `${this.node} cannot start again, because its PID file names a process that has ended and that nothing reaps`,
-          "if Minos runs in a container, give that an init process, as `docker run --init` does",
+          `${this.node} cannot start again, because its PID file names a zombie process, which has ended but which no parent has reaped`,
+          "if Minos runs in a container, give the container an init process, as `docker run --init` does",
         );
       await elapse(fastPollMs);
     }
@@ -418,7 +419,7 @@ export class NodeProcess {
       this.options.registration.add(`${this.node}, unmarked`, { pid, startTime });
       this.#unmarkedPids.push(pid);
     } catch (error) {
-      const detail = `process ${pid} of ${this.node} is not on record: ${String(error)}`;
+      const detail = `process ${pid} of ${this.node} could not be recorded for minos clean: ${String(error)}`;
       this.options.emit({ type: "notice", detail });
     }
   }

@@ -42,7 +42,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   // The programs are checked here, because the wrapping shell would report a missing one only in the node's log.
   for (const [file] of [main, ...companions])
     if (!canRun(file, directory, environment["PATH"] ?? ""))
-      throw new ClusterError(`${node}: ${file} could not be started: no such program, or it may not be run`);
+      throw new ClusterError(`${node}: ${file} could not be started: the program does not exist, or is not executable`);
 
   const wrapperArgs = [...options.enter, ...(confinement?.args ?? [])];
   // A confined node runs as another user, who must be allowed to use the interceptor's files.

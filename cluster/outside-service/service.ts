@@ -79,7 +79,7 @@ export class OutsideService {
     } catch (error) {
       throw new ClusterError(
         `the outside service cannot listen on ${host}: ${messageOf(error)}`,
-        "containers reach it only if their engine runs on this machine; otherwise let the client list the effects (docs/applications.md)",
+        "containers can reach this service only if Docker runs on this machine; otherwise give the client the function `effects` (docs/applications.md)",
       );
     }
   }

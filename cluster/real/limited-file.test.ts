@@ -17,7 +17,7 @@ test("a full file keeps what it has, and says so once", () => {
   file.bytes = 256 * 2 ** 20;
   expect(["two", "three"].map((text) => file.append(Buffer.from(text)))).toEqual([false, false]);
   file.close();
-  expect([readFileSync(file.path, "utf8"), troubles]).toEqual(["one", ["it has reached 256 MiB"]]);
+  expect([readFileSync(file.path, "utf8"), troubles]).toEqual(["one", ["the file has reached its limit of 256 MiB"]]);
 });
 
 test("a file that cannot be made is a trouble, not an error", () => {

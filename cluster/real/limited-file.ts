@@ -21,7 +21,8 @@ export class LimitedFile {
     if (this.#isClosed) return false;
 
     try {
-      if (this.bytes >= this.maxBytes) throw new Error(`it has reached ${this.maxBytes / 2 ** 20} MiB`);
+      if (this.bytes >= this.maxBytes)
+        throw new Error(`the file has reached its limit of ${this.maxBytes / 2 ** 20} MiB`);
       this.#file ??= openSync(this.path, "a");
       appendFileSync(this.#file, bytes);
       this.bytes += bytes.length;

@@ -208,7 +208,7 @@ export class LoopDisk {
   /** Sends a request to all holders, and returns their results. If one fails, this ends the run and throws. */
   protected async ask(request: DiskHolderRequest): Promise<readonly string[]> {
     const { node, holders } = this.options;
-    if (this.#isClosed) throw new ClusterError(`the disk of ${node} is gone`);
+    if (this.#isClosed) throw new ClusterError(`the disk that Minos mounted for ${node} is no longer available`);
 
     for (const { requests } of holders) requests.write(`${request}\n`);
     const answers = await this.#nextAnswers();
@@ -239,7 +239,9 @@ export class LoopDisk {
   /** The next line from each holder. If a holder has ended or is too slow, the result has the reason in words. */
   #nextAnswers(): Promise<readonly string[]> {
     return Promise.race([
-      Promise.all(this.#answers.map(async (lines) => (await lines.next()).value ?? "its disk holder has ended")),
+      Promise.all(
+        this.#answers.map(async (lines) => (await lines.next()).value ?? "the process that holds its disk has ended"),
+      ),
       elapse(answerWithinMs, [`no answer within ${answerWithinMs} ms`], { ref: false }),
     ]);
   }

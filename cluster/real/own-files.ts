@@ -96,7 +96,10 @@ export function filesUsedBy(directory: string, pids: readonly number[]): readonl
 export function assertNoMountIn(path: string): void {
   for (const entry of walkNames(path, { isWanted: (_, stats) => stats.isDirectory() })) {
     if (entry.sharing === "mount")
-      throw new ClusterError(`${join(path, entry.path)} is a mount, whose files Minos does not remove`, "unmount it");
+      throw new ClusterError(
+        `${join(path, entry.path)} is a mount point, and Minos does not remove the files of a mount`,
+        "unmount it, and run the command again",
+      );
   }
 }
 

@@ -38,7 +38,7 @@ test("an owner on another machine may live, until the user says that its run has
     `its owner, process ${process.pid} of another machine or container, may be alive; if it has ended: minos clean --ended r1`,
   );
   expect(reasonToKeepRun("r1", owner, ["r1"])).toBeNull();
-  expect(reasonToKeepRun("r1", currentOwner(), ["r1"])).toBe(`its owner, process ${process.pid}, lives`);
+  expect(reasonToKeepRun("r1", currentOwner(), ["r1"])).toBe(`its owner, process ${process.pid}, is still running`);
 });
 
 test("an owner without a place is looked for here", () => {

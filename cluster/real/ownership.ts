@@ -88,7 +88,7 @@ export function fateOfProcess(
     if (bootId !== undefined) return { is: "dead" };
   }
 
-  const alive = (where = ""): Fate => ({ is: "alive", why: `its owner, process ${pid}${where}, lives` });
+  const alive = (where = ""): Fate => ({ is: "alive", why: `its owner, process ${pid}${where}, is still running` });
   if (namespace === ownNamespace && timeNamespace === ownTimeNamespace) {
     if (isSame()) return alive();
     return isConcealed(pid) ? hidden("of another user") : { is: "dead" };

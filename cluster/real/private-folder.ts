@@ -29,7 +29,8 @@ const stickyBit = 0o1000;
 /** The real path of the temporary folder. Throws if another user could swap what is in it. */
 function systemTemporaryFolder(): string {
   // Windows has no Unix permissions, so we could not tell who else may write to the folder.
-  if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
+  if (process.platform === "win32")
+    throw new ClusterError("real nodes need Linux or macOS", "on Windows, run Minos in WSL");
 
   mkdirSync(tmpdir(), { recursive: true, mode: 0o700 });
   const temporary = realpathSync(tmpdir());

@@ -141,7 +141,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   async boot(signal: AbortSignal): Promise<BootReport> {
-    if (this.stage !== "new") throw new ClusterError("a cluster is booted once");
+    if (this.stage !== "new")
+      throw new ClusterError("this cluster has already been booted, and cannot be booted a second time");
     const beganMs = performance.now();
     this.stage = "booting";
 
@@ -463,7 +464,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   /** Asks a node for its status until it is ready. Throws if it exits, or if `signal` ends the wait first. */
   async #waitForNode(member: Node, signal: AbortSignal): Promise<void> {
     const { node } = member;
-    const hint = `its log is ${member.log.path}`;
+    const hint = `the node's log is ${member.log.path}`;
     const readiness = new Readiness();
 
     for (;;) {

@@ -60,7 +60,7 @@ export class RealVersions implements Versions {
       });
       if (version === first.version)
         throw new UsageError(
-          `--upgrade-to: ${node} runs ${version} already`,
+          `--upgrade-to: ${node} already runs version ${version}`,
           "start the nodes with an older version, or upgrade to another one",
         );
     }
@@ -134,7 +134,8 @@ export class RealVersions implements Versions {
   /** Asks a node which version it runs. */
   protected async read(node: NodeName, signal: AbortSignal): Promise<string> {
     const version = await this.options.system.runningVersion?.(this.cluster.adminAddress(node), signal);
-    if (typeof version !== "string") throw new Error(`runningVersion returned ${JSON.stringify(version)}, not a text`);
+    if (typeof version !== "string")
+      throw new Error(`runningVersion returned ${JSON.stringify(version)}, but it must return a string`);
     return version;
   }
 }

@@ -38,7 +38,8 @@ export function nodeContext(system: System, addresses: Addresses, settings: Node
 
   const numberOf = (name: string): number => {
     const port = system.ports[name];
-    if (port === undefined) throw new ClusterError(`${system.name} has no port "${name}"`, "add it to `ports`");
+    if (port === undefined)
+      throw new ClusterError(`${system.name} has no port "${name}"`, "add this name to `ports` in the system's module");
     return port;
   };
 
@@ -47,7 +48,7 @@ export function nodeContext(system: System, addresses: Addresses, settings: Node
     if (!peerPortsOf(system.ports).includes(numberOf(name)))
       throw new ClusterError(
         `the nodes of ${system.name} cannot dial each other's port "${name}"`,
-        "add another name with the same number to `ports`",
+        "in the system's module, add another name with the same port number to `ports`, and let the nodes dial that one",
       );
     return addresses.dial(node, to, numberOf(name));
   };

@@ -26,14 +26,14 @@ export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin
     ...Object.fromEntries(capabilityNames.filter(needsLinks).map((capability) => [capability, whyNoLinkFaults])),
     "wipe-disk": reasonUnless(
       system.wipedNodeMayRejoin || system.rejectsWipedNodes,
-      `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,
+      `${name} says neither that a node may rejoin with an empty disk, nor that the others reject such a node`,
     ),
     ...unsupportedByInterceptors(),
     "latent-error": "only the simulation has sectors that cannot be read",
-    "simulated-disk": "only a simulated disk has this fault; real nodes take disk-full, disk-slow and crash-point",
+    "simulated-disk": "only a simulated disk has this fault; on real nodes, use disk-full, disk-slow and crash-point",
     upgrade: reasonUnless(
       system.runningVersion !== undefined,
-      `${name} does not say which version a node runs (runningVersion)`,
+      `${name} does not say which version a node runs (docs/upgrades.md)`,
     ),
     ...system.unsupportedFaults,
   };

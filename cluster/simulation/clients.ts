@@ -212,7 +212,7 @@ export class SimulatedClient {
     hooks: InvocationEvents,
     repeat: RequestRepeat | null = null,
   ): void {
-    if (this.#hooks !== null) throw new Error("an operation is open: a client does one at a time");
+    if (this.#hooks !== null) throw new Error("the client got a new operation before its last one had ended");
 
     this.#hooks = hooks;
     this.#repeat = repeat;

@@ -137,7 +137,7 @@ export class SimulatedCluster implements Cluster {
   readonly processes: Processes = {
     start: async (node) => {
       const { state } = this.world.nodeNamed(node);
-      if (state === "running" || state === "paused") throw new ClusterError(`${node} runs already`);
+      if (state === "running" || state === "paused") throw new ClusterError(`${node} is already running`);
       this.world.start(node);
     },
     kill: async (node) => this.#worldIfNodeIs(node, ["running", "paused"], "killed").stop(node, "SIGKILL"),
@@ -150,7 +150,7 @@ export class SimulatedCluster implements Cluster {
   readonly links: Links = {
     cut: async (links, mode) => {
       const cutAlready = links.filter((link) => this.world.link(link).cut !== null).map(linkName);
-      if (cutAlready.length > 0) throw new ClusterError(`${cutAlready.join(", ")}: cut already`);
+      if (cutAlready.length > 0) throw new ClusterError(`these links are already cut: ${cutAlready.join(", ")}`);
       for (const link of links) this.world.cut(link, mode);
     },
     shape: async (links, shape) => {

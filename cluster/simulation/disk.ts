@@ -169,7 +169,10 @@ export class SimulatedDisk {
 
   /** Begins to write a batch and to fsync it. Throws DiskFailed if the disk is full, in the mode without files. */
   write(write: Write): void {
-    if (this.#pending !== null) throw new Error("a batch was written before the fsync of the one before it returned");
+    if (this.#pending !== null)
+      throw new Error(
+        "the node wrote a new batch to its simulated disk before the fsync of the previous batch had returned",
+      );
     if (this.troubled === "fill-disk" && this.#files === null) throw new DiskFailed("write: no space left on the disk");
 
     this.#pending = write;
@@ -282,12 +285,13 @@ export class SimulatedDisk {
   /** Applies the pending batch to the image, and tells the node that the batch is durable. */
   #completeWrite(): void {
     const write = this.#pending;
-    if (write === null) return this.onFailure(new Error("a write was called durable, but none was under way"));
+    if (write === null)
+      return this.onFailure(new Error("the simulated disk tried to complete a write, but no write was under way"));
 
     this.#pending = null;
     const isReadable = this.#changeImage(() => this.system.applyBatch(this.image, write.batch));
     if (isReadable) this.onDurable(write.number);
-    else this.onFailure(this.unreadable ?? new Error("its log cannot be read"));
+    else this.onFailure(this.unreadable ?? new Error("the node's log on its simulated disk cannot be read"));
   }
 
   /** Calls `onDone` after the time of an fsync plus `extraNs`, unless the node crashes first. */

@@ -142,7 +142,7 @@ test("a promise or an acceptance that is sent before it is durable is seen", () 
     ["claims are durable", "n1 sent its promise of 5.0.1 before it was durable"],
     [
       "claims are durable",
-      "n1 said that 10 commands were accepted under 5.0.1 before that was durable (on disk: 9 under 5.0.1)",
+      "n1 said that it had accepted 10 commands under 5.0.1 before that was durable (on disk: 9 under 5.0.1)",
     ],
   ]);
 });

@@ -13,6 +13,7 @@
 //
 // The invariants hold under any number of crashes, pauses, cuts and resets. A batch may be lost or torn before its
 // fsync returns, but never afterwards.
+import { plural } from "../../common/index.js";
 import type { DeterministicSystem, MessageClaim, NodeInspection, NodeName, DiskInspection } from "../index.js";
 import type { Checker, Result, ViolationClass } from "../../checker/index.js";
 
@@ -199,7 +200,7 @@ export class Invariants {
     if (state.leads) this.#checkLeader(node, state);
 
     const describeForgottenDecision = () =>
-      `${node.name} had decided ${record.decided} commands and now says ${state.decided}`;
+      `${node.name} had decided ${plural(record.decided, "command")} and now says ${state.decided}`;
     this.#check(node, "nothing decided is forgotten", state.decided >= record.decided, describeForgottenDecision);
     if (state.decided !== record.decided) this.#checkDecidedPrefix(node, state);
     record.decided = state.decided;
@@ -245,7 +246,7 @@ export class Invariants {
     const { sentAccepted: lastAcceptance } = record;
     if (lastAcceptance !== null && log !== undefined && compareNumbers(log.accepted, lastAcceptance.ballot) === 0) {
       const describeShorterLog = () =>
-        `${node.name} had accepted ${lastAcceptance.length} commands under ${lastAcceptance.ballot.join(".")} and now reports ${log.length}`;
+        `${node.name} had accepted ${plural(lastAcceptance.length, "command")} under ${lastAcceptance.ballot.join(".")} and now reports ${log.length}`;
       this.#check(node, "promises are kept", log.length >= lastAcceptance.length, describeShorterLog);
     }
 
@@ -271,7 +272,7 @@ export class Invariants {
     const diskVersusClaim = compareNumbers(disk.accepted, ballot);
     const isDurable = diskVersusClaim > 0 || (diskVersusClaim === 0 && disk.length >= length);
     const describeEarlyAcceptance = () =>
-      `${node.name} said that ${length} commands were accepted under ${ballot.join(".")} before that was durable ` +
+      `${node.name} said that it had accepted ${plural(length, "command")} under ${ballot.join(".")} before that was durable ` +
       `(on disk: ${disk.length} under ${disk.accepted.join(".")})`;
     this.#check(node, "claims are durable", isDurable, describeEarlyAcceptance);
   }
@@ -335,10 +336,10 @@ export class Invariants {
     const group = this.#groupRecord(state.group);
     const { decided, logHash, stateHash } = state;
     this.#checkSameHash(node, group.logHashes, decided, logHash, "decided logs are prefixes of one another", () => {
-      return `${node.name} has decided another log of ${decided} commands in group ${state.group} than a node before it`;
+      return `${node.name} has decided another log of ${plural(decided, "command")} in group ${state.group} than a node before it`;
     });
     this.#checkSameHash(node, group.stateHashes, decided, stateHash, "equal logs mean equal state", () => {
-      return `${node.name} has another state after ${decided} commands of group ${state.group} than a node before it`;
+      return `${node.name} has another state after ${plural(decided, "command")} of group ${state.group} than a node before it`;
     });
   }
 
@@ -382,7 +383,7 @@ export class Invariants {
 
   #nodeRecord(node: WatchedNode): NodeRecord {
     const record = this.#nodes[node.index];
-    if (record === undefined) throw new Error(`there is no node ${node.index}`);
+    if (record === undefined) throw new Error(`the simulation has no node with the index ${node.index}`);
     return record;
   }
 }

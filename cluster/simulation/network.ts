@@ -117,7 +117,7 @@ export class SimulatedNetwork {
   /** Cuts a link, until `heal`. The top of this file explains the modes. */
   cut(from: number, to: number, mode: CutMode): void {
     const link = this.link(from, to);
-    if (link.cut !== null) throw new Error("the link is cut already");
+    if (link.cut !== null) throw new Error("Minos tried to cut a link that is already cut");
     link.cut = mode;
     if (mode === "reset") this.#close(link);
   }

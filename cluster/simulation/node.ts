@@ -80,7 +80,7 @@ export class SimulatedNode {
     this.#identity = identity;
     this.index = identity.index;
     const name = identity.nodes[identity.index];
-    if (name === undefined) throw new Error(`there is no node ${identity.index}`);
+    if (name === undefined) throw new Error(`the simulation has no node with the index ${identity.index}`);
     this.name = name;
 
     this.machine = new Machine(queue, random.fork("machine"));
@@ -134,7 +134,7 @@ export class SimulatedNode {
   }
 
   start(): void {
-    if (this.node !== null) throw new Error(`${this.name} runs already`);
+    if (this.node !== null) throw new Error(`${this.name} is already running`);
     const { index, settings = "", ...cluster } = this.#identity;
 
     this.incarnation += 1;
@@ -184,7 +184,10 @@ export class SimulatedNode {
   whenRunning(action: () => void): void {
     if (this.node === null) return;
     if (this.state === "running") return action();
-    if (this.#waiting.length >= maxWaiting) throw new Error(`too much waits for ${this.name}`);
+    if (this.#waiting.length >= maxWaiting)
+      throw new Error(
+        `more than ${maxWaiting} events are waiting for the paused node ${this.name}, which is the limit of a simulation`,
+      );
     this.#waiting.push(action);
   }
 

@@ -42,7 +42,10 @@ export class EventQueue {
   /** Schedules an event. The time is rounded up to whole nanoseconds, and a time in the past means now. */
   at(timeNs: number, run: () => void): ScheduledEvent {
     const heap = this.#heap;
-    if (heap.length >= maxPendingEvents) throw new Error(`more than ${maxPendingEvents} events are planned`);
+    if (heap.length >= maxPendingEvents)
+      throw new Error(
+        `more than ${maxPendingEvents} timers and messages are pending, which is the limit of a simulation`,
+      );
     this.#lastOrder += 1;
     const event: ScheduledEvent = { timeNs: Math.max(Math.ceil(timeNs), this.#nowNs), order: this.#lastOrder, run };
 

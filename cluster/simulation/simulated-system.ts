@@ -22,7 +22,7 @@ export interface SimulatedSystemDescription {
 }
 
 function throwOnlySimulated(name: string): never {
-  throw new Error(`${name} exists in simulation only`);
+  throw new Error(`${name} can only be simulated, so run it with --on simulation`);
 }
 
 const requireWholeGroups: System["refuses"] = (nodes, replication) =>

@@ -81,7 +81,7 @@ export class WorldCluster extends SimulatedCluster {
 
   override whyUnsupported(name: CapabilityName): string | null {
     if (name === "damage-file" && this.options.deterministic.storage === undefined) {
-      return `the simulated nodes of ${this.system.name} have no files (storage)`;
+      return `the simulated nodes of ${this.system.name} keep no files on their disks`;
     }
     return super.whyUnsupported(name);
   }
@@ -153,7 +153,7 @@ export class WorldCluster extends SimulatedCluster {
     decisions: (name, group, from) => {
       const { node } = this.world.nodeNamed(name);
       if (node?.status().groups.some((status) => status.group === group) === true) return node.decisions(from);
-      throw new Error(`it does not serve group ${group}`);
+      throw new Error(`${name} is not a running member of group ${group}`);
     },
   };
 

@@ -250,7 +250,7 @@ describe("damaged disks", () => {
   test("a wiped disk is empty, whatever was wrong with it, and its node greets with another identity", () => {
     const { world } = worldOf();
     const before = world.nodeNamed(n2).identity;
-    expect(() => world.wipeDisk(n2)).toThrow("n2 runs on its disk");
+    expect(() => world.wipeDisk(n2)).toThrow("the disk of n2 cannot be wiped while the node is running");
     world.breakSector(n2);
     world.stop(n2, "SIGKILL");
     world.wipeDisk(n2);

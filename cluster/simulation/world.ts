@@ -176,7 +176,7 @@ export class World {
 
   node(index: number): SimulatedNode {
     const node = this.nodes[index];
-    if (node === undefined) throw new Error(`there is no node ${index}`);
+    if (node === undefined) throw new Error(`the simulation has no node with the index ${index}`);
     return node;
   }
 
@@ -268,7 +268,7 @@ export class World {
   /** Empties the disk of a node that is down. `isReplaced` means that a membership change will bring the node back. */
   wipeDisk(name: NodeName, isReplaced = false): void {
     const node = this.nodeNamed(name);
-    if (node.alive) throw new Error(`${name} runs on its disk`);
+    if (node.alive) throw new Error(`the disk of ${name} cannot be wiped while the node is running`);
     node.disk.wipe();
     node.isReplaced = isReplaced;
     this.invariants?.wiped(node);
@@ -374,11 +374,12 @@ export class World {
 
       this.#mustYield = false;
       for (let count = 0; count < eventsPerSlice && !this.#mustYield; count += 1) {
-        if (!this.queue.step()) throw new Error("nothing is planned, and it is not over");
+        if (!this.queue.step())
+          throw new Error("the simulation is stuck: the run has not ended, but no timer or message is pending");
       }
 
       this.#connections.assertNoOverdueAnswer();
-      if (this.queue.nowNs > limitNs) throw new Error(`not over after ${limitNs / 1e9} simulated seconds`);
+      if (this.queue.nowNs > limitNs) throw new Error(`the run has not ended after ${limitNs / 1e9} simulated seconds`);
     }
   }
 

@@ -29,6 +29,6 @@ export async function bundleProxyServer(): Promise<string> {
   });
 
   const [file] = outputFiles;
-  if (file === undefined) throw new Error("the bundler wrote nothing");
+  if (file === undefined) throw new Error("the built-in proxy could not be built: the bundler produced no file");
   return file.text;
 }

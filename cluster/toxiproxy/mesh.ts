@@ -118,7 +118,7 @@ export class LinkMesh<Node extends string = string> {
 
   private proxyNamed(name: string): ManagedProxy<Node> {
     const managed = this.byName.get(name);
-    if (managed === undefined) throw new Error(`the mesh has no proxy ${name}`);
+    if (managed === undefined) throw new Error(`the cluster has no proxy named ${name}`);
     return managed;
   }
 
@@ -314,7 +314,8 @@ function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): rea
   }
 
   const names = new Set(planned.map(({ name }) => name));
-  if (names.size !== planned.length) throw new Error("two proxies would have one name: node names must differ");
+  if (names.size !== planned.length)
+    throw new Error("two proxies would get the same name, so give the nodes different names");
   return planned;
 }
 

@@ -53,7 +53,8 @@ export async function upgradeStepsOf(system: System, wanted: string | undefined)
   const steps: UpgradeStep[] = [];
   for (const target of wanted?.split(",") ?? []) {
     try {
-      if (system.upgradeTo === undefined) throw new Error(`${system.name} describes no other versions (upgradeTo)`);
+      if (system.upgradeTo === undefined)
+        throw new Error(`${system.name} cannot be upgraded, because its module has no function upgradeTo`);
       const from = steps.at(-1)?.version ?? system.version;
       const step = await system.upgradeTo(target, from);
 
@@ -61,8 +62,9 @@ export async function upgradeStepsOf(system: System, wanted: string | undefined)
       const { version, launch } = Object(step) as Partial<UpgradeStep>;
       if (typeof version !== "string" || !versionsPattern.test(version) || typeof launch !== "function")
         throw new Error("upgradeTo must return { version, launch }, where the version is one word");
-      if (version === from) throw new Error(`the nodes run ${version} already`);
-      if (steps.some((earlier) => earlier.version === version)) throw new Error(`two steps lead to ${version}`);
+      if (version === from) throw new Error(`the nodes already run version ${version}`);
+      if (steps.some((earlier) => earlier.version === version))
+        throw new Error(`two steps of the upgrade lead to version ${version}; name each version only once`);
 
       steps.push(step);
     } catch (error) {

@@ -60,6 +60,6 @@ function whyUnknown({ steps, completed, given, seen }: Progress) {
   return {
     cause: "fault-not-begun",
     message: `${behind.join(", ")} never ran ${dueVersion}`,
-    advice: "give each node a fault upgrade-node for each step, or use --nemesis upgrade",
+    advice: "use --nemesis upgrade, or list one fault of the kind upgrade-node for each node and each version",
   } as const;
 }

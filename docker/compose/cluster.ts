@@ -235,8 +235,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
         // IPv6 packets would bypass a cut. That matters only if links can be cut at all in this project.
         if (hasIpv6 && this.whyUnsupported("cut-drop") === null)
           throw new ClusterError(
-            `${name} has an IPv6 address, and the packet filters see only IPv4`,
-            "write enable_ipv6: false for its networks",
+            `${name} has an IPv6 address, but Minos can inject network faults only into IPv4`,
+            "set enable_ipv6: false for the networks of this service in the compose file",
           );
 
         const addresses = new Map(networks.map(([network, { IPAddress }]) => [network, IPAddress]));
@@ -452,7 +452,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   }
 
   override teardown(): ReturnType<RealCluster<ServiceNode, FilteredLinks>["teardown"]> {
-    this.running.reject(new ClusterError("the services do not run"));
+    this.running.reject(new ClusterError("the services of the compose file are not running"));
     return super.teardown();
   }
 

@@ -52,6 +52,6 @@ test("an admin action that no node would get is refused", () => {
       assertAdminActionsFit({ x: { on, nodes } }, system, roles);
   expect(fits("any", "a1", "a2")).not.toThrow();
   expect(fits("any", "a")).toThrow('unknown node "a"');
-  expect(fits("any", "a1")).toThrow("whole tiers");
+  expect(fits("any", "a1")).toThrow("it must name all of them");
   expect(fits("leader")).toThrow("cannot find the leader");
 });

@@ -162,8 +162,8 @@ export function assertAdminActionsFit(offered: DescribedClient["admin_actions"],
     const peers = roles.nodes.filter((node) => tiers.includes(system.services?.[node]));
     if (peers.some((node) => !nodes.includes(node)))
       throw new UsageError(
-        `${errorPrefix}its nodes must be whole tiers, which are the sets of services that run the same program`,
-        `list ${peers.join(", ")}, or set x-minos.tiers`,
+        `${errorPrefix}its list of nodes names only some of the services that run the same program, but it must name all of them`,
+        `list ${peers.join(", ")}; if these services do different jobs, group them in x-minos.tiers`,
       );
     if (needsLeader[on] && system.electsLeaders === false)
       throw new UsageError(`${errorPrefix}Minos cannot find the leader`, "add `status` to the client");

@@ -51,7 +51,7 @@ export async function withFilledCopies(
   const args = ["run", "--rm", "-T", "--interactive=false", "copy"];
   const { isOk, errors } = await project.call(args, { ...derived, services: { copy: copyService } }, progress);
   const legend = copies.map(([key, path]) => `${key} is ${path}`).join(", ");
-  const hint = `stop what changes these files meanwhile, or mount them with :ro; ${legend}`;
+  const hint = `stop any program that changes these files while Minos copies them, or mount them with :ro; ${legend}`;
   if (!isOk) throw new ClusterError("the bind mounts could not be copied", hint, errors.slice(-maxQuotedLines));
 
   // Before version 26, the engine cannot mount a part of a volume. So such a mount becomes a bind mount of that part's

@@ -49,8 +49,8 @@ async function gatewayOf(docker: Docker): Promise<string> {
   if (gateway !== undefined) return gateway;
 
   throw new ClusterError(
-    "the engine has no default network `bridge`, through which containers would reach the outside service",
-    "start the engine with that network, or let the client list the effects (docs/applications.md)",
+    "Docker has no default network `bridge`, through which containers would reach the outside service",
+    "start Docker with that network, or give the client the function `effects` (docs/applications.md)",
   );
 }
 

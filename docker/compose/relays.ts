@@ -56,7 +56,9 @@ export function relaysTo(
     const networks = Object.values(containerOf(client.name)?.NetworkSettings.Networks ?? {});
     const gateway = networks.find(({ Gateway }) => Gateway !== "")?.Gateway;
     if (client.filter === undefined || gateway === undefined)
-      throw new ClusterError(`${client.name} needs a network of its own that is not internal, to reach a relay`);
+      throw new ClusterError(
+        `${client.name} cannot reach the relay through which Minos breaks its connections; attach this service to a network that is not internal`,
+      );
 
     // RFC 2544 reserves 198.18.0.0/15 for tests.
     const virtualHost = randomHostIn(`198.${randomInt(18, 20)}`);

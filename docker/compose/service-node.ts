@@ -236,7 +236,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   /** Rejects with the reason, unless the node runs and has passed its health check since its last start. */
   async assertReady(signal: AbortSignal): Promise<void> {
     if (this.#state === "healthy") return;
-    if (this.#state !== "starting") throw new ClusterError(`${this.node} is ${this.#state}`);
+    if (this.#state !== "starting") throw new ClusterError(`${this.node} is not ready: it is ${this.#state}`);
 
     // A slow check may outlast one poll of the status. The next poll then awaits the same check.
     this.#runningCheck ??= this.#checkHealth().finally(() => {

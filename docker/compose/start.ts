@@ -188,7 +188,7 @@ async function failureOf(
 
   if (isFilter)
     return new ClusterError(
-      `the packet filter of ${name} did not start`,
+      `the packet filter of ${name}, through which Minos injects network faults, did not start`,
       "`minos doctor` says what this machine lacks",
       tail,
     );
@@ -222,7 +222,7 @@ async function explainFailedStart(start: StartOptions, errors: readonly string[]
     const { Status, ExitCode, Error: refusal } = state;
     if (Status === "created" && refusal !== "")
       return new ClusterError(
-        `the engine could not start ${found.name}: ${refusal}`,
+        `Docker could not start ${found.name}: ${refusal}`,
         `check this service in ${start.project.file}`,
       );
     if (Status === "exited" && ExitCode !== 0) return failureOf(start, found, ExitCode);

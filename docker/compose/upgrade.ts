@@ -120,7 +120,7 @@ export class ServiceVersions extends RealVersions {
       requireBooted(this.#context, "images").member(node).container(),
       node,
     );
-    if (!State.Running) throw new ClusterError(`${node} does not run`);
+    if (!State.Running) throw new ClusterError(`${node} is not running`);
 
     // `Image` is the id of the container's image, and `Config.Image` its name. If the name is that of a step but the id
     // is not, the tag has moved to another image, and the id is returned.

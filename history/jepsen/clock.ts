@@ -30,7 +30,7 @@ const raceNs = 100_000_000;
 
 /** The advice for a file whose lines and times disagree. */
 export const linesOrTimesAdvice =
-  "say --order lines if the lines are in the order of events, or --order times if the times are right";
+  "pass --order lines if the lines are in the order of events, or --order times if the times are right";
 
 /** Makes the clients' times follow the order of lines. */
 export class AscendingClock {
@@ -108,7 +108,7 @@ export function clockOf(entries: Entries): Clock {
   const others = clock.lateCount > 1 ? `, as ${clock.lateCount - 1} more do` : "";
   const warning = `line ${place.line}: :time runs backwards${others}`;
   if (!clock.isRace(hasOverlap(entries))) return { ...assigned, warnings: [warning], contradiction: place };
-  return { ...assigned, warnings: [`${warning}; the order of lines holds`], contradiction: null };
+  return { ...assigned, warnings: [`${warning}; Minos uses the order of the lines`], contradiction: null };
 }
 
 /**

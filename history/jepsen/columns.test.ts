@@ -117,7 +117,9 @@ describe("a failed cas", () => {
   test("says nothing in a log whose writes fail without a reason too", () => {
     const text = failed("[1 2]", "0\t:invoke\t:write\t3", "0\t:fail\t:write\t3");
     expect(answer(text)).toEqual(["fail", null, null]);
-    expect(read(text).warnings).toEqual([expect.stringMatching(/^a failed cas was not taken for a mismatch/)]);
+    expect(read(text).warnings).toEqual([
+      expect.stringMatching(/^Minos did not assume that a failed cas means a mismatch/),
+    ]);
     expect(answer(text, "mismatch")).toEqual([...mismatch, null]);
   });
 

@@ -81,10 +81,10 @@ describe("when things happened", () => {
     expect([onOneLine.reading.clock, rows(onOneLine)]).toEqual(["events", rows(document)]);
   });
 
-  test("a time that a race of threads explains is a warning, and the order of lines holds", () => {
+  test("a time that a race of threads explains is a warning, and Minos uses the order of the lines", () => {
     const late = read(register.replace(":time 30", ":time 15").replace(":time 60", ":time 60000"));
     expect([late.warnings, late.ambiguities[0]]).toEqual([
-      ["line 4: :time runs backwards; the order of lines holds"],
+      ["line 4: :time runs backwards; Minos uses the order of the lines"],
       undefined,
     ]);
     expect(rows(late).map((row) => row.slice(5))).toEqual([
@@ -145,7 +145,7 @@ describe("when things happened", () => {
   test("an index that does not ascend is malformed, one that leaves some out a warning", () => {
     expect(refusal(register.replace(":index 4", ":index 3"))).toMatch(/line 5.*:index 3 follows :index 3/);
     expect(read(register.replace(":index 6", ":index 8")).warnings).toEqual([
-      "line 7: :index 8 follows :index 5; if lines are missing, the verdict knows nothing of them",
+      "line 7: :index 8 follows :index 5; if lines are missing from the file, the verdict does not cover them",
     ]);
   });
 });

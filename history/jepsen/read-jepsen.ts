@@ -60,7 +60,7 @@ interface ScannedFile extends ScanResult {
 }
 
 const failedCasWarning =
-  "a failed cas was not taken for a mismatch, for reads or writes of this log fail without a reason too: --failed-cas mismatch does so";
+  "Minos did not assume that a failed cas means a mismatch, because reads or writes of this log also fail without a reason; if it does mean that, pass --failed-cas mismatch";
 
 /** Throws MalformedHistory. */
 export function readJepsen(source: Source, format: JepsenFormat, options: ReadOptions): HistoryDocument {
@@ -193,7 +193,7 @@ const readingAgain = (file: ScannedFile, options: ReadOptions) => (moreOptions: 
 function sortedByTime(entries: Entries): Entries {
   const order = orderOfTime(entries);
   if (order !== null) return entries.pick(indicesOf(entries).sort(order));
-  throw new MalformedHistory(`${noOrder}: say --order lines`, entries.at(0).place);
+  throw new MalformedHistory(`${noOrder}: pass --order lines`, entries.at(0).place);
 }
 
 const noOrder = "the times give no order of events, because some are missing, or those of one process run backwards";
@@ -205,7 +205,7 @@ const noOrder = "the times give no order of events, because some are missing, or
 function ambiguityOf(file: ScannedFile, options: ReadOptions, place: TextPlace): Ambiguity {
   if (orderOfTime(file.entries) === null)
     throw new MalformedHistory(
-      `:time runs backwards, and ${noOrder}: say --order lines if the lines are in the order of events`,
+      `:time runs backwards, and ${noOrder}: pass --order lines if the lines are in the order of events`,
       place,
     );
   return {
@@ -222,7 +222,7 @@ function ambiguityOf(file: ScannedFile, options: ReadOptions, place: TextPlace):
 function ambiguityOfFailedCas(file: ScannedFile, options: ReadOptions): Ambiguity {
   return {
     problem:
-      "a failed cas was taken for a mismatch, and the verdict depends on that: say --failed-cas mismatch if such a cas found another value, or --failed-cas unknown-reason if it may have failed for any reason",
+      "Minos assumed that a failed cas means a mismatch, and the verdict depends on that: pass --failed-cas mismatch if such a cas found another value, or --failed-cas unknown-reason if it may have failed for any reason",
     choices: [
       { when: "a failed cas found another value", options: { failedCas: "mismatch" } },
       { when: "a cas may fail for any reason", options: { failedCas: "unknown-reason" } },
@@ -287,7 +287,7 @@ function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions):
     if (index <= lastIndex)
       indexMistake ??= new MalformedHistory(`:index ${index} follows :index ${lastIndex}; it must ascend`, forms.place);
     if (lastIndex >= 0 && index > lastIndex + 1)
-      gapWarnings[0] ??= `line ${forms.line}: :index ${index} follows :index ${lastIndex}; if lines are missing, the verdict knows nothing of them`;
+      gapWarnings[0] ??= `line ${forms.line}: :index ${index} follows :index ${lastIndex}; if lines are missing from the file, the verdict does not cover them`;
     lastIndex = index;
   }
 

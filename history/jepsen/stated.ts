@@ -147,7 +147,7 @@ export function createKeyCheck(keyed: Reading["keyed"]): (call: Call) => void {
     const lacksKey = (call.key ?? completion?.key ?? call.steps) === null;
     if (keyed === "yes" && lacksKey && knownFunction(call.function) !== null)
       throw new MalformedHistory(
-        "this operation has no :key, while others have one: give it one, or say --field key=ignored",
+        "this operation has no :key, while others have one: give it one, or pass --field key=ignored",
         call.place,
       );
     for (const extra of keyed === "no" ? extrasOf(call) : none)

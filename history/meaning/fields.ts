@@ -102,8 +102,8 @@ export function fieldHoldingValue(extras: readonly ExtraField[], isMissing: bool
 export function fieldAdvice(name: string, ...meanings: readonly FieldMeaning[]): string {
   const options = meanings.map((meaning) => `--field ${name}=${meaning}`);
   const ignored = `--field ${name}=ignored if it does not matter`;
-  if (options.length === 0) return `say ${ignored}`;
-  return `say ${options.join(" or ")} if that is its meaning, or ${ignored}`;
+  if (options.length === 0) return `pass ${ignored}`;
+  return `pass ${options.join(" or ")} if that is its meaning, or ${ignored}`;
 }
 
 /** The meanings that the user gave to fields, by their plain names. */

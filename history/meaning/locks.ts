@@ -38,9 +38,9 @@ export function lockValuesOf(calls: readonly StatedOperation[], options: Interpr
     return { ownerOf, warning: null, ambiguities: mayBeNames ? ambiguitiesOfNames(calls, options) : [] };
   }
 
-  const guess = `line ${acquires[0]?.place.line}: the releases of this lock do not repeat the values of its acquires, so these values may be no owners`;
+  const guess = `line ${acquires[0]?.place.line}: the releases of this lock do not repeat the values of its acquires, so these values may not name owners`;
   const ifOwners =
-    options.keyed === undefined ? "say --no-keyed if they are the owners of one lock" : "record the owner in both";
+    options.keyed === undefined ? "pass --no-keyed if they are the owners of one lock" : "record the owner in both";
   const ambiguity: Ambiguity = {
     problem: `${guess}, and the verdict depends on that: ${ifOwners}, or record nil in their place`,
     choices: options.keyed === undefined ? [ownersOfOneLock] : [],
@@ -115,7 +115,7 @@ function ambiguitiesOfNames(calls: readonly StatedOperation[], options: Interpre
   if (sign === null) return [];
 
   const ambiguity = {
-    problem: `line ${calls[0]?.place.line}: ${sign}, which may be the names of several locks: record such a name as the key, or say --no-keyed if the values are the owners of one lock`,
+    problem: `line ${calls[0]?.place.line}: ${sign}, which may be the names of several locks: record such a name as the key, or pass --no-keyed if the values are the owners of one lock`,
     choices: [ownersOfOneLock],
   };
   // The locks can be told apart only if each call names one.
@@ -196,7 +196,7 @@ export function ambiguitiesOfTokens(
   if (options.writeAnswer !== undefined || grants.every(({ answer }) => tokenIn(answer) === tokenIn(first?.answer)))
     return [];
   const ambiguity: Ambiguity = {
-    problem: `line ${first?.place.line}: the grants of this lock answer numbers, and the verdict depends on what they are: say --write-answer token if they are fencing tokens, which must rise, or --write-answer ignored`,
+    problem: `line ${first?.place.line}: the grants of this lock answer numbers, and the verdict depends on what they are: pass --write-answer token if they are fencing tokens, which must rise, or --write-answer ignored`,
     choices: [
       { when: "they are fencing tokens", options: { writeAnswer: "token" } },
       { when: "they need not rise", options: { writeAnswer: "ignored" } },

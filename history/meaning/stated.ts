@@ -108,18 +108,18 @@ export function unclearAnswerError(stated: StatedOperation): MalformedHistory {
   if (name === "acquire" || name === "release" || answer === null) {
     const adviceForNo =
       isFalsy(answer ?? null) && possibleResults[name] === undefined
-        ? "say --write-answer result"
+        ? "pass --write-answer result"
         : "record it as fail";
     return refusal(
       stated,
-      `${problem}, which is not plainly yes or no: ${adviceForNo} if that means no, or say --write-answer ignored if it means yes`,
+      `${problem}, which is not plainly yes or no: ${adviceForNo} if that means no, or pass --write-answer ignored if it means yes`,
     );
   }
 
   const result = possibleResults[name] === undefined ? "" : `--write-answer result if it is ${possibleResults[name]}, `;
   return refusal(
     stated,
-    `${problem}: say --write-answer written if that is what it wrote, ${result}or --write-answer ignored`,
+    `${problem}: pass --write-answer written if that is what it wrote, ${result}or --write-answer ignored`,
   );
 }
 

@@ -389,7 +389,7 @@ export class Interpreter {
       this.unjudged.note(
         name,
         () =>
-          `the answers of acquire, such as ${valueExcerpt(answer)} on line ${place.line}, count only as grants: say --write-answer token if they are fencing tokens`,
+          `the answers of acquire, such as ${valueExcerpt(answer)} on line ${place.line}, count only as grants: pass --write-answer token if they are fencing tokens`,
       );
     return { input, outcome, output: recordedOutput };
   }
@@ -435,7 +435,7 @@ export class Interpreter {
     if (isValue && name === "add" && isCounter(this.options.model) && this.options.writeAnswer !== "written")
       throw refusal(
         stated,
-        `this add has no amount and answers ${valueExcerpt(answer)}: say --write-answer written if that is the amount`,
+        `this add has no amount and answers ${valueExcerpt(answer)}: pass --write-answer written if that is the amount`,
       );
     if (isValue && this.options.writeAnswer !== "result" && this.options.writeAnswer !== "ignored") {
       this.#callsLackValues = true;
@@ -463,7 +463,7 @@ export class Interpreter {
       if (this.options.writeAnswer === "result" || this.#areTotalsObserved()) return observed;
       throw refusal(
         stated,
-        `this add has observed ${observed}: say --write-answer result if that is the new value, or --field observed=ignored`,
+        `this add has observed ${observed}: pass --write-answer result if that is the new value, or --field observed=ignored`,
       );
     }
 
@@ -507,7 +507,7 @@ export class Interpreter {
     if (answerKind === "no" || (answerKind === "unclear" && isFalsy(answer)))
       return { input, outcome: "fail", output: null };
     if (answerKind === "yes" || flagOf(answer) === true) return succeeded;
-    throw refusal(stated, `no model judges the result of ${name}: say --write-answer ignored`);
+    throw refusal(stated, `no model judges the result of ${name}: pass --write-answer ignored`);
   }
 }
 

@@ -139,7 +139,7 @@ export class Unjudged {
     if (!this.#fields.has(name)) this.#fields.set(name, place);
     if (!explains) return;
     this.#ambiguity ??= {
-      problem: `${place}: no model judges the field "${name}", and it may explain what looks like a violation: if it does not matter, remove it or say --field ${name}=ignored`,
+      problem: `${place}: no model judges the field "${name}", and it may explain what looks like a violation: if it does not matter, remove it or pass --field ${name}=ignored`,
       choices: [{ when: "it does not matter", options: { fields: { [name]: "ignored" } } }],
     };
   }

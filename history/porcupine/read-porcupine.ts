@@ -188,7 +188,7 @@ function* formsFrom(reader: FormReader): Generator<readonly [Edn, TextPlace]> {
 function ambiguityOfFailure({ record, response }: ParsedOperation): Omit<Ambiguity, "other"> {
   const name = response.failedIn ?? "";
   return {
-    problem: `line ${record.place.line}: "${name}" says that an operation failed, and the verdict depends on what that means: say --field ${name}=success if it did not happen, or --field ${name}=error if it may have`,
+    problem: `line ${record.place.line}: "${name}" says that an operation failed, and the verdict depends on what that means: pass --field ${name}=success if it did not happen, or --field ${name}=error if it may have`,
     choices: [
       { when: "it did not happen", options: { fields: { [name]: "success" } } },
       { when: "it may have happened", options: { fields: { [name]: "error" } } },
@@ -201,9 +201,9 @@ function ambiguityOf(emptyRead: ParsedOperation | null, hasVersions: boolean): O
   const versions = 'a put may need its "Version" to match, and by that rule the history is not valid';
   const ignoring = { when: "versions do not matter", options: { fields: { Version: "ignored" } } } as const;
   if (emptyRead === null)
-    return { problem: `${versions}: say --field Version=ignored to judge the values alone`, choices: [ignoring] };
+    return { problem: `${versions}: pass --field Version=ignored to judge the values alone`, choices: [ignoring] };
   return {
-    problem: `line ${emptyRead.record.place.line}: a read has no value, and the verdict depends on why: say --empty-read absent if there was none, or --empty-read failed if the read failed`,
+    problem: `line ${emptyRead.record.place.line}: a read has no value, and the verdict depends on why: pass --empty-read absent if there was none, or --empty-read failed if the read failed`,
     choices: [
       { when: "there was no value", options: { emptyRead: "absent" } },
       { when: "the read failed", options: { emptyRead: "failed" } },

@@ -70,7 +70,7 @@ export class History implements Sequence<Operation> {
 
   /** Adds a copy of an event, as JSON would carry it. The caller guarantees what `operationsOf` checks. */
   append(event: HistoryEvent): void {
-    if (this.#wrapsObjects) throw new Error("invariant: a history of given objects cannot grow");
+    if (this.#wrapsObjects) throw new Error("Minos tried to append to a history that was made from a fixed list");
     this.#addEvent(event, true);
     this.#events = null;
     this.#operations = null;
@@ -350,7 +350,8 @@ export class History implements Sequence<Operation> {
 
   #addCompletionEvent(event: CompleteEvent, withValues: boolean): void {
     const index = this.#open.get(event.process);
-    if (index === undefined) throw new Error(`invariant: process ${event.process} has no open operation`);
+    if (index === undefined)
+      throw new Error(`expected an open operation of process ${event.process} for this answer, but found none`);
     const { values } = this;
     const output = withValues ? values.pack(event.output) : packedNull;
     const error = withValues ? values.pack(event.error ?? null) : packedNull;

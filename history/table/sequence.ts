@@ -54,7 +54,8 @@ export function* itemsOf<Item>(items: Pick<Sequence<Item>, "length" | "at">): Ge
 /** The item at an index that must exist. */
 export function itemAt<Item>(items: Sequence<Item>, index: number): Item {
   const item = index < 0 ? undefined : items.at(index);
-  if (item === undefined) throw new Error(`invariant: a sequence of ${items.length} items has none at ${index}`);
+  if (item === undefined)
+    throw new Error(`expected an item at index ${index}, but the sequence has the length ${items.length}`);
   return item;
 }
 

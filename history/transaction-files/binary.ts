@@ -35,7 +35,7 @@ export function readDbcop(source: Source, sessions: Sessions): void {
 
   if (partlyFailed > 0)
     sessions.warnings.push(
-      `a step failed in ${partlyFailed} of the committed transactions: the other steps count as committed, and failed writes as an aborted transaction`,
+      `a step failed in ${partlyFailed} of the committed transactions; Minos counts their other steps as committed, and treats the failed writes as an aborted transaction`,
     );
 }
 

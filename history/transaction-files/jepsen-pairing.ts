@@ -105,7 +105,7 @@ export class JepsenPairing {
     const called = this.#called[client.id] ?? new Steps();
     this.#called[client.id] = called;
     if (type === "info" && client.open < 0 && steps.count === 0) {
-      this.warn("an :info without a call and without steps is left out");
+      this.warn("an :info event has neither a call nor steps, so Minos leaves it out");
       if (!steps.areRecorded && !this.#hasCalls) this.#unknownWritesPosition = position;
       return;
     }
@@ -240,7 +240,7 @@ export class JepsenPairing {
   #kindOfTime(): [TransactionHistory["time"], ...warnings: string[]] {
     if (!this.#hasCalls && this.#hasLateClient && this.order === undefined)
       throw new MalformedHistory(
-        "the times of a process run backwards: say --order lines if the lines are in the order of events, or sort them by time",
+        "the times of a process run backwards: pass --order lines if the lines are in the order of events, or sort them by time",
       );
     if (!this.#hasCalls) return ["none", "there are no calls (:type :invoke), so real time is unknown"];
     const hasTimes = !this.#lacksTime && this.clock.hasUnit && this.clock.nowNs > this.#firstNs;
@@ -250,7 +250,7 @@ export class JepsenPairing {
         throw new MalformedHistory(`the times of a process run backwards: ${linesOrTimesAdvice}`);
       return ["none", `real time is unknown, because lines and times disagree: ${linesOrTimesAdvice}`];
     }
-    return [hasTimes && this.clock.isReliable ? "nanoseconds" : "order", "the order of lines holds"];
+    return [hasTimes && this.clock.isReliable ? "nanoseconds" : "order", "Minos uses the order of the lines"];
   }
 }
 

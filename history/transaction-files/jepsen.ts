@@ -199,7 +199,7 @@ export class JepsenReader {
     }
     if (key !== null && key.kind !== "nil")
       throw new MalformedHistory(
-        "a transaction names its keys in its steps, and has no :key: remove it, or say --field key=ignored",
+        "a transaction names its keys in its steps, and has no :key: remove it, or pass --field key=ignored",
       );
     requirePlainFields(
       entry,
@@ -212,7 +212,7 @@ export class JepsenReader {
     if (index <= this.#index)
       throw new MalformedHistory(`:index ${index} follows :index ${this.#index}; it must ascend`);
     if (this.#index >= 0 && index > this.#index + 1)
-      this.#warn(":index skips numbers; if lines are missing, the verdict knows nothing of them");
+      this.#warn(":index skips numbers; if lines are missing from the file, the verdict does not cover them");
     this.#index = index;
   }
 

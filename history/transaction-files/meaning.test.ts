@@ -85,7 +85,7 @@ test.each([
   [call + line("ok", "[[:w :x 2] [:w :y 1]]"), "other steps than its call"],
   [call + line("info", "[[:w :y 2]]"), "other steps than its call"],
   [line("invoke", "[[:w 1 1 1]]") + line("ok", "[[:w 1 1 2]]"), "other steps than its call"],
-  [line("ok", "[[:r 1 nil]]", ", :time 9") + line("ok", "[[:w 1 1]]", ", :time 5"), "say --order lines"],
+  [line("ok", "[[:r 1 nil]]", ", :time 9") + line("ok", "[[:w 1 1]]", ", :time 5"), "pass --order lines"],
   ["{:type :ok, :session 3, :value [[:r 1 nil]]}", '"session" may be it'],
   [`${line("ok", "[[:w 1 1]]")}{:type :ok, :value [[:r 1 nil]]}`, "has no :process"],
   [`${line("ok", "[[:r 1 7]]")}{:type :ok, :process 1}`, "does not say what it writes"],

@@ -163,7 +163,8 @@ export class TransactionHistoryBuilder {
 
   finish(time: TransactionHistory["time"], placeOf: TransactionHistory["placeOf"] = null): TransactionHistory {
     const count = this.#count;
-    if (this.#completed !== count) throw new Error(`${count} transactions have ${this.#completed} completions`);
+    if (this.#completed !== count)
+      throw new Error(`expected a completion for each of the ${count} transactions, but found ${this.#completed}`);
     const model = this.#model ?? "rw-register";
     if (model === "list-append" && this.#initial !== nullAtom && this.#initial !== this.atoms.of([]))
       throw new MalformedHistory(

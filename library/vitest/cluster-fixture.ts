@@ -76,7 +76,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
   const { provenance, system, workload, on } = prepared;
   if (on.isVirtual === true)
     throw new UsageError(
-      "clusterTest: a simulated cluster runs in virtual time",
+      "clusterTest needs real nodes, because a simulated cluster runs in virtual time",
       "use real nodes, or use campaign(…), which can run a simulation",
     );
 
@@ -121,9 +121,9 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     control: cluster,
     client(server) {
       if (!servers.some((name) => name === server) && system.servers !== undefined)
-        throw new Error(`"${server}" gets no clients; these do: ${servers.join(", ")}`);
+        throw new Error(`the node "${server}" does not serve clients; use one of ${servers.join(", ")}`);
       const node = nodeOf({ nodes: servers }, server);
-      if (clients.length >= maxClients) throw new Error(`more than ${maxClients} clients in one test`);
+      if (clients.length >= maxClients) throw new Error(`one test can open at most ${maxClients} clients`);
       const client = new TestClient({
         node: clientsRoute ? null : node,
         thread: clients.length,
@@ -202,7 +202,7 @@ function problemsIn(event: ClusterEvent): readonly string[] {
 
 function nodeOf({ nodes }: Pick<Cluster, "nodes">, wanted: string): NodeName {
   const node = nodes.find((name) => name === wanted);
-  if (node === undefined) throw new Error(`no node is called "${wanted}"; there are ${nodes.join(", ")}`);
+  if (node === undefined) throw new Error(`no node is called "${wanted}"; the nodes are ${nodes.join(", ")}`);
   return node;
 }
 
@@ -214,7 +214,7 @@ async function kill({ processes }: Cluster, node: NodeName): Promise<void> {
     const now = await processes.observe(node);
     return now.state === "exited" && (now.incarnation === null || now.incarnation === incarnation);
   });
-  if (!isGone) throw new Error(`within ${confirmWithinMs / 1000} s nothing showed that ${node} is gone`);
+  if (!isGone) throw new Error(`Minos could not confirm within ${confirmWithinMs / 1000} s that ${node} is gone`);
 }
 
 async function start(cluster: Cluster, node: NodeName, bootTimeoutMs: number): Promise<void> {

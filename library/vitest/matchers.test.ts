@@ -84,7 +84,7 @@ test("toSatisfy takes the checker of a workload, with its short results", () => 
 
 test("what would pass as a truthy object is refused: a checker as a function, a promise, a result without a verdict", () => {
   const asFunction = (() => ({ valid: false, violations: [], unknown: [] })) as unknown as () => boolean;
-  expect(messageOf(() => expect([put]).toSatisfy(asFunction))).toMatch(/the function gave an object/);
+  expect(messageOf(() => expect([put]).toSatisfy(asFunction))).toMatch(/the function returned an object/);
   const later = { name: "later", check: () => Promise.resolve() } as unknown as HistoryChecker;
   expect(messageOf(() => expect([put]).toSatisfy(later))).toMatch(/the later checker returned a promise/);
 });

@@ -108,7 +108,7 @@ function historyIn(value: unknown): GivenHistory {
     ? value.every((item) => typeof item === "object" && item !== null)
     : typeof value === "object" && value !== null && "kind" in value && value.kind === "history";
   if (isHistory) return value as GivenHistory;
-  throw new TypeError("expected a history: events or operations in a list, or what readHistory gives");
+  throw new TypeError("expected a history: an array of events or of operations, or the result of readHistory");
 }
 
 function detailLines({ valid, violations, unknown: reasons }: Judgement): readonly string[] {
@@ -144,7 +144,9 @@ export function matchPredicate(
   if (typeof expected !== "function") throw new TypeError("toSatisfy takes a function, or a checker { name, check }");
   const answer: unknown = expected(received);
   if (typeof answer === "object" && answer !== null)
-    throw new TypeError("toSatisfy: the function gave an object, not a boolean; give a checker as { name, check }");
+    throw new TypeError(
+      "toSatisfy: the function returned an object instead of a boolean; if it is a checker, pass it as { name, check }",
+    );
 
   const headline = isNot ? "expected the value not to satisfy" : "expected the value to satisfy";
   const lines = () => [

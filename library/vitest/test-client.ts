@@ -48,7 +48,10 @@ export class TestClient {
     input: JsonValue,
     timeoutMs = this.options.timeoutMs,
   ): Promise<ClientReply> {
-    if (this.#isBusy) throw new Error("this client has an operation open: await it, or take another client");
+    if (this.#isBusy)
+      throw new Error(
+        "this client is still waiting for its last operation: await that operation, or use another client",
+      );
     this.#isBusy = true;
     try {
       return await this.#perform(name, key, input, timeoutMs);

@@ -81,7 +81,8 @@ export function finalReadsOf(run: ProgramRun) {
   const unreadNodes = requiredNodes.filter((node) => !reads.some((read) => nodeOf(read) === node));
   const reason: UnknownReason = {
     ...unknownReason("final-reads-missing", `no final read was answered by ${unreadNodes.join(", ")}`),
-    advice: "let each node answer the final reads; minos trace shows what it got and sent",
+    advice:
+      "make sure that each node answers the final reads; minos trace shows which messages a node received and sent",
   };
   return { reads, unknownReasons: unreadNodes.length === 0 ? [] : [reason] };
 }

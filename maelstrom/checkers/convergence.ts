@@ -5,7 +5,7 @@
 export const convergenceName = "convergence";
 
 /** The advice for a node that is right in a later final read, but not in its first. */
-export const firstReadCounts = "But already the first read after the wait must be right.";
+export const firstReadCounts = "But even the first read after the wait must be right.";
 
 /** The likely mistake behind a wrong final read. */
 export interface Diagnosis {

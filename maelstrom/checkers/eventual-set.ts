@@ -203,7 +203,7 @@ function diagnoseLoss(
   if (lacksOnlyRepeated && (missing.length > 1 || faults.length === 0))
     return {
       shape: "added twice",
-      advice: "It lacks only what was added twice. A second addition must change nothing.",
+      advice: "The node lacks only values that were added twice. Adding a value a second time must change nothing.",
     };
 
   if (earlierRead !== undefined) {
@@ -234,17 +234,17 @@ function diagnoseLoss(
   const faultOf = ({ add }: Element) => faultBetween(faults, add.callNs, (add.returnNs ?? add.callNs) + spreadingNs);
   const fault = faultOf(example);
   if (fault !== undefined && missing.every((element) => faultOf(element) !== undefined)) {
-    const advice = `It was spreading during the ${fault.kind} that began at ${seconds(fault.requested ?? 0)}. What a fault drops must be sent again until it arrives.`;
+    const advice = `The nodes were passing this ${noun} on during the ${fault.kind} that began at ${seconds(fault.requested ?? 0)}. A message that a fault drops must be sent again until it arrives.`;
     return { shape: "not sent again", advice };
   }
 
   const missingSet = new Set(missing);
   const ofOtherNodes = required.filter(({ add }) => add.node !== read.node);
   if (ofOtherNodes.length > 0 && ofOtherNodes.every((element) => missingSet.has(element))) {
-    const advice = `It has no ${noun} from any other node: the nodes do not pass them on, or none arrives.`;
+    const advice = `This node has no ${noun} from any other node: either the nodes do not pass them on, or their messages do not arrive.`;
     return { shape: "alone", advice };
   }
 
-  const advice = `Each ${noun} must reach every node within the wait (--recovery-time), also one that is not a neighbour, and also if a message is lost.`;
+  const advice = `Each ${noun} must reach every node within --recovery-time. That includes nodes that are not neighbours, and it holds even if a message is lost.`;
   return { shape: "not passed on", advice };
 }

@@ -2,6 +2,7 @@
 // for these figures. This check finds no violations, but warns if the counts suggest that the run tested less than it
 // seems.
 import { resultOf, type CheckerResult } from "../../checker/index.js";
+import { plural } from "../../common/index.js";
 import {
   runnerEvents,
   toArray,
@@ -20,7 +21,9 @@ function unsentWarnings(events: readonly HistoryEvent[], sent: number): readonly
   const [dropped] = runnerEvents(events, "dropped-arrivals");
   const unsent = dropped?.detail.count ?? 0;
   return unsent > sent
-    ? [`The run stayed far below its --rate: ${unsent} requests were not sent, because all clients waited for answers.`]
+    ? [
+        `The run stayed far below its --rate: Minos skipped ${plural(unsent, "request")}, because all clients waited for answers.`,
+      ]
     : [];
 }
 
@@ -48,7 +51,9 @@ export function measureMessages(
 
   const warnings: string[] = [];
   if (leftOutLinkFaults)
-    warnings.push("No fault of the network ran, although --nemesis asks for one: a single node has no link.");
+    warnings.push(
+      "--nemesis asks for network faults, but none was injected, because a single node has no link to disturb.",
+    );
   if (perOperation >= floodPerOperation) warnings.push(floodWarning);
   // Only transactions need this warning. In the other workloads that share state, nodes that send nothing fail the
   // workload's own check.

@@ -192,7 +192,7 @@ test.each([
 
 test("the verdict warns of faults that were asked for and left out", () => {
   expect(measureMessages({ ...runOf([]), model: "echo" }, true).warnings).toEqual([
-    expect.stringContaining("No fault"),
+    expect.stringContaining("but none was injected"),
   ]);
 });
 

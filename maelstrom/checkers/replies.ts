@@ -162,7 +162,8 @@ function judgeSetup(run: ProgramRun, mistakes: readonly RecordedMistake[], findi
     const message = `${violation.message} A ${fault.kind} may have been in its way.`;
     findings.unknownReasons.push({
       ...unknownReason("fault-not-ended", message, "vacuous"),
-      advice: "let a node answer init without the other nodes, or ask them again until they answer",
+      advice:
+        "make each node answer init without waiting for the other nodes, or make it ask them again until they answer",
     });
   }
 }
@@ -190,7 +191,7 @@ function judgeMissingReplies(
   } else if (isNeverAnswered) {
     findings.unknownReasons.push({
       ...unknownReason("operations-time-out", violation.message, "nothing-to-judge"),
-      advice: `let the nodes answer each ${name}; minos trace shows where one gets stuck`,
+      advice: `make sure that the nodes answer each ${name}; minos trace shows where a request gets stuck`,
     });
   } else if (faultFree !== undefined) {
     const count = requests.filter(isUnanswered).length;
@@ -212,7 +213,8 @@ function judgeProgress(byFunction: ReadonlyMap<string, readonly Operation[]>, { 
   if (byFunction.get(transactionFunction)?.some(readsForeignWrite) === false) {
     unknownReasons.push({
       ...unknownReason("no-observation", "no transaction read what another one wrote", "vacuous"),
-      advice: "let a transaction see what earlier ones wrote; if it does, use fewer keys or raise --rate",
+      advice:
+        "make sure that a transaction sees what earlier ones wrote; if that is already so, use fewer keys or raise --rate",
     });
   }
 }

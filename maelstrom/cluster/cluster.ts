@@ -140,7 +140,9 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   }
 
   whyUnsupported(name: CapabilityName): string | null {
-    return supportedCapabilities.includes(name) ? null : "a program has only messages and a process";
+    return supportedCapabilities.includes(name)
+      ? null
+      : "Minos can disturb only the messages and the process of a Maelstrom program";
   }
 
   readonly messages: Messages = {

@@ -94,7 +94,7 @@ export function commandOf(text: string): Command {
 
   const startsByItself = isExecutable && (interpreter === undefined || shebang !== undefined);
   if (startsByItself) return [resolve(first), ...args];
-  if (interpreter === undefined) throw new Error(`${first} may not be run; allow it with: chmod +x ${first}`);
+  if (interpreter === undefined) throw new Error(`${first} is not executable; allow it with: chmod +x ${first}`);
   return [...interpreter, resolve(first), ...args];
 }
 
@@ -116,7 +116,9 @@ export function windowsCommandOf(first: string, args: readonly string[]): Comman
   const local = names.find(isFile);
   const found = local ?? folders.flatMap((folder) => names.map((name) => resolve(folder, name))).find(existsSync);
   if (local === undefined && isFile(first))
-    throw new Error(`Windows cannot start ${first}; name its interpreter first, or give a program the ending .exe`);
+    throw new Error(
+      `Windows cannot start ${first}; name its interpreter first, as in "python node.py", or use a program whose name ends in .exe`,
+    );
   if (found === undefined && (isPath || interpreter !== undefined)) throw new Error(`there is no program ${first}`);
 
   // Unless the program is in the current folder or is a batch file, its name is left for Windows to look up. Windows

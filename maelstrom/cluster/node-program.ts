@@ -125,7 +125,7 @@ export class NodeProgram implements ProgramNode {
 
   async start(): Promise<void> {
     const { node, command, directory, position, processes, emit } = this.options;
-    if (this.isRunning) throw new ClusterError(`${node} runs already`);
+    if (this.isRunning) throw new ClusterError(`${node} is already running`);
     await this.#current?.ended;
     await this.#follower.beginLife();
 

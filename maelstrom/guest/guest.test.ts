@@ -188,7 +188,10 @@ describe("what is not simulated", () => {
 
   test.each(["/s.json", "/s"])("a module that the program has written is not missing: %s", async (name) => {
     const { end } = await run(`fs.writeFileSync("s.json", "1"); try { require(process.cwd() + "${name}"); } catch {}`);
-    expect(end).toEqual({ type: "not-simulated", reason: expect.stringContaining("which it has written") });
+    expect(end).toEqual({
+      type: "not-simulated",
+      reason: expect.stringContaining("and then loads that file as a module"),
+    });
   });
 
   test("a command must only start Node.js", () => {
@@ -198,6 +201,6 @@ describe("what is not simulated", () => {
     expect(() => guestProgramOf(["python3", file])).toThrow("it is started with python3");
     expect(() => guestProgramOf(["node", "--expose-gc", file])).toThrow("it is started with --expose-gc");
     expect(() => guestProgramOf([writeProgram({ run: "#!/bin/sh\n" })])).toThrow("it is started with sh");
-    expect(() => guestProgramOf([writeProgram({ run: "\x7fELF" })])).toThrow("it is no program for Node.js");
+    expect(() => guestProgramOf([writeProgram({ run: "\x7fELF" })])).toThrow("it is not a Node.js program");
   });
 });

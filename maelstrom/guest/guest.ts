@@ -68,7 +68,8 @@ function checkDraining(): void {
     hasRun = true;
   });
   drain();
-  if (!hasRun) throw new Error("the clock of a simulated program must not run inside of a promise");
+  if (!hasRun)
+    throw new Error("Minos tried to advance the clock of a simulated program from inside a promise callback");
 }
 
 function createIncarnation(options: GuestOptions): Incarnation {

@@ -55,7 +55,8 @@ export class VirtualClock implements Clock {
       const slice = (): void => {
         try {
           for (let count = 0; count < sliceLength && !state.isSettled; count += 1) {
-            if (!this.queue.step()) throw new Error("nothing is planned, and the run is not over");
+            if (!this.queue.step())
+              throw new Error("the simulation is stuck: the run has not ended, but no timer or message is pending");
             afterEvent();
             drain();
           }

@@ -73,12 +73,12 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
   constructor(options: ClusterOptions, program: Program) {
     super(options, program, new VirtualClock());
     if (options.plan?.nemesis.faults.some((fault) => "hang_ms" in fault) === true)
-      throw new ClusterError("a simulated disk cannot hang", "leave hang_ms out");
+      throw new ClusterError("a simulated disk cannot hang", "remove the field hang_ms from the fault");
     try {
       this.#guest = guestProgramOf(program.command);
     } catch (error) {
       if (!(error instanceof NotSimulated)) throw error;
-      throw new ClusterError(`${options.system.name} is not simulated: ${error.message}`, this.#advice);
+      throw new ClusterError(`${options.system.name} cannot be simulated: ${error.message}`, this.#advice);
     }
   }
 

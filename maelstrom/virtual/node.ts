@@ -99,7 +99,7 @@ export class VirtualNode implements ProgramNode {
 
   async start(): Promise<void> {
     const { node, clock, emit } = this.options;
-    if (this.isRunning) throw new ClusterError(`${node} runs already`);
+    if (this.isRunning) throw new ClusterError(`${node} is already running`);
 
     // The last incarnation may have ignored SIGTERM, so make sure that it has ended, and read its remaining output.
     this.end("SIGKILL");
@@ -225,7 +225,7 @@ export class VirtualNode implements ProgramNode {
     const lines = this.options.log.lines().map(({ text }) => text);
     const errorLine = lines.findLast((line) => /^\w*Error\b/.test(line)) ?? lines.at(-1);
     const detail = errorLine === undefined ? "" : ` (${shortened(errorLine)})`;
-    return `it ends before its first message, by its own mistake or by a gap of the simulation${detail}`;
+    return `it ends before its first message, either because of a bug in it or because it needs something that the simulation lacks${detail}`;
   }
 
   #reportExit(current: Incarnation, exit: Exit): void {

@@ -76,7 +76,7 @@ export async function refusedNodes(
       } else if (isTimeUp) {
         undecided.delete(node);
         if (process?.state === "running")
-          refused.push({ node, reason: `${afterDamage} it runs and was not ready for ${settleMs} ms` });
+          refused.push({ node, reason: `it started ${afterDamage}, but did not become ready within ${settleMs} ms` });
       }
     }
     if (undecided.size > 0) await control.wait(pollMs);

@@ -38,7 +38,7 @@ describe("damage to disks", () => {
     const { time, nemesis } = setUp([flip("n2", 1_000)], { defects: { neverReady: true } });
     await time.drive(nemesis.run(never));
     const beforeMs = time.nowMs();
-    const reason = "after damage-file of its disk it runs and was not ready for 5000 ms";
+    const reason = "it started after damage-file of its disk, but did not become ready within 5000 ms";
     expect((await time.drive(nemesis.finalHeal(never))).refused).toEqual([{ node: "n2", reason }]);
     expect(time.nowMs() - beforeMs).toBeGreaterThanOrEqual(5_000);
   });
@@ -48,7 +48,8 @@ describe("damage to disks", () => {
     await time.drive(nemesis.run(never));
     expect(stages().slice(0, 2)).toEqual(["0 requested", "0 unconfirmed"]);
     expect(stage("unconfirmed").evidence).toMatchObject({
-      call_error: "no file that has data and belongs to n2 alone matches *; name another, or damage it later",
+      call_error:
+        "Minos found no file of n2 to damage that matches *; the file must hold data and belong to this node alone, so name another file, or let the fault begin later",
     });
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject({ healed: true, refused: [] });
   });

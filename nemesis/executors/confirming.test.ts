@@ -275,7 +275,7 @@ describe("against a defective cluster", () => {
     await time.drive(nemesis.run(never));
     const report = await time.drive(nemesis.finalHeal(never));
     expect(report.healed).toBe(false);
-    expect(report.problems.join()).toContain("the cluster is not whole");
+    expect(report.problems.join()).toContain("some nodes or links have not recovered");
   });
 
   test.each(["reset", "drop", "stall"] as const)(

@@ -493,7 +493,8 @@ class ConfirmingExecutor implements Executor {
 
   #baselineOf(before: readonly Sample[]): Baseline {
     const last = before.at(-1);
-    if (last === undefined) throw new Error("a fault is confirmed against a sample from before it");
+    if (last === undefined)
+      throw new Error("Minos needs a sample of the cluster from before a fault to confirm that fault, but has none");
     return { before, last, observationMs: this.#limits.observationMs };
   }
 
@@ -612,7 +613,7 @@ class ConfirmingExecutor implements Executor {
     const links = [...this.#touchedLinks.values()].filter(({ from, to }) => !damaged.has(from) && !damaged.has(to));
     const beforeHeal = await this.#observer.poll({ links: links.length > 0 });
     const healError = await this.#callAndCatch("healing everything", () => this.#cluster.healEverything());
-    if (healError !== null) problems.push(`healing everything: ${healError}`);
+    if (healError !== null) problems.push(`Minos could not heal all faults: ${healError}`);
     addProblem(await this.#control.settleMembers());
 
     // Now all nodes with intact disks must get ready, and the links between them must deliver.
@@ -627,7 +628,7 @@ class ConfirmingExecutor implements Executor {
     const { confirmed, evidence } = await this.#confirm(allHealthy, signal, Math.max(bootMs, slowRestartMs));
     stopRestarting.abort();
     await restarting;
-    if (!confirmed) problems.push(`the cluster is not whole: ${JSON.stringify(evidence)}`);
+    if (!confirmed) problems.push(`some nodes or links have not recovered: ${JSON.stringify(evidence)}`);
     if (this.#failure !== null) problems.push(`the nemesis failed: ${this.#failure.message}`);
 
     const refused = await refusedNodes(this.#control, nodes, this.#polling, settleMs);

@@ -96,7 +96,10 @@ export class OverlappingExecutor implements Executor {
     const { faults, triggers } = this.options.schedule;
     const unsupported = triggers.findIndex((trigger) => !this.host.takes(trigger));
     if (unsupported >= 0)
-      throw new ClusterError(`this cluster cannot carry out triggers[${unsupported}]`, "remove it from the plan");
+      throw new ClusterError(
+        `this cluster cannot carry out triggers[${unsupported}]`,
+        "remove this trigger from the plan",
+      );
 
     this.#originNs = this.host.nowNs();
     this.#loadEnded = signal;

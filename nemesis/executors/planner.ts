@@ -40,7 +40,12 @@ function withTargetsOf(fault: Fault, { action, targets, targetNodes }: Planned):
  */
 function withNodesFor(fault: Fault, roles: RoleAssignment, { participants }: ClusterView): Fault | NoTarget {
   if (participants === undefined && namesOf(fault).some(isParticipant))
-    return { type: "void", cause: "no-transition", reason: `no ${fault.when ?? "transition"} came`, transient: false };
+    return {
+      type: "void",
+      cause: "no-transition",
+      reason: `the fault waited for the event "${fault.when ?? "transition"}", which did not occur`,
+      transient: false,
+    };
 
   const isPlaceholder = (name: string): boolean => isParticipant(name) || roleOf(name) !== null;
   const nodeOf = (name: string) => (isPlaceholder(name) ? (participants?.get(name) ?? roles.get(name)) : name);

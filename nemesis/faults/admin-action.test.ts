@@ -21,7 +21,7 @@ test("a seed draws each admin action, at a node that takes it", () => {
 
 test.each([
   ["compcat", 'there is no admin action "compcat": choose one of compact, move'],
-  ["move", 'only the leader takes "move": aim at it by "leader"'],
+  ["move", 'only the leader takes "move": use the target { by: "leader" }'],
 ])("%s at a follower is refused", (name, message) => {
   expect(problemsOf(atFollower(name), limits)).toEqual([`faults[0] (operation): ${message}`]);
 });

@@ -55,7 +55,8 @@ export function problemsOfAdminAction(actionName: string, { by }: Target, limits
 
   // A target that names its nodes is accepted, because nobody knows yet whether one of them will lead.
   const mayBeLeader = by === "leader" || by === "name";
-  if (needsLeader[action.on] && !mayBeLeader) return [`only the leader takes "${actionName}": aim at it by "leader"`];
+  if (needsLeader[action.on] && !mayBeLeader)
+    return [`only the leader takes "${actionName}": use the target { by: "leader" }`];
   return [];
 }
 

@@ -112,7 +112,7 @@ test("files take turns, and the history names each point so that a plan can repe
 
 test("a fault of any way cannot name what its cut leaves, because it may take a way without a cut", () => {
   const list = parseBuiltIn([{ ...defaults, how: "any", power_cut: true, unsynced: "zero" }]);
-  expect(problemsOf(list, limitsOf()).join()).toContain("leave unsynced out");
+  expect(problemsOf(list, limitsOf()).join()).toContain("remove the field unsynced");
 });
 
 test("the history names the way that a fault of any way has taken", async () => {

@@ -94,17 +94,22 @@ export const crashPoint = defineKind("crash-point", {
   },
   problems(spec, limits) {
     const { how, point: pattern = "write *", starting, operation, target, power_cut: cutsPower } = spec;
-    if ("live_ms" in spec && !isCallError(how)) return [`live_ms needs an error; set how to ${callErrors.join(", ")}`];
+    if ("live_ms" in spec && !isCallError(how))
+      return [`live_ms works only if the call fails with an error; set the field how to ${callErrors.join(", ")}`];
     if (isShortWrite(how) && !pattern.startsWith("write "))
       return ['only a write can be short; name a point such as "write *"'];
 
     if (spec.unsynced !== undefined) {
-      if (how === "any") return ["how: any also chooses what a cut leaves; leave unsynced out"];
+      if (how === "any")
+        return ['with "how: any", Minos also chooses what a power cut leaves on the disk; remove the field unsynced'];
       if (cutsPower !== true) return ["a kill loses no unsynced data; add power_cut: true"];
     }
 
     if (operation === undefined) return [];
-    if (starting === true) return ["a node that starts takes no admin action; leave one out"];
+    if (starting === true)
+      return [
+        "an admin action cannot be sent to a node that is still starting; remove either the field starting or the field operation",
+      ];
     return problemsOfAdminAction(operation, target, limits);
   },
   plan(spec, targeted, view, random) {

@@ -72,7 +72,7 @@ export const damageFile = defineKind("damage-file", {
     if (spec.file === undefined && spec.point !== undefined) needs.push("crash-points");
     return needs;
   },
-  problems: (_, limits) => problemsUnlessThreeMembers(limits, "only a minority is damaged"),
+  problems: (_, limits) => problemsUnlessThreeMembers(limits, "Minos damages only a minority of a group"),
   // Each drawn fault targets the last member, so that the damaged nodes stay a minority.
   draw: ({ members, random }) => ({
     target: { by: "name", nodes: members.slice(-1) },

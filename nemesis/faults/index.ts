@@ -81,7 +81,7 @@ export function kindsWith(userKinds: readonly FaultDefinition[] = []): FaultKind
   for (const definition of [...definitions, ...userKinds]) {
     // A user's JavaScript may pass anything, even null.
     if (typeof Object(definition).plan !== "function")
-      throw new Error("expected a kind of fault that defineFault() has made");
+      throw new Error("expected a kind of fault that was created with defineFault()");
 
     const sameName = kinds.get(definition.kind);
     if (sameName !== undefined && sameName !== definition)

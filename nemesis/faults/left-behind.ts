@@ -39,12 +39,13 @@ export const leftBehind = defineKind("left-behind", {
   layer: "links",
   needs: ["cut-reset", "kill", "lose-majority"],
   onlyByName: true,
-  problems: (_, limits) => problemsUnlessThreeMembers(limits, "the others must write without the target"),
+  problems: (_, limits) =>
+    problemsUnlessThreeMembers(limits, "the other nodes must be able to write without the target"),
   plan({ writes }, [node, ...more], view) {
     const group = view.groups.find(({ members }) => node !== undefined && members.includes(node));
     const members = group?.members ?? [];
     if (node === undefined || more.length > 0 || members.length < 3)
-      return { type: "void", reason: "it needs one node of a group of three or more", transient: false };
+      return { type: "void", reason: "the target must be a single node in a group of three or more", transient: false };
     return planLinkFault(linksAround(node, members), view, leaveBehind(node, members, writes));
   },
   draw: ({ target }) => ({ target: target(["follower"]), writes: 300 }),

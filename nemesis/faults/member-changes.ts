@@ -157,7 +157,8 @@ export class MemberChanges {
   /** Makes this node the only one that changes. Throws while another node is changing, so that the step is retried. */
   #claimExclusiveChange(node: NodeName): void {
     this.#exclusiveNode ??= node;
-    if (this.#exclusiveNode !== node) throw new Error(`it waits for ${this.#exclusiveNode}`);
+    if (this.#exclusiveNode !== node)
+      throw new Error(`this change must wait until that of ${this.#exclusiveNode} is complete`);
   }
 
   /** Runs a step that concerns only the node's process and disk. */
@@ -186,7 +187,7 @@ export class MemberChanges {
 
     if (this.stopsNodes && change.how === "remove") members.mark(change.node, "leaving");
     await members.change(change, through, timeoutMs).catch((error: unknown) => {
-      throw new Error(`through ${through}: ${messageOf(error)}`);
+      throw new Error(`the request to ${through} failed: ${messageOf(error)}`);
     });
 
     // Some systems have a command that lists their members. For the other systems, `members.list` gives undefined, and
@@ -200,7 +201,7 @@ export class MemberChanges {
     // its old disk. The lists then lack the change, and the error below makes the caller repeat the request.
     const observation = observeChange(change, await Promise.all(lists));
     if (!observation.confirmed)
-      throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence.extra)}`);
+      throw new Error(`the change was acknowledged, but the nodes list ${JSON.stringify(observation.evidence.extra)}`);
 
     if (change.how === "add") members.mark(change.node, "member");
     return observation;

@@ -54,7 +54,7 @@ export function planMembers(
   );
   if (layout === undefined) {
     const required = how === "add" ? "spares" : "lasting members";
-    return notNow(`${names}: not ${required} of one group`);
+    return notNow(`the targets ${names} are not ${required} of one group`);
   }
   if (nodes.some((node) => view.changing?.has(node))) return notNow(`${names}: another change is under way there`);
   if (nodes.some((node) => view.lost?.has(node))) return notNow(`${names}: its disk was damaged`);
@@ -106,7 +106,7 @@ const withNestedFault = (kind: string, ...needs: readonly CapabilityName[]) => (
 
 const problemsOfRemoval = (fault: AmidFields, limits: ScheduleLimits): readonly string[] => [
   ...problemsOfAmid(fault),
-  ...problemsUnlessThreeMembers(limits, "two members must stay"),
+  ...problemsUnlessThreeMembers(limits, "at least two members must stay in the group"),
 ];
 
 // What confirms that the target has left or has joined its group, for docs/fault-kinds.md.
@@ -135,7 +135,7 @@ export const memberFaults = [
     problems: ({ target, ...amid }) =>
       target.by === "spare" || target.by === "name"
         ? problemsOfAmid(amid)
-        : ['only a spare can be added: aim at it by "spare"'],
+        : ['only a spare can be added: use the target { by: "spare" }'],
     plan: (fault, ...rest) => planMembers({ ...fault, how: "add" }, ...rest),
     draw: ({ target }) => ({ target: target(["spare"]) }),
   }),
@@ -172,7 +172,7 @@ export const memberFaults = [
       const group = view.groups.find(({ members }) => members.some((member) => member === kept));
       const others = group?.members.filter((member) => member !== kept) ?? [];
       return more.length > 0 || others.length === 0
-        ? { type: "void", reason: "the target must be one member of a larger group", transient: false }
+        ? { type: "void", reason: "the target must be a single node in a group of two or more", transient: false }
         : planMembers({ how: "remove", minMembers: 1 }, others, view, random);
     },
     draw: ({ target }) => ({ target: target(singleNodeRoles) }),
@@ -202,7 +202,8 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
 
     const outcome = nested?.during === half ? injectNestedFault(nested, runSteps, cluster, control) : runSteps();
     observations[half] = await outcome;
-    if (!observations[half].confirmed) throw new Error("the fault during the change was not confirmed");
+    if (!observations[half].confirmed)
+      throw new Error("Minos could not confirm the second fault, which it injected during the change of members");
     return observations[half].evidence;
   };
   const confirmHalf = (half: Half) => confirmGathered(() => ({ ...observations[half], isFinal: true }));

@@ -207,7 +207,7 @@ export class NodeControl {
   async callWithTimeout<T>(description: string, call: () => T): Promise<Awaited<T>> {
     const done = new AbortController();
     const timeout = this.options.delay(callTimeoutMs, done.signal).then(() => {
-      throw new Error(`it took longer than ${callTimeoutMs} ms`);
+      throw new Error(`the call took longer than ${callTimeoutMs} ms`);
     });
 
     try {

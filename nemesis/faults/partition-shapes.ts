@@ -172,7 +172,7 @@ export function shapeLinks(
   const definition = shapeNamed(shape);
   const context = { members, leader, random };
   if ("links" in definition) return definition.links(context);
-  if (leader === null) throw new Error(`${shape} needs a leader`);
+  if (leader === null) throw new Error(`a partition of the shape ${shape} needs a leader, but none is known`);
   return definition.fromLeader(leader, context);
 }
 

@@ -25,8 +25,8 @@ export const unsynced = optional(
 
 /** The kinds of fault that cannot be in one run with a power cut, and why. */
 const excludes = {
-  "disk-full": "a run with power-cut has disks of another kind, which it cannot fill",
-  "disk-slow": "a run with power-cut has disks of another kind, which it cannot slow; use hang_ms",
+  "disk-full": "the disks that power-cut needs cannot be filled, so use these faults in separate runs",
+  "disk-slow": "the disks that power-cut needs cannot be slowed; use the field hang_ms of power-cut instead",
 };
 
 export const powerCut = defineKind("power-cut", {

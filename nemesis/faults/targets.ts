@@ -4,6 +4,7 @@
 // moment (`view.ts`). If the target means no node then, the result says why, and whether waiting may help.
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
+import { plural } from "../../common/index.js";
 import type { Target } from "./fields.js";
 import { majoritySize, type ClusterView } from "./view.js";
 import type { NoEffect } from "../../history/index.js";
@@ -55,7 +56,7 @@ function resolveInGroup(
   if (target.by === "majority") return found(random.shuffle(members).slice(0, majoritySize(members.length)));
   if (target.by === "minority") {
     const size = members.length - majoritySize(members.length);
-    if (size === 0) return groupLacks(`${members.length} member(s): no minority to take`);
+    if (size === 0) return groupLacks(`a group of ${plural(members.length, "member")} has no minority`);
     return found(random.shuffle(members).slice(0, size));
   }
   if (target.by === "ring-neighbours") {
@@ -93,6 +94,9 @@ export function resolveTarget(target: Target, view: ClusterView, random: Random)
   }
 
   if (target.count > view.nodes.length)
-    return noTarget(`${target.count} nodes asked for, ${view.nodes.length} there`, false);
+    return noTarget(
+      `the target asks for ${plural(target.count, "node")}, but the cluster has only ${view.nodes.length}`,
+      false,
+    );
   return found(inClusterOrder(random.shuffle(view.nodes).slice(0, target.count)));
 }

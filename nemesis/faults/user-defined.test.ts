@@ -68,7 +68,9 @@ test("each seed draws it, however many kinds compete, and a load without room fo
   const nemesis = faults("kill", "pause", "partition", nap);
   for (const seed of [1, 2, 3, 4, 5, 6])
     expect((await drawnBy(nemesis, { seed })).map(({ kind }) => kind)).toContain("nap");
-  await expect(drawnBy(nemesis, { load: { timeLimitMs: 3_000 } })).rejects.toThrow("no room for nap: raise the time");
+  await expect(drawnBy(nemesis, { load: { timeLimitMs: 3_000 } })).rejects.toThrow(
+    "too short for nap: raise --time-limit",
+  );
 });
 
 test("a system brings it to --nemesis and to stored plans; without it both are refused", async () => {
@@ -100,13 +102,13 @@ describe("the verdict is unknown, and says why, if", () => {
 
   test.for([
     ["start throws", fails, "may still be on: start failed: no luck"],
-    ["start hangs", never, "start failed: it took longer than 10000 ms"],
+    ["start hangs", never, "start failed: the call took longer than 10000 ms"],
     ["start gives nothing", () => undefined as never, "the result of start: expected { seenOn, heal, seenOff }"],
     ["it is never seen on", except({ seenOn: () => false }), "never confirmed at its target: seenOn gave false"],
     ["seenOn gives something truthy", except({ seenOn: () => [] }), "seenOn failed: expected true, false or"],
-    ["seenOn hangs", except({ seenOn: never }), "seenOn failed: it took longer than 10000 ms"],
+    ["seenOn hangs", except({ seenOn: never }), "seenOn failed: the call took longer than 10000 ms"],
     ["heal throws, though it is seen off", except({ heal: fails, seenOff: () => true }), "heal failed: no luck"],
-    ["heal hangs", except({ heal: never }), "heal failed: it took longer than 10000 ms"],
+    ["heal hangs", except({ heal: never }), "heal failed: the call took longer than 10000 ms"],
     ["it is never seen off", except({ seenOff: () => false }), "may still be on: seenOff gave false"],
   ] as const)("%s", async ([, start, message]) => {
     const { verdict } = await run(
@@ -149,5 +151,5 @@ test("a wrong field, a taken name and a bare object are refused before anything 
   const deep = { kind: "nap", target: { by: "all" }, at_ms: 0, for_ms: 2_000, depth: 5_000, place: "bed" };
   await expect(drawnBy(schedule([deep], nap))).rejects.toThrow("faults[0].depth: expected at most 1000");
   await expect(drawnBy(faults(defineFault({ kind: "kill", start: stop })))).rejects.toThrow("named kill; rename yours");
-  await expect(drawnBy(faults({ kind: "odd", start: stop } as never))).rejects.toThrow("that defineFault() has made");
+  await expect(drawnBy(faults({ kind: "odd", start: stop } as never))).rejects.toThrow("created with defineFault()");
 });

@@ -170,7 +170,10 @@ function userAction(start: (cluster: Cluster) => Active | Promise<Active>): Acti
       const active = await control.callWithTimeout("heal", async () => {
         // If `start` has exceeded its time limit, it may have injected the fault later, so its result is still awaited.
         const result = await started?.catch(() => undefined);
-        if (typeof result?.heal !== "function") throw new Error("start gave nothing to heal");
+        if (typeof result?.heal !== "function")
+          throw new Error(
+            "the fault cannot be ended, because its function start did not return an object with the function heal",
+          );
         await result.heal();
         return result;
       });

@@ -59,7 +59,9 @@ export function drawSchedule(nemesis: Nemesis, seed: number, limits: ScheduleLim
   // A user may have written the nemesis, so its result is validated like a file. Otherwise a run could store a plan
   // that Minos later refuses to read.
   if (!timings.includes(Object(schedule).timing))
-    throw new Error(`the nemesis ${nemesis.name} must draw { timing, faults }, with a timing of ${timings.join(", ")}`);
+    throw new Error(
+      `the nemesis ${nemesis.name} must return { timing, faults } from draw, where timing is one of ${timings.join(", ")}`,
+    );
   parseListed(schedule.faults, limits);
 
   const problems = checkSchedule(schedule, limits);
@@ -88,7 +90,7 @@ export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimi
 
   for (let seconds = Math.floor(timeLimitMs / 1000) + 1; 1000 * seconds <= ampleMs; seconds += 1) {
     if (drawsFaultsWith({ timeLimitMs: 1000 * seconds }))
-      return `a load of ${timeLimitMs} ms has no room for one: raise --time-limit to at least ${seconds}s`;
+      return `a load of ${timeLimitMs} ms is too short for a fault: raise --time-limit to at least ${seconds}s`;
   }
 
   const groupSize = Math.max(0, ...groups.map(({ members }) => members.length));

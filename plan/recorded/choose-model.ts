@@ -54,7 +54,7 @@ export function chooseModel(document: HistoryDocument, detectKind: DetectKind, a
 }
 
 export const pairsAreAmbiguous: Refusal = {
-  why: "its values are pairs; say --keyed if each is [key value], --no-keyed if whole pairs are written and read",
+  why: "its values are pairs; pass --keyed if each is [key value], --no-keyed if whole pairs are written and read",
   advice: [
     { when: "each is [key value]", options: { keyed: true } },
     { when: "whole pairs are written and read", options: { keyed: false } },
@@ -75,7 +75,7 @@ function findFittingModel(document: HistoryDocument, detectKind: DetectKind, ask
     if (checkerOfModel(document.model) !== null) return named;
     const why = isNamedByUser
       ? `the workload ${asked.model} judges only the history of its own run; name a model with --model`
-      : `the file's model "${document.model}" is none of ${modelNames.join(", ")}; say which with --model`;
+      : `the file's model "${document.model}" is none of ${modelNames.join(", ")}; choose one with --model`;
     return { why, advice: [] };
   }
 
@@ -195,7 +195,7 @@ function explainKind({ found, example, model, choices }: ObjectKind, document: H
   const candidates: readonly ModelChoice[] = model === null ? choices : [{ model, when: "this is so" }];
   const advice = candidates.map(({ when, ...options }) => ({ when, options }));
 
-  const suggestions = advice.map(({ when, options }) => `say ${formatOptions(options)} if ${when}`);
+  const suggestions = advice.map(({ when, options }) => `pass ${formatOptions(options)} if ${when}`);
   if (suggestions.length === 0)
     suggestions.push("Minos has no model for this: see docs/checker.md#a-model-of-your-own");
   return { why: [finding, ...suggestions].join("; "), advice };

@@ -35,7 +35,7 @@ describe("the values of a lock", () => {
 
   test("are owners if the user says so, and the verdict says how", () => {
     const text = history("0 acquire :a; 1 release :b");
-    expect(judged(text, mutex)).toMatchObject(saying("unknown", "say --no-keyed if they are the owners"));
+    expect(judged(text, mutex)).toMatchObject(saying("unknown", "pass --no-keyed if they are the owners"));
     expect(judged(text, { ...mutex, keyed: false }).valid).toBe(false);
   });
 

@@ -102,7 +102,7 @@ describe("without a model, only registers are judged as registers", () => {
     ["a read of many keys", ["0 write 12 -> 12", '1 read 12 -> [12 ["12_1" nil]]'], /but numbers are written/, []],
     ["a versioned register", ["0 write 1 -> 1", "1 read nil -> {:value 1, :version 3}"], /maps, but numbers/, []],
     ["a register whose client forgets to parse", ["0 write 1 -> 1", '1 read nil -> "1"'], /texts, but numbers/, []],
-    ["timestamps of rows", ["0 add nil -> {:val 0, :sts 17}", "1 read nil -> [[0 17]]"], /something else/, []],
+    ["timestamps of rows", ["0 add nil -> {:val 0, :sts 17}", "1 read nil -> [[0 17]]"], /something other than/, []],
     ["a counter", ["0 add 1 -> 1", "1 read nil -> 1"], /of a counter/, ["--model counter", "--model eventual-counter"]],
     [
       "a counter of steps",
@@ -193,10 +193,15 @@ describe("a named model judges only what fits it", () => {
       "a queue as a register",
       ["0 enqueue 1 -> 1"],
       { model: "register" },
-      /"enqueue" is not one of .*say --model unordered-queue/,
+      /"enqueue" is not one of .*pass --model unordered-queue/,
     ],
-    ["a register as a set", ["0 write 1 -> 1", "0 read nil -> 1"], { model: "set" }, /say --model cas-register/],
-    ["a set as a counter", ["0 add 1 -> 1", "0 read nil -> #{1}"], { model: "counter" }, /an integer.*say --model set/],
+    ["a register as a set", ["0 write 1 -> 1", "0 read nil -> 1"], { model: "set" }, /pass --model cas-register/],
+    [
+      "a set as a counter",
+      ["0 add 1 -> 1", "0 read nil -> #{1}"],
+      { model: "counter" },
+      /an integer.*pass --model set/,
+    ],
     [
       "a register of maps from a map",
       ["0 read nil -> {0 8}", "0 write {0 9} -> {0 9}"],

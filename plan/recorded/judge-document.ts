@@ -180,10 +180,10 @@ function judgeWithInferredInitial(
   const finding = `the first reads returned ${JSON.stringify(initial)}, which no operation had written`;
   const flags = formatOptions({ initial });
 
-  const warning = `${finding}: it was taken for the initial value, as by ${flags}`;
+  const warning = `${finding}: Minos assumed that this is the initial value, as if you had passed ${flags}`;
   const qualified =
     verdict.valid === true
-      ? asUnknown(verdict, `${finding}; if it was there from the start the history is valid: say ${flags}`)
+      ? asUnknown(verdict, `${finding}; if it was there from the start the history is valid: pass ${flags}`)
       : { ...verdict, warnings: [warning, ...verdict.warnings] };
   return resultOf(document, { model, initial }, qualified, [
     { when: "this was the initial value", options: { initial } },
@@ -211,7 +211,7 @@ function judgeByWorkload(document: HistoryDocument, settings: DocumentSettings):
 
 function runChecker(original: HistoryDocument, { asked, ...limits }: DocumentSettings, chosen: ChosenModel): Verdict {
   const checker = chosen.checker ?? checkerOfModel(chosen.model);
-  if (checker === null) throw new Error(`invariant: the chosen model ${chosen.model} has a checker`);
+  if (checker === null) throw new Error(`Minos chose the model ${chosen.model}, but has no checker for it`);
 
   const mustInferFinalReads = original.header === null && fileModelNamed(chosen.model)?.needsFinalReads === true;
   const { document, ...finalReadInput } = mustInferFinalReads
@@ -219,7 +219,7 @@ function runChecker(original: HistoryDocument, { asked, ...limits }: DocumentSet
     : { document: original };
 
   const warnings = [...document.warnings];
-  if (document.torn !== null) warnings.push(`line ${document.torn.line} is torn and was dropped`);
+  if (document.torn !== null) warnings.push(`line ${document.torn.line} is incomplete, so Minos left it out`);
 
   return judge({
     mode: "history",
@@ -262,7 +262,7 @@ function refuse(document: HistoryDocument, { why, advice }: Refusal): JudgedDocu
 export function withVerdictOfRun(judged: JudgedDocument, file: Pick<HistoryDocument, "isRunNotValid">): JudgedDocument {
   if (file.isRunNotValid !== true || judged.verdict.valid !== true) return judged;
 
-  const message = `the run that wrote this file was not valid, for a reason that this format cannot hold: check its history.jsonl, or say --field minos/verdict=ignored to judge only the operations`;
+  const message = `the run that wrote this file was not valid, for a reason that this format cannot hold: check its history.jsonl, or pass --field minos/verdict=ignored to judge only the operations`;
   return { ...judged, verdict: asUnknown(judged.verdict, message) };
 }
 
@@ -275,7 +275,7 @@ function warnOfIgnoredFunctions(judged: JudgedDocument, { functions = {} }: Aske
   const ignored = Object.keys(functions).filter((name) => functions[name] === ignoredFunction);
   if (verdict.valid !== false || ignored.length === 0) return judged;
 
-  const warning = `this is a violation only if the ignored operations of ${ignored.join(", ")} changed nothing; if they set the first value, say so with --initial`;
+  const warning = `this is a violation only if the ignored operations of ${ignored.join(", ")} changed nothing; if they set the first value, pass that value with --initial`;
   return { ...judged, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } };
 }
 

@@ -241,7 +241,7 @@ function detectSetOrCounter(facts: HistoryFacts): ObjectKind | null {
 
   const hasOnlyIntegers = [...outputs, ...added].every((value) => Number.isSafeInteger(value));
   if (hasOnlyIntegers) return needsChoice("the operations are those of a counter", example, counter, eventualCounter);
-  return noModel("the reads return something else than what was added", example);
+  return noModel("the reads return something other than what was added", example);
 }
 
 /**

@@ -5,7 +5,7 @@ import { exitCodes } from "../../run/index.js";
 test.each([
   [[], "to test a system that already runs, without faults, add --nemesis none"],
   [["--nemesis", "kill"], "add --compose FILE or --system NAME"],
-  [["--nemesis", "none", "--on", "local"], "--client names no system to start there"],
+  [["--nemesis", "none", "--on", "local"], "--on local needs a system to start"],
   [["--system", "store", "--on", "simulation"], "cannot be used in a simulation"],
   [["--program", "node.py"], "--program cannot be combined with --client"],
 ])("--client with %j is refused before it starts", async (args, message) => {

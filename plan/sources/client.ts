@@ -69,7 +69,7 @@ export const runningSource = (client: string, choice: SystemChoice): SystemSourc
   assertNemesis(nemesis) {
     if (nemesis === "none") return;
     throw new UsageError(
-      "--client names no system that Minos could start and inject faults into",
+      "--client alone does not tell Minos which system to start and to inject faults into",
       "add --compose FILE or --system NAME, so that Minos can start your system; to test a system that already runs, without faults, add --nemesis none",
     );
   },
@@ -82,7 +82,10 @@ async function loadRunningSystem(client: string, choice: SystemChoice): Promise<
   const { on = "auto" } = choice;
   // "simulation" is let through here, because `askClient` refuses it with a better error.
   if (!["auto", "simulation", runningName].includes(on))
-    throw new UsageError(`--on ${on}: --client names no system to start there`, "add --system NAME or --compose FILE");
+    throw new UsageError(
+      `--on ${on} needs a system to start, and --client alone names none`,
+      "add --system NAME or --compose FILE",
+    );
 
   // Minos starts no system here that could take a setting, so a setting that the client does not declare is an error.
   const { described, otherSettings } = await askClient(client, choice);

@@ -69,7 +69,7 @@ async function loadCompose(
   const { system: systemName = composeName, on: backendName = "auto", client } = choice;
   if (backendName !== "auto" && backendName !== composeName)
     throw new UsageError(
-      `--on ${backendName}: the services of a compose file run in its own containers`,
+      `--on ${backendName} cannot be combined with --compose, because the services of a compose file always run in their containers`,
       "leave --on out",
     );
 

@@ -48,7 +48,8 @@ function selectSource(choice: SystemChoice): SystemSource {
     ...source,
     // Finding a source must not fail, so options that do not apply are refused only when the system is loaded.
     async load(isDryRun) {
-      if (choice.program !== undefined) throw new UsageError("--program: this build of Minos runs no programs");
+      if (choice.program !== undefined)
+        throw new UsageError("--program: this build of Minos cannot run Maelstrom programs");
       if (choice.compose === undefined) assertNoServices(choice);
       return source.load(isDryRun);
     },

@@ -31,8 +31,8 @@ test("flags name a module's workload, fault and backend, and no other system get
 });
 
 test.each([
-  [workload("register"), "there is a workload called register already"],
-  ['export const backends = [{ name: "local", create() {} }];', "there is a backend called local already"],
+  [workload("register"), "a workload called register already exists"],
+  ['export const backends = [{ name: "local", create() {} }];', "a backend called local already exists"],
   ['export const faults = [{ kind: "kill", plan() {} }];', "two kinds of fault are named kill"],
   ["export const workloads = {};", 'its export "workloads" is not a list'],
   ['export const backends = ["cloud"];', 'backends[0] has no function "create"'],
@@ -54,7 +54,7 @@ test.each([
   [declared, "raeds=local", ofSettings, /unknown setting of .* "raeds"; use reads or image/],
   [declared, "reads=any", ofSettings, /unknown value "any"; use local or primary/],
   [declared, "reads=local", undefined, /must be a function that takes them/],
-  ["export const settings = { reads: 1 };", "reads=1", ofSettings, /must give each name a text/],
+  ["export const settings = { reads: 1 };", "reads=1", ofSettings, /must map each name to a string/],
   ["", "reads=local", undefined, /has no settings/],
 ])("with %j, --set %s is refused", async (exports, settings, made, message) => {
   await expect(testWith(exports, { settings }, made)).rejects.toThrow(message);

@@ -57,7 +57,7 @@ export async function systemOfModule(path: string, choice: SystemChoice = {}): P
 
 function declaredSettingsIn({ settings = {}, default: defaultExport }: Exports): DeclaredSettings {
   if (Array.isArray(settings) || !v.is(declaredSettings, settings))
-    throw new Error('its export "settings" must give each name a text, or a list of texts');
+    throw new Error('its export "settings" must map each name to a string, or to a list of strings');
   if (Object.keys(settings).length > 0 && typeof defaultExport !== "function")
     throw new Error('it exports "settings", so its default export must be a function that takes them');
   return settings;
@@ -121,6 +121,5 @@ function exportedList(exported: Exports, name: string, methods: readonly string[
 function assertUniqueNames(noun: string, parts: readonly { readonly name: string }[]): void {
   const names = parts.map(({ name }) => name);
   const duplicate = names.find((name, index) => names.indexOf(name) !== index);
-  if (duplicate !== undefined)
-    throw new Error(`there is a ${noun} called ${duplicate} already: give yours another name`);
+  if (duplicate !== undefined) throw new Error(`a ${noun} called ${duplicate} already exists: give yours another name`);
 }

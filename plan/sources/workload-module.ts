@@ -44,7 +44,10 @@ async function workloadIn(path: string): Promise<Workload> {
 
   const [definition, ...others] = new Set(candidates);
   if (definition === undefined || others.length > 0)
-    throw new UsageError(`--workload ${path}: it must export exactly one workload, best as its default`, hint);
+    throw new UsageError(
+      `--workload ${path}: the module must export exactly one workload, preferably as its default export`,
+      hint,
+    );
 
   try {
     return { ...workloadOf(file, definition), name: path };

@@ -40,7 +40,7 @@ test("bytes that end too early, or go on too long, are refused when read", () =>
   const whole = packer.join();
   expect(unpackSections(whole).map((section) => [...section])).toEqual([[1, 2, 3], []]);
   expect(() => unpackSections(whole.subarray(0, 5))).toThrow("ends in the middle of a section");
-  expect(() => unpackSections(Uint8Array.of(...whole, 0))).toThrow("goes on after its last section");
+  expect(() => unpackSections(Uint8Array.of(...whole, 0))).toThrow("extra bytes after its last section");
 });
 
 test("a section longer than a chunk comes back in one piece, whether it deflates or not", () => {

@@ -154,7 +154,9 @@ export class TextReader {
 
     const parts = this.#templateParts[storedIndex - 1];
     if (parts === undefined)
-      throw new RangeError(`the report's data names template ${storedIndex - 1}, which it does not have`);
+      throw new RangeError(
+        `the report's data is damaged: it refers to template ${storedIndex - 1}, which it does not contain`,
+      );
     for (let index = 1; index < parts.length; index++) this.#numbers[this.#numbersRead++] = this.#readNumber(key);
   }
 

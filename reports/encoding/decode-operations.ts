@@ -44,7 +44,7 @@ class OperationsDecoder {
     const { count } = dictionaries;
     const section = (index: number): Uint8Array => {
       const found = sections[index];
-      if (found === undefined) throw new RangeError(`the report's data has no section ${index}`);
+      if (found === undefined) throw new RangeError(`the report's data is damaged: it has no section ${index}`);
       return found;
     };
     this.#bytes = byColumn(byteColumns, (_, index) => new ByteReader(section(index)));
@@ -71,7 +71,7 @@ class OperationsDecoder {
 
     const readers = [...Object.values(this.#bytes), ...Object.values(this.#numbers)];
     if (!readers.every((reader) => reader.atEnd))
-      throw new RangeError("a column of the report's data is longer than its operations");
+      throw new RangeError("the report's data is damaged: a column has more entries than there are operations");
   }
 
   #readCall(row: number): void {
@@ -126,7 +126,8 @@ class OperationsDecoder {
     this.#lastWasCall = false;
 
     const [row] = this.#pendingRows.splice(bytes.pendingIndex.unsigned(), 1);
-    if (row === undefined) throw new RangeError("the report's data ends an operation that was not called");
+    if (row === undefined)
+      throw new RangeError("the report's data is damaged: it holds the answer to an operation that was not called");
     columns.endNs[row] = this.#timeUs * 1000;
     columns.endPosition[row] = this.#eventCount++;
     this.#threads.moveToFront(this.#threads.indexOf(columns.thread[row] ?? 0));

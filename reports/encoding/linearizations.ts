@@ -58,14 +58,16 @@ export function readLinearization(reader: ByteReader, byKey: readonly Int32Array
   const storedKey = reader.unsigned();
   const rowsOfKey = storedKey === 0 ? null : byKey[storedKey - 1];
   if (rowsOfKey === undefined)
-    throw new RangeError("the report's data orders operations of a key that it does not have");
+    throw new RangeError("the report's data is damaged: an order of operations refers to a key that does not exist");
 
   let expected = 0;
   for (let index = 0; index < length; index++) {
     const position = expected + reader.signed();
     const operation = rowsOfKey === null ? position : rowsOfKey[position];
     if (operation === undefined)
-      throw new RangeError("the report's data orders an operation that its key does not have");
+      throw new RangeError(
+        "the report's data is damaged: the order of a key refers to an operation that does not exist",
+      );
     order[index] = operation;
     expected = position + 1;
   }

@@ -20,7 +20,8 @@ export class MoveToFrontList {
   /** The number at an index. Throws a RangeError if there is none, which means that the data is damaged. */
   at(index: number): number {
     const number = this.#numbers[index];
-    if (number === undefined) throw new RangeError("the report's data points past the end of a list");
+    if (number === undefined)
+      throw new RangeError("the report's data is damaged: an index points past the end of a list");
     return number;
   }
 

@@ -15,7 +15,7 @@ export function readSections(data: Uint8Array): readonly DeflatedSection[] {
     length: reader.unsigned(),
     bytes: reader.bytes(reader.unsigned()),
   }));
-  if (!reader.atEnd) throw new RangeError("the report's data goes on after its last section");
+  if (!reader.atEnd) throw new RangeError("the report's data is damaged: there are extra bytes after its last section");
   return sections;
 }
 

@@ -36,7 +36,7 @@ test("without a browser, or with one that draws nothing, there is an error and n
   const path = join(directory, "picture.png");
   vi.stubEnv("MINOS_CHROMIUM", join(directory, "no-such-browser"));
   await expect(writePng(path, draw())).rejects.toThrow(NoPictureError);
-  await expect(writePng(path, draw())).rejects.toThrow("--svg needs no browser");
+  await expect(writePng(path, draw())).rejects.toThrow("--svg, which needs no browser");
   vi.stubEnv("MINOS_CHROMIUM", "/bin/true");
   await expect(writePng(path, draw())).rejects.toThrow("/bin/true drew no picture: it ended without one");
   expect(existsSync(path)).toBe(false);

@@ -40,7 +40,7 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
   const chromium = findChromium();
   if (chromium === null)
     throw new NoPictureError(
-      "a PNG needs Chromium or Chrome: there is none on PATH and none named by MINOS_CHROMIUM; --svg needs no browser",
+      "a PNG needs Chromium or Chrome, and Minos found neither on PATH or in MINOS_CHROMIUM; install one, or use --svg, which needs no browser",
     );
 
   const directory = mkdtempSync(join(temporary, "minos-picture-"));
@@ -68,7 +68,7 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
     ]);
 
     if (failure !== null || !existsSync(picture))
-      throw new NoPictureError(`${chromium} drew no picture: ${failure ?? "it ended without one"}`);
+      throw new NoPictureError(`${chromium} drew no picture: ${failure ?? "it ended without writing the file"}`);
     writeFileAtomically(path, readFileSync(picture));
   } finally {
     rmSync(directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });

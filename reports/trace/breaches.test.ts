@@ -54,7 +54,7 @@ describe("a leader that decides", () => {
       .state(4, "n1", "leader", "1.n1", 1, 1);
     const [breach] = findBreaches(wrong.document.events, membership);
     expect(breach?.steps.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
-      "wrong: n2 tells n1 that it accepted 1 entries under 1.n1; but its entry 1 is “put a = 2”.",
+      "wrong: n2 tells n1 that it accepted 1 entry under 1.n1; but its entry 1 is “put a = 2”.",
       "wrong: n1 decides “put a = 1” as entry 1, though it is on the disk of n1 only; 2 of 3 are needed.",
     ]);
   });

@@ -12,6 +12,7 @@
 // Each breach comes with sentences for the steps that led to it. `cluster/trace.ts` defines the events.
 import { addTo } from "../../checker/index.js";
 import type { TracedCommand, TracedMessage, TraceEvent } from "../../cluster/index.js";
+import { plural } from "../../common/index.js";
 import { BreachList } from "./breach-list.js";
 import { compareBallots, Replicas, sameCommand, type ClientConnection, type Replica } from "./replicas.js";
 import { InvariantBreaches } from "./invariant-breaches.js";
@@ -299,7 +300,7 @@ class BreachSearch {
 
       const diskContent =
         entry === undefined ? `its disk has no entry ${length}` : `its entry ${length} is ${quoted(entry)}`;
-      const text = `${member} tells ${node} that it accepted ${send.message.accepted ?? 0} entries under ${ballot}; but ${diskContent}.`;
+      const text = `${member} tells ${node} that it accepted ${plural(send.message.accepted ?? 0, "entry", "entries")} under ${ballot}; but ${diskContent}.`;
       return [{ ...step(send.time_ns, member, text, [send.id]), kind: "wrong" }];
     });
   }
@@ -429,7 +430,7 @@ class BreachSearch {
     const decided = (name: string): number => this.#replicas.of(name).state?.decided ?? 0;
     const furthest = members.toSorted((a, b) => decided(b) - decided(a))[0] ?? node;
     if (decided(furthest) === decided(node)) return ": it cannot know whether they have decided more";
-    return `: it has decided ${decided(node)} entries, ${furthest} already ${decided(furthest)}`;
+    return `: it has decided ${plural(decided(node), "entry", "entries")}, ${furthest} already ${decided(furthest)}`;
   }
 
   /** The nodes whose disks may hold this request. */

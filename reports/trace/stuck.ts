@@ -2,6 +2,7 @@
 // messages it repeated without success. The result is a list of steps, the numbered sentences of `causal-trace.ts`.
 import { groupBy } from "../../checker/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
+import { plural } from "../../common/index.js";
 import type { Membership } from "./quorums.js";
 import { compareBallots } from "./replicas.js";
 import { step, type TraceEventOf, type Step } from "./steps.js";
@@ -128,7 +129,7 @@ function stalledLeaderStep({ event }: FinalState, events: readonly TraceEvent[],
   );
 
   const text =
-    `${node} leads ${state.promised}: from here on its log grows to ${state.length} entries, but no more than ` +
+    `${node} leads ${state.promised}: from here on its log grows to ${plural(state.length, "entry", "entries")}, but no more than ` +
     `${state.decided} are ever decided, because a majority${ofMembers} does not accept them.`;
   return [step((stallBegins ?? event).time_ns, node, text)];
 }

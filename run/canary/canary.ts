@@ -5,6 +5,7 @@
 // `kinds.ts` has the ways to falsify, and `canary-driver.ts` puts one of them between the run and its clients.
 import { all, isWeaker, withSequences, type Checker, type Verdict } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
+import { plural } from "../../common/index.js";
 import { canaryKinds, type CanaryName } from "./kinds.js";
 import { canaryDriver, type FalsifiedAnswer, type CanaryDriver } from "./canary-driver.js";
 import { stalenessOf, type Staleness } from "./staleness.js";
@@ -28,7 +29,7 @@ export function withCanary(system: System, canary: CanaryName): System {
         canary === "stale-read" && !isWeaker(consistency)
           ? stalenessOf(falsified, operations, { model: "cas-register", initial })
           : null;
-      const warning = `canary: the clients of this run falsified ${falsified.length} answers (${canary}) at ${opportunities} opportunities; a violation in this run comes from those answers, and not from the system`;
+      const warning = `canary: the clients of this run falsified ${plural(falsified.length, "answer")} (${canary}) at ${plural(opportunities, "opportunity", "opportunities")}; a violation in this run comes from those answers, and not from the system`;
       const details = { canary, opportunities, staleness, falsified } satisfies CanaryDetails;
       return { valid: true, warnings: [warning], details };
     },

@@ -47,7 +47,8 @@ export function stalenessOf(
     });
 
     const bin = bins.findLast(({ from_ms: fromMs }) => fromMs <= staleMs);
-    if (bin === undefined) throw new Error(`invariant: stale by ${staleMs} ms`);
+    if (bin === undefined)
+      throw new Error(`expected a falsified read to be stale by 0 ms or more, but found ${staleMs} ms`);
     bin.falsified += 1;
     if (decide(withOneStaleRead, model, { initial, budget: budgetOfCheck }).valid === false) bin.caught += 1;
   }

@@ -118,7 +118,7 @@ export class Execution {
 
     const runtime =
       cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, system, directory, recording));
-    if (runtime === null) throw new Error("a run on the real clock needs a folder");
+    if (runtime === null) throw new Error("a run on real nodes needs a folder for its files, but none was given");
     this.#runtime = runtime;
     this.#isVirtual = runtime.inside !== undefined;
     this.#readerCount = backgroundReaderCount(input);
@@ -490,7 +490,10 @@ export class Execution {
     // If real links were not seen to heal, the network may be to blame for whatever follows, so the run ends without
     // blaming the system. Simulated links always heal.
     if (!linksHealed && !this.#isVirtual)
-      recording.cut({ reason: `the links were not seen to heal: ${problems.join("; ")}`, cause: "infrastructure" });
+      recording.cut({
+        reason: `Minos could not confirm that the links work again: ${problems.join("; ")}`,
+        cause: "infrastructure",
+      });
     const refused = this.#runtime.inside?.refused() ?? reported;
     for (const { node, reason } of refused)
       recording.record({ type: "node", node, what: "refused", expected: true, detail: { reason } });

@@ -99,11 +99,11 @@ export class RunLoop {
     };
     this.clients = new ClientFaults(this.changes, killClientSoon, serversOf, election);
 
-    if (nodes.length === 0) throw new Error("a run loop needs at least one node");
+    if (nodes.length === 0) throw new Error("the load cannot start, because no node gets clients");
     this.#threads = Array.from({ length: concurrency }, (_, index) => {
       const thread = firstThread + index;
       const node = nodes[thread % nodes.length];
-      if (node === undefined) throw new Error("unreachable: a thread without a node");
+      if (node === undefined) throw new Error("expected each client thread to have a node, but found one without");
       const session = new ThreadSession({ first: thread, step, events: options.recorder.history.others });
       return {
         thread,
@@ -143,7 +143,10 @@ export class RunLoop {
    */
   drive(generator: Generator, signal: AbortSignal, keepGoing: () => boolean = () => false): Promise<void> {
     const busy = this.#threads.find((thread) => thread.open !== null);
-    if (busy !== undefined) throw new Error(`thread ${busy.thread} is still busy with an earlier generator`);
+    if (busy !== undefined)
+      throw new Error(
+        `a new phase of the load began while client thread ${busy.thread} was still busy with an operation of the last one`,
+      );
 
     return new Promise((resolve, reject) => {
       const ended = (failure: Error | null): void => {
@@ -245,7 +248,7 @@ class Drive {
   #start(operation: PlannedOperation): void {
     const thread = this.loop.threads[operation.thread - (this.loop.among?.firstThread ?? 0)];
     if (thread === undefined || thread.open !== null) {
-      this.#fail(new Error(`the workload used thread ${operation.thread}, which is not free`));
+      this.#fail(new Error(`the workload gave an operation to client thread ${operation.thread}, which is not free`));
       return;
     }
 
@@ -324,7 +327,7 @@ class Drive {
       },
       {
         called: (connection) => {
-          if (call.called) throw new ClientFailed("a client stamped two calls for one invocation");
+          if (call.called) throw new ClientFailed("a client called hooks.called() twice for one operation");
           const resumed = session.called({ process: thread.process, node: recordedNode, connection });
           try {
             recordCall();

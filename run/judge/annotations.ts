@@ -110,6 +110,7 @@ function withGroups(verdict: Verdict, { test, groups }: AnnotatedRun): Verdict {
 
 function withClockWarning(verdict: Verdict, faults: readonly FaultSpan[]): Verdict {
   const isBeyondTolerance = faults.some(isBeyondClockTolerance);
-  const warning = "a clock was more wrong than the system says that it tolerates, so this violation need not be a bug";
+  const warning =
+    "a node's clock was off by more than the system claims to tolerate, so this violation need not be a bug";
   return withWarnings(verdict, verdict.valid === false && isBeyondTolerance ? [warning] : []);
 }

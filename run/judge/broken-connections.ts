@@ -192,7 +192,7 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
     return {
       reaction: `${repetition} and ${reported}, so it may have taken effect twice`,
       advice:
-        "unless the system promises to recognize a repeated request, turn the library's retries off; if they are off, avoid the helper that repeats by itself",
+        "unless the system promises to recognize a repeated request, turn the library's retries off; if they are already off, avoid any function of the library that repeats a request by itself",
     };
   }
   if (isContinued(suspect)) {
@@ -208,18 +208,19 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
   if (outcome === "fail" && !onlyReads(suspect.hit) && hasArrived(suspect)) {
     return {
       reaction: `${reported}, although the server got the request`,
-      advice: "report this error as indeterminate",
+      advice: "make the client report this error as indeterminate, and not as a failure",
     };
   }
   if (outcome !== "ok") {
     return {
       reaction: "gave up but kept the connection, so a later operation may have taken that answer for its own",
-      advice: "drop the connection after a time-out",
+      advice: "make the client drop the connection after a time-out",
     };
   }
   return {
     reaction: reported,
-    advice: "check that it sets a new connection up like the first, and reports no success without the server's answer",
+    advice:
+      "check that the client sets up each new connection like the first one, and that it reports success only after the server has answered",
   };
 }
 

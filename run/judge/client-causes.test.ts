@@ -74,7 +74,11 @@ test.each<readonly [string, Partial<BrokenConnection>, RegExp]>([
     { sent_again: true },
     /answer to its request 1.*sent the same request again.*retries off/,
   ],
-  ["a helper that starts again", { request: 3, started_again: true }, /started the operation again.*avoid the helper/],
+  [
+    "a helper that starts again",
+    { request: 3, started_again: true },
+    /started the operation again.*avoid any function of the library/,
+  ],
   ["a reconnect", { how: "closed-after-answer" }, /after the answer.*went on over a new connection.*reconnects off/],
   ["a late request", { how: "request-held", sent_again: true, answered_late: true }, /next write, and answered.*twice/],
   ["a request that never arrived", { how: "request-lost", sent_again: true }, /in place of its request 1(?!.*twice)/],

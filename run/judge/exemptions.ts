@@ -78,7 +78,7 @@ function whyRestartIsNeeded({ events, faults }: ExemptionsInput): string | undef
 /** Intact nodes should serve without the exempt ones, and whatever their clocks said. But not every system says so. */
 function whyOthersMayBeHeldUp(exemptNodes: readonly string[], faults: readonly FaultSpan[]): string | undefined {
   if (exemptNodes.length > 0) return `a fault has damaged or removed ${exemptNodes.join(", ")}`;
-  return faults.some(isBeyondClockTolerance) ? "a clock was more wrong than the system tolerates" : undefined;
+  return faults.some(isBeyondClockTolerance) ? "a clock was off by more than the system tolerates" : undefined;
 }
 
 export const isBeyondClockTolerance = ({ kind, isTolerated }: FaultSpan): boolean =>

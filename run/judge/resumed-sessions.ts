@@ -5,7 +5,7 @@ import { runnerEvents, type History, type ResumedSession } from "../../history/i
 import { maxHints, withHint } from "./client-causes.js";
 
 const advice =
-  "If the client cannot keep its guarantees there, it must hand out no session token (docs/clients.md#sessions).";
+  "If the client cannot keep the guarantees of a session after such a change, it must not return a session token (docs/clients.md#sessions).";
 
 /** Adds a hint to the first violations in which a session has moved or reconnected between two of the operations. */
 export function withResumedSessions(verdict: Verdict, history: History): Verdict {

@@ -74,7 +74,10 @@ export function consistencyOf(workload: Workload, system: System, requested?: st
   // Transactions need an isolation level.
   if (hasTransactions(workload) || checker.level !== undefined) {
     const level = requested === undefined && model === "linearizable" ? defaultIsolation : isolationLevelNamed(model);
-    if (level === null) throw new UsageError(`the workload ${name} has transactions: ${whyNoLevel(model)}`);
+    if (level === null)
+      throw new UsageError(
+        `the workload ${name} has transactions, so it needs an isolation level: ${whyNoLevel(model)}`,
+      );
     return { consistency: level };
   }
 

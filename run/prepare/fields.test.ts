@@ -28,7 +28,7 @@ test.each([
 
 test.each(["system", "workload", "on", "nemesis"])("a checker in another field of %s is refused", (part) => {
   for (const verify of [checker, [checker]])
-    expect(() => assertSpelling({ [part]: { verify } })).toThrow("no run calls a checker in this field");
+    expect(() => assertSpelling({ [part]: { verify } })).toThrow("would never call a checker in this field");
 });
 
 test("a field that looks like `ports` in name and value is refused", () => {

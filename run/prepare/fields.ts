@@ -151,7 +151,7 @@ function assertSpellingOf(part: unknown, schemas: Schemas, path: string): void {
 
     if ([value].flat().some(isChecker))
       throw new UsageError(
-        `${path}.${name}: no run calls a checker in this field`,
+        `${path}.${name}: Minos would never call a checker in this field`,
         'make it the "checker" of the system or the workload; all(one, other) combines several',
       );
   }

@@ -157,7 +157,7 @@ function assertSizeFits(test: CompleteTest, { nodes, replication, concurrency }:
   const serverCount = serverCountOf(test);
   const hasDuplicateServers = new Set(system.servers).size < (system.servers?.length ?? 0);
   if (serverCount === 0 || hasDuplicateServers)
-    throw new UsageError(`the servers of ${system.name} must be one or more different names`);
+    throw new UsageError(`the field "servers" of ${system.name} must name at least one node, and no node twice`);
 
   if (concurrency < serverCount) {
     const servers = serverCount === nodes ? "nodes" : "nodes that get clients";

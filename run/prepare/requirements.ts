@@ -233,6 +233,6 @@ function assertMeasurable({ requirements = {}, workload }: CompleteTest, planned
   if (planned.isPaced && withoutReads !== undefined)
     throw new UsageError(
       `these faults wait until the system answers reads again, but the workload ${withoutReads.name} has no reads`,
-      "give the workload a function in `reads`, or use --nemesis crash-point",
+      "list a function of the workload in its field `reads`, or use --nemesis crash-point",
     );
 }

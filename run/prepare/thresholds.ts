@@ -2,7 +2,7 @@
 // snapshots. With its usual value, a short run never reaches the limit, and so never runs the code that handles it. So
 // `System.thresholds` lists small values for it, and some presets of faults draw one of them from the seed
 // (docs/deep.md#small-thresholds).
-import { unknownName, UsageError, createRandom } from "../../common/index.js";
+import { createRandom, plural, unknownName, UsageError } from "../../common/index.js";
 import { groupsThreshold, thresholdsIn, type Plan } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import type { CompleteTest } from "./test.js";
@@ -34,7 +34,10 @@ export function thresholdsOf(
   const { maxGroups, why } = groupLimitOf(test);
   const statedGroups = stated[groupsThreshold] ?? 1;
   if (statedGroups < 1 || statedGroups > maxGroups)
-    throw new UsageError(`--thresholds: ${groupsThreshold}=${statedGroups} does not fit`, why);
+    throw new UsageError(
+      `--thresholds: ${groupsThreshold}=${statedGroups} is not possible in this test, which allows at most ${plural(maxGroups, "group")}`,
+      why,
+    );
 
   const draw = (name: string, values: readonly number[]): number | null => {
     // Each name has its own random stream, so two versions of a system agree on the thresholds that they share.

@@ -112,7 +112,7 @@ test("clients that route must still make a final read of each key", async () => 
 });
 
 test.each<[Partial<System>, Partial<Test>, string]>([
-  [{ servers: [] }, {}, "one or more different names"],
+  [{ servers: [] }, {}, "must name at least one node, and no node twice"],
   [twoOfThree, { load: { ...load, concurrency: 1 } }, "less than the 2 nodes that get clients"],
   [{ clientsRoute: true }, { requirements: { node_share: 0.1 } }, "requirements.node_share cannot be measured"],
 ])("a test of %j with %j is refused", async (roles, more, why) => {

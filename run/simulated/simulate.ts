@@ -46,7 +46,8 @@ export async function simulate(input: SimulateInput): Promise<SimulatedRun> {
   const worldCluster = deterministic === undefined ? null : new WorldCluster({ ...input, ...size, deterministic });
   const cluster = worldCluster ?? (await on.create({ system, plan, ...size, ...withoutFiles }));
   const inside = cluster.runtime?.inside;
-  if (inside === undefined) throw new Error(`the backend ${on.name} has no virtual clock`);
+  if (inside === undefined)
+    throw new Error(`a simulated run needs a virtual clock, but the backend ${on.name} has none`);
 
   const notes: string[] = [];
   const observer = { note: (text: string) => void notes.push(text), progress: () => undefined };

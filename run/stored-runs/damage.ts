@@ -87,6 +87,6 @@ export function readStored(path: string, schema: v.GenericSchema, currentVersion
   const [issue] = v.safeParse(schema, output, { abortEarly: true }).issues ?? [];
   if (issue === undefined) return output;
   const field = v.getDotPath(issue);
-  if (field === null) throw new DamagedFile(path, "holds something else than Minos writes");
+  if (field === null) throw new DamagedFile(path, "does not have the content that Minos writes there");
   throw new DamagedFile(path, issue.input === undefined ? `lacks "${field}"` : `has a wrong value in "${field}"`);
 }

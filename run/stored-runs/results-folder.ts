@@ -126,7 +126,7 @@ export function createRunDirectory(resultsFolder: string, name: string, startedA
     pointLatestAt(resolve(resultsFolder), path);
     return runDirectoryAt(path);
   }
-  throw new Error(`no free run directory under ${parent}`);
+  throw new Error(`Minos found no unused name for the run's folder under ${parent}`);
 }
 
 /**

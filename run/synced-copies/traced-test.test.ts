@@ -3,8 +3,8 @@ import { prepareRun } from "../../plan/index.js";
 import type { OptionValues } from "../index.js";
 
 test.each<[OptionValues, string]>([
-  [{ on: "simulation" }, "cannot trace nodes on simulation"],
-  [{ on: "docker" }, "cannot trace nodes on docker"],
+  [{ on: "simulation" }, "does not work on simulation"],
+  [{ on: "docker" }, "does not work on docker"],
   [{ nemesis: "kill" }, "needs a run without faults"],
   [{ rate_per_s: "max" }, "could fill the disk"],
 ])("--synced-copies refuses %j", async (flags, why) => {

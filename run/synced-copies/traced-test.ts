@@ -32,7 +32,7 @@ export function withSyncedCopies(test: CompleteTest): CompleteTest {
   const untaggable = workload.functions.find((name) => !taggableFunctions.includes(name));
   if (untaggable !== undefined)
     throw new UsageError(
-      `--synced-copies cannot replace the values of the function ${untaggable}`,
+      `--synced-copies replaces each written value with a text that it can find on the disks, and cannot do that for the function ${untaggable}`,
       `choose a workload that calls only ${taggableFunctions.join(", ")}`,
     );
   if (ratePerS === "max" || ratePerS > maxLoad.ratePerS || timeLimitMs > maxLoad.timeLimitMs)
@@ -123,7 +123,8 @@ async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: n
 function withUnknownReason(result: Result, foreign: string | null): Result {
   if (foreign === null) return result;
   const message = `--synced-copies sends texts as values, and the system returned ${foreign.slice(0, 80)}, which no client sent`;
-  const advice = "run without --synced-copies, to see whether the system fails only because it cannot store such texts";
+  const advice =
+    "run without --synced-copies, to see whether the system fails only because it cannot store texts as values";
   return { ...result, valid: "unknown", unknown: [{ code: "vacuous", message, advice }] };
 }
 

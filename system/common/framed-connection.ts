@@ -22,7 +22,8 @@ export async function openFramedConnection(
     onBytes(bytes) {
       received = Buffer.concat([received, bytes]);
       if (received.length < lengthBytes || received.length < sizeOf(received)) return;
-      if (waiting === null || received.length > sizeOf(received)) throw new Error("an answer came without a request");
+      if (waiting === null || received.length > sizeOf(received))
+        throw new Error("the server sent an answer although no request was open");
 
       waiting.resolve(received);
       waiting = null;

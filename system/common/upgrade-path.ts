@@ -27,8 +27,8 @@ export function warningOfStep(
 ): string | undefined {
   if (isOlder(to, from))
     throw new UsageError(
-      `${name} ${to} is older than ${from}, and Minos makes no downgrade of it`,
-      "choose the first version with --system-version",
+      `${name} ${to} is older than ${from}, and Minos does not test downgrades of this system`,
+      "pass the older version to --system-version, and the newer one to --upgrade-to",
     );
 
   const fromLine = lineOf(from);
@@ -40,7 +40,7 @@ export function warningOfStep(
   if (skipped.length > 0)
     throw new UsageError(
       `${name} documents no upgrade from ${fromLine} straight to ${toLine} (${source})`,
-      `take each step: ${[...skipped, to].join(",")}`,
+      `upgrade step by step, with --upgrade-to ${[...skipped, to].join(",")}`,
     );
 
   if (!lines.includes(fromLine) || !lines.includes(toLine))

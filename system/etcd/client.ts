@@ -85,7 +85,8 @@ async function perform(channel: Channel, invocation: ClientInvocation, serializa
 
       if (answer.integer(transaction.succeeded) === 1) return { status: "ok", observed: expected };
       const read = answer.message(transaction.responses)?.message(step.range) ?? null;
-      if (read === null) throw new Error("etcd's answer to a failed comparison lacks its read");
+      if (read === null)
+        throw new Error("etcd reported a failed comparison, but its answer lacks the current value of the key");
       const observed = valueIn(read);
       return observed === undefined ? { status: "not-found", observed: null } : { status: "mismatch", observed };
     }

@@ -118,5 +118,6 @@ const lostData: DocumentedWeakness = {
 
 const skippedEvents: LibraryFlaw = {
   functions: ["watch"],
-  advice: "A watcher of etcd3 1.1.2 can skip events when it reconnects. Run again with --set client=lean to find out.",
+  advice:
+    "A watcher of etcd3 1.1.2 can skip events when it reconnects. To see whether the library is the cause, run again with --set client=lean, which does not use it.",
 };

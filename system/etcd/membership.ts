@@ -64,7 +64,7 @@ export const membership: Membership = {
           [addition.peerUrl, peerUrlOf(node, site)],
           [addition.isLearner, 1],
         ]);
-        throw new Error(`${node} is only a learner so far`);
+        throw new Error(`${node} is still a learner, and not yet a voting member`);
       }
       await site.start();
       // etcd refuses this until the learner has caught up.

@@ -32,5 +32,7 @@ test.each([
   ["the term has changed", 5, 3],
   ["the leader did not know the lease", 0, 2],
 ])("a renewal is indeterminate if %s", async (_, ttlS, term) => {
-  await expect(renewed(heldIn(2), keptAliveFor(ttlS), heldIn(term))).rejects.toThrow("a replaced leader");
+  await expect(renewed(heldIn(2), keptAliveFor(ttlS), heldIn(term))).rejects.toThrow(
+    "a leader that was already replaced",
+  );
 });

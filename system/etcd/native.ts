@@ -63,7 +63,9 @@ async function renew(channel: Channel, key: string, token: number): Promise<bool
   const answer = await channel.call("/etcdserverpb.Lease/LeaseKeepAlive", [[keepAlive.id, { id: before.id }]]);
   const after = await leaseOf(channel, key, token);
   if (after !== null && (after.term !== before.term || answer.integer(keepAlive.ttlS) <= 0))
-    throw new Error("a replaced leader may have answered the keep-alive");
+    throw new Error(
+      "the lease may not have been renewed, because a leader that was already replaced may have answered the keep-alive",
+    );
   return after !== null;
 }
 

@@ -164,7 +164,7 @@ const reusedSequence: LibraryFlaw = {
   functions: ["send", "poll"],
   advice:
     "After an error, the idempotent producer of kafkajs 2.2.4 can give one sequence number to two records. " +
-    "Run again with --set producer=kafkajs to find out.",
+    "To see whether that is the cause, run again with --set producer=kafkajs, which is not idempotent.",
 };
 
 function weaknessesOf({ claim }: CatalogueEntry, { acks, flush }: KafkaSettings): readonly DocumentedWeakness[] {

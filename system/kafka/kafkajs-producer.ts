@@ -63,7 +63,8 @@ function openProducer(address: Address, idempotent: boolean): SharedProducer {
     await connected.catch((error: unknown) => Promise.reject(new NotSent(error)));
 
     const [answer] = await producer.send({ topic, ...record });
-    if (answer?.baseOffset === undefined) throw new Error("kafkajs named no offset");
+    if (answer?.baseOffset === undefined)
+      throw new Error("kafkajs acknowledged the record, but returned no offset for it");
     return Number(answer.baseOffset);
   }
 

@@ -16,7 +16,7 @@ test("a poll reads past the records of other logs", async () => {
 
 test("a poll is empty only if it has read to the end", async () => {
   expect(await recordsOf(broker([0, "b"]), "a", 0, 1)).toEqual([]);
-  await expect(recordsOf(broker([0, "b"]), "a", 0, 2)).rejects.toThrow("brought no record");
+  await expect(recordsOf(broker([0, "b"]), "a", 0, 2)).rejects.toThrow("returned no record");
 });
 
 /** The batch that kafkajs sends for one record of the log "a". */

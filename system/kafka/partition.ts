@@ -62,7 +62,8 @@ export async function recordsOf(query: Query, key: string, from: number, end: nu
     if (ofThisLog.length > 0) return ofThisLog.map(({ offset, value }) => [Number(offset), storedValue(String(value))]);
 
     const last = Number(messages.at(-1)?.offset ?? -1);
-    if (last < offset) throw new Error("a fetch below the end of the log brought no record");
+    if (last < offset)
+      throw new Error("Kafka returned no record, although the requested offset lies before the end of the log");
     offset = last + 1;
   }
   return [];

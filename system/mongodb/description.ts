@@ -148,9 +148,9 @@ async function setUp(addresses: readonly Address[], first: NodeContext, signal: 
       await runCommand(initiator, { replSetInitiate: { _id: replicaSet, members, settings: shortTimes } }, signal);
 
     const primary = addresses[hellos.findIndex((member) => member.isWritablePrimary)];
-    if (primary === undefined) throw new Error("it has no primary");
+    if (primary === undefined) throw new Error("the replica set has no primary");
     if (!hellos.every((member) => member.isWritablePrimary || member.secondary))
-      throw new Error("a member is not in sync");
+      throw new Error("a member of the replica set is not in sync");
     await runCommand(primary, { create: collection, writeConcern: { w: members.length }, $db: database }, signal);
   });
 }

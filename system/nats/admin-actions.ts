@@ -50,7 +50,7 @@ const untilMetaLeader = (site: AdminActionSite, oldLeader: NodeName | null): Pro
   retry(`no ${oldLeader === null ? "" : "other "}server became the meta leader`, site.signal, async () => {
     const leader = await metaLeaderAt(site.node, site);
     if (leader === oldLeader || (await metaLeaderAt(leader, site)) !== leader)
-      throw new Error(`${site.node} names ${leader}`);
+      throw new Error(`the servers do not agree on a new meta leader yet; ${site.node} names ${leader}`);
     return leader;
   });
 

@@ -74,7 +74,8 @@ async function readLocally(connection: NatsConnection, { group, signal }: Digest
   });
 
   for (let round = 0; answers.size < sequences.length; round += 1) {
-    if (round === maxRounds) throw new Error(`its replica of ${streamNameOf(group)} serves no direct gets yet`);
+    if (round === maxRounds)
+      throw new Error(`this server's replica of ${streamNameOf(group)} does not answer direct gets yet`);
     for (const seq of sequences.filter((wanted) => !answers.has(wanted)))
       connection.publish(`$JS.API.DIRECT.GET.${streamNameOf(group)}`, JSON.stringify({ seq }), {
         reply: `${inbox}.${seq}`,

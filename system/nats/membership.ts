@@ -39,7 +39,7 @@ async function list({ node, nodes, adminOf, contextOf, signal }: MemberSite): Pr
   const allAgree = lists.every((servers) => servers.join() === first?.join());
   if (first === undefined || first.length !== meta?.cluster_size || !allAgree) {
     throw new Error(
-      `${node} has streams on ${JSON.stringify(lists)}, and ${meta?.cluster_size} servers in its meta group`,
+      `${node} reports members that do not agree: its streams are on ${JSON.stringify(lists)}, and its meta group has ${meta?.cluster_size} servers`,
     );
   }
   return first;
@@ -84,7 +84,8 @@ export const membership: Membership = {
     // NATS does not check that the remaining replicas have the data. So the removal is refused unless the other
     // servers that are current make up at least half of the members.
     const current = (await currentServers(site)).filter((server) => server !== node);
-    if (2 * current.length < members.length) throw new Error(`only ${current.length} of the other servers are current`);
+    if (2 * current.length < members.length)
+      throw new Error(`only ${current.length} of the other servers have caught up, which is too few for this change`);
 
     // A server should be down before it is removed. But with two servers the removal needs its vote, so it stops later.
     if (members.length > 2) await site.stop();

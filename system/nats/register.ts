@@ -62,7 +62,9 @@ async function exchange(key: Key, change: (value: JsonValue) => JsonValue, signa
     // only when it is certainly lost. If it only writes the same value back, a late effect is harmless.
     if (next !== value) await proveUpdateLost(key, { value: next, revision }, signal);
   }
-  return throwNotSent(new Error(`the revision changed ${maxRounds} times`));
+  return throwNotSent(
+    new Error(`the client gave up, because other writers changed the key's revision ${maxRounds} times in a row`),
+  );
 }
 
 const askEveryMs = 10;

@@ -51,7 +51,7 @@ export async function performOnLog(stream: Stream, { function: name, key, input 
   const id = idOf(key, input);
   const body = JSON.stringify(input).padEnd(stream.paddedBytes);
   const { seq, duplicate } = await stream.client.publish(`${prefix}.${id}`, body, { msgID: id });
-  if (duplicate) throw new Error("the server has taken the message for a duplicate");
+  if (duplicate) throw new Error("the server treated the message as a duplicate");
   return seq;
 }
 

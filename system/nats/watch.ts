@@ -28,7 +28,10 @@ export function bucketDirectories(connection: NatsConnection, client: JetStreamC
       const prefix = prefixOf(key);
       const inbox = createInbox();
       const receive = receiver(prefix, from, sink);
-      const silence = setTimeout(() => sink.end(new Error("the consumer is silent")), silenceMs).unref();
+      const silence = setTimeout(
+        () => sink.end(new Error("the NATS consumer of this watcher has stopped sending")),
+        silenceMs,
+      ).unref();
       const subscription = connection.subscribe(inbox, {
         callback(error, message) {
           silence.refresh();

@@ -69,11 +69,12 @@ class QueueConnection implements Connection {
   }
 
   async perform({ function: name, key, input }: ClientInvocation, signal: AbortSignal): Promise<JsonValue> {
-    if (key !== queueName) throw new NotSent(new Error(`the only queue is ${queueName}: use --keys 1`));
+    if (key !== queueName)
+      throw new NotSent(new Error(`RabbitMQ's client has only the queue ${queueName}: use --keys 1`));
     if (name === "enqueue") return this.#publish(input);
     if (name === "dequeue") return this.#dequeue(signal);
     if (name === "is-empty") return this.#isEmpty();
-    throw new NotSent(new Error(`a queue has no function ${name}`));
+    throw new NotSent(new Error(`RabbitMQ's client has no function ${name}`));
   }
 
   isOpen(): boolean {

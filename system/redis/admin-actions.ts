@@ -22,10 +22,10 @@ const inBackground = (command: string, successLines: readonly string[]): AdminAc
     const runIdIn = (info: string) => /^run_id:(\w+)/m.exec(info)?.[1];
     const runId = runIdIn(await ask(client, ["INFO", "server"], signal));
     await ask(client, [command], signal);
-    const finalInfo = await retry(`${command} did not end well`, signal, async () => {
+    const finalInfo = await retry(`${command} did not succeed`, signal, async () => {
       const info = await ask(client, ["INFO", "server", "persistence"], signal);
       const missing = successLines.find((line) => !info.includes(line));
-      if (missing !== undefined) throw new Error(`INFO lacks ${missing}`);
+      if (missing !== undefined) throw new Error(`the answer to Redis's command INFO lacks ${missing}`);
       return info;
     });
 

@@ -158,7 +158,7 @@ async function untilReplicating(clients: ReadonlyMap<NodeName, Address>, signal:
   await retry(`Redis was not ready within ${bootTimeoutMs / 1000} s`, signal, async () => {
     // On a busy machine, an early failover may close these connections. So an error only means "not yet".
     for (const address of clients.values()) if (await hasAllReplicas(address).catch(() => false)) return;
-    throw new Error("no primary has all its replicas");
+    throw new Error("no primary is connected to all of its replicas");
   });
 }
 

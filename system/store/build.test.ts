@@ -98,6 +98,6 @@ describe("the system under test", () => {
       seen.add(system.groupOfKey(key, groups));
     }
     expect(seen).toEqual(new Set([0, 1]));
-    expect(() => system.groupOfKey(null, groups)).toThrow("no key");
+    expect(() => system.groupOfKey(null, groups)).toThrow("cannot use null as a key");
   });
 });

@@ -157,7 +157,8 @@ function nodeArguments(context: NodeContext): readonly string[] {
 /** The group that serves a key, computed by the build's own client. Throws for a key that the store cannot have. */
 function groupOfKey(client: ClientModule, key: JsonValue, groups: readonly GroupLayout[]): number {
   const text = client.keyText(key);
-  if (text === null) throw new Error(`the store has no key ${JSON.stringify(key)}`);
-  if (groups.length === 0) throw new Error("there are no groups");
+  if (text === null) throw new Error(`the store cannot use ${JSON.stringify(key)} as a key`);
+  if (groups.length === 0)
+    throw new Error("the store cannot assign a key to a group, because the cluster has no groups");
   return client.groupOfKey(text, groups.length);
 }

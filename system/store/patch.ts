@@ -24,7 +24,8 @@ export function applyPatch(source: string, { file, find, replace }: Patch): stri
   if (offset === -1) throw new UsageError(`${file} does not hold the text that the patch replaces`);
   if (source.includes(find, offset + 1))
     throw new UsageError(`${file} holds the text that the patch replaces more than once`);
-  if (find === replace) throw new UsageError(`the patch of ${file} changes nothing`);
+  if (find === replace)
+    throw new UsageError(`the patch of ${file} changes nothing, because its "find" and "replace" are equal`);
 
   return source.slice(0, offset) + replace + source.slice(offset + find.length);
 }
@@ -47,7 +48,8 @@ export async function withPatchedSources<T>(
     for (const patch of [patches].flat()) {
       const file = join(tree, patch.file);
       const isInsideTree = file.startsWith(join(tree, "/"));
-      if (!isInsideTree || !existsSync(file)) throw new UsageError(`${patch.file} is not among the sources`);
+      if (!isInsideTree || !existsSync(file))
+        throw new UsageError(`the patch names the file ${patch.file}, which is not among the store's sources`);
       writeFileSync(file, applyPatch(readFileSync(file, "utf8"), patch));
     }
 

@@ -42,8 +42,8 @@ export function launch(
 
   if (context.joined !== undefined && (release.path === null || process.platform !== "linux"))
     throw new ClusterError(
-      "changes of ZooKeeper's members need Linux, and its files on this machine",
-      "minos systems zookeeper says how to install them",
+      "Minos can change ZooKeeper's members only on Linux, and only if ZooKeeper is installed on this machine",
+      "minos systems zookeeper says how to install it",
     );
 
   const peers = context.joined === undefined ? fixedPeers(context) : changingPeers(context, context.joined);

@@ -61,7 +61,7 @@ async function configurationAt(site: MemberSite) {
   // The last byte says that no watch is set.
   const lines = await ask(site, opCodes.getData, text("/zookeeper/config"), Buffer.of(0));
   const version = /^version=([0-9a-f]+)$/m.exec(lines)?.[1];
-  if (version === undefined) throw new Error(`${site.node} has no configuration`);
+  if (version === undefined) throw new Error(`${site.node} reported no list of members`);
   return { version, members: site.nodes.filter((node) => lines.includes(`server.${idOf(node, site)}=`)) };
 }
 

@@ -48,7 +48,7 @@ await describeWithDocker("the clock of a node", () => {
     const { cluster, runId } = await bootTiny();
     expect((await containerOf(runId, "n1")).inspection.HostConfig.Binds).toHaveLength(1);
     const jump = partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 });
-    await expect(jump).rejects.toThrow("not been booted with clocks");
+    await expect(jump).rejects.toThrow("Minos needs clocks");
   });
 
   test("a run with crash points alone traces nothing", async () => {

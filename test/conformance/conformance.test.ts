@@ -73,7 +73,7 @@ describe.each(allModels.filter((model) => modelNames.includes(model) || isTransa
 
     test("refuses a limit that would not hold", async () => {
       for (const budget of [{ timeoutMs: 5 }, { timeMs: NaN }])
-        await expect(verdictOn(sampleOf(model).valid, { budget })).rejects.toThrow("is no limit");
+        await expect(verdictOn(sampleOf(model).valid, { budget })).rejects.toThrow("is not a valid limit");
     });
   },
 );

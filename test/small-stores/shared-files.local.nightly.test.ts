@@ -40,7 +40,7 @@ test("a file of the project that a node has linked into its data keeps its bytes
   expect(seedAfter).toBe(seed);
   expect(faults.map(({ stage }) => stage)).not.toContain("confirmed-on");
   expect(faults.find(({ stage }) => stage === "unconfirmed")).toMatchObject({
-    evidence: { call_error: expect.stringContaining("belongs to n1 alone") },
+    evidence: { call_error: expect.stringContaining("found no file of n1 to damage") },
   });
   expect(valid).toBe("unknown");
 });

@@ -6,7 +6,7 @@ export const mistaken = (workload: string): string => resolve(`examples/maelstro
 export const mistakes: readonly (readonly [workload: string, message: RegExp])[] = [
   ["echo", /the text of an earlier request/],
   ["unique-ids", /Ids must differ between nodes/],
-  ["broadcast", /What a fault drops must be sent again/],
+  ["broadcast", /that a fault drops must be sent again/],
   ["g-set", /never replace it/],
   ["g-counter", /the counts are not merged/],
   ["pn-counter", /forgets subtractions/],

@@ -110,7 +110,8 @@ export class FinalPolls implements Generator {
 
   update({ nowMs, operation, reply }: GeneratorUpdate): void {
     const reader = this.#readerByThread.get(operation.thread);
-    if (reader === undefined) throw new Error(`thread ${operation.thread} answered without a request`);
+    if (reader === undefined)
+      throw new Error(`the workload got an answer from client thread ${operation.thread}, which has no open request`);
 
     const { end, from } = reader;
     const output = reply.outcome === "ok" ? reply.output : null;

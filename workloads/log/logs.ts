@@ -200,7 +200,7 @@ export class Logs {
     const isWeakerThanJudged =
       this.isolation === "read-committed" && isolationIn(operation.input) === "read-uncommitted";
     if (name !== "send" && isWeakerThanJudged)
-      this.problem = `operation ${index} reads at read-uncommitted, so say --consistency read-uncommitted`;
+      this.problem = `operation ${index} reads at read-uncommitted, so pass --consistency read-uncommitted`;
 
     // The sends of outputs are created when an answer first names them (outputs.ts).
     const input = transactInputOf(operation);

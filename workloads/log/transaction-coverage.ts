@@ -194,7 +194,7 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     unknown.push({ code: "not-settled", message });
   }
 
-  const warning = `not judged: the last polls do not reach ${plural(unjudgedCount, "message")} that only other polls prove to be committed`;
+  const warning = `not judged: the last polls do not reach ${plural(unjudgedCount, "message")} whose commit only other polls show, so a loss there would go unnoticed`;
   return { warnings: unjudgedCount === 0 ? [] : [warning], unknown: unknown.slice(0, 1) };
 }
 

@@ -112,7 +112,8 @@ export class TransactionLoad implements Generator {
   update({ nowMs, operation, reply }: GeneratorUpdate): void {
     const { thread } = operation;
     const task = this.#taskByThread.get(thread);
-    if (task === undefined) throw new Error(`thread ${thread} answered without a request`);
+    if (task === undefined)
+      throw new Error(`the workload got an answer from client thread ${thread}, which has no open request`);
 
     this.#taskByThread.delete(thread);
     task.after(reply, operation, nowMs);

@@ -79,7 +79,7 @@ test("at read-uncommitted, aborted records may show, but no record may be proces
 
 test("consumers that ran at read-uncommitted are not judged at read-committed", () => {
   const { summary } = judged({ isolation: "read-uncommitted" }, "read-committed");
-  expect(summary).toMatch(/^Unknown.*say --consistency read-uncommitted/);
+  expect(summary).toMatch(/^Unknown.*pass --consistency read-uncommitted/);
 });
 
 test("the measures of test strength count commits, aborts and takeovers of the load", () => {

@@ -50,7 +50,7 @@ function withDoubtOfTime(violation: RuleViolation, history: History): RuleViolat
 function whyRuleFailed({ error }: RuleJudgement): UnknownReason | null {
   if (error === undefined) return null;
   const advice =
-    "correct the rule; client/log.txt in the run's folder has its standard error, and --checker-time is its time limit";
+    "correct the rule in your client; its standard error is in client/log.txt in the run's folder; if it only needs more time, raise --checker-time";
   return { ...unknownReason("checker-failed", error), advice };
 }
 

@@ -68,7 +68,8 @@ export class DrawnLoad implements Generator {
     const { rule } = this.context.options;
     const prompt = this.#nextPrompt();
     if (!this.described.draws) return void this.#drawn.push(this.#drawByDefault(prompt));
-    if (rule === undefined) throw new Error("the workload rule needs the process of its client");
+    if (rule === undefined)
+      throw new Error('the workload "rule" gets its operations from a client command, but no such client is running');
 
     this.#isDrawing = true;
     void rule.draw(prompt).then((request) => this.#take(request));

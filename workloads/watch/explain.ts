@@ -79,7 +79,8 @@ class Describer {
   #describeUnexplainedEvent(event: Observation, failedWrite: number | null): Description {
     let reason = "no client had asked for that put";
     if (failedWrite !== null) reason = "that put was refused";
-    else if (event.value === null) reason = "the system had more such deletes than the calls until then explain";
+    else if (event.value === null)
+      reason = "the system showed more such deletes than the clients had requested until then";
 
     return {
       message: `${this.#describeObservation(event)}, but ${reason}.`,

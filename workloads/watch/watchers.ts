@@ -46,7 +46,8 @@ export class Watchers {
    */
   answered({ operation, reply, nowMs }: GeneratorUpdate, staysOpen = false): OpenWatcher | null {
     const watcher = this.byThread.get(operation.thread);
-    if (watcher === undefined) throw new Error(`thread ${operation.thread} answered without a watcher`);
+    if (watcher === undefined)
+      throw new Error(`the workload got an answer from client thread ${operation.thread}, which has no open watcher`);
 
     const isOk = reply.outcome === "ok" && validateWatchOperation({ ...operation, ...reply }) === null;
     const { events, oldest = null }: Events =

@@ -132,7 +132,7 @@ function keepNamedValues(included: readonly string[], inputs: ReadonlyMap<string
     if (variables.length === 0 && !existsSync(wanted) && wanted !== archivedPlan)
       throw new UsageError(
         `--include ${wanted}: there is no such file, and the run has no such variable`,
-        "without --include, the command lists what it leaves out and what has a stand-in",
+        "run the command without --include to see which files it leaves out, and which variables it replaces with made-up values",
       );
     for (const variable of variables) keepInFiles(variable);
     return [...new Map(variables.map((variable) => [variable.value, variable])).values()];

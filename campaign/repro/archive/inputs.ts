@@ -125,7 +125,7 @@ class InputSearch {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined && variables === undefined) return "it does not exist";
     if (stats?.isDirectory() === true) return this.#packFolder(candidate);
-    if (stats?.isFile() === false) return "it is no regular file";
+    if (stats?.isFile() === false) return "it is not a regular file";
     if ((stats?.size ?? 0) > maxFileBytes && !this.#isIncluded(path)) return "it is too large";
 
     const content = stats === undefined ? Buffer.alloc(0) : readFileSync(path);
@@ -199,7 +199,7 @@ class InputSearch {
       if (entry.name.startsWith(".")) this.#skip(path, "it is hidden");
       else if (entry.isDirectory()) return this.#filesBelow(path);
       else if (entry.isFile() || isLinkToFile) return path;
-      else this.#skip(path, "it is no regular file");
+      else this.#skip(path, "it is not a regular file");
       return [];
     });
   }

@@ -8,7 +8,8 @@ export type CommitState = "good" | "bad" | "untestable" | "open";
 export function rangeOf(states: readonly CommitState[]): { readonly good: number; readonly bad: number } {
   const bad = states.indexOf("bad");
   const good = states.lastIndexOf("good", bad);
-  if (bad === -1 || good === -1) throw new Error("a search needs a good commit below a bad one");
+  if (bad === -1 || good === -1)
+    throw new Error("expected a good commit that is older than a bad one, but the tested commits have no such pair");
   return { good, bad };
 }
 

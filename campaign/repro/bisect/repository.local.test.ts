@@ -78,7 +78,7 @@ test("a module is rebuilt from its commit with the working copy's packages, and 
   expect(failed).toEqual({
     reason: expect.stringMatching(/ended with 3\nits last line/) as unknown,
   });
-  expect(await build("true", (at) => at)).toEqual({ reason: "it has no built.js" });
+  expect(await build("true", (at) => at)).toEqual({ reason: "this commit has no built.js" });
 });
 
 test("a compose file and its client are those of the commit, in the folder where the user works", async () => {
@@ -104,9 +104,9 @@ test("a compose file and its client are those of the commit, in the folder where
     );
   expect(await textsOf("compose.yml")).toEqual(["old", "old"]);
   expect(await textsOf(join(made.root, "app", "compose.yml"))).toEqual(["old", "old"]);
-  expect(await textsOf("other.yml")).toEqual({ reason: "it has no app/other.yml" });
+  expect(await textsOf("other.yml")).toEqual({ reason: "this commit has no app/other.yml" });
   const release = { ...input, system: "etcd", plan: { system_version: "3.4.23" } };
-  await expect(withSystemAt(release, async (at) => at)).rejects.toThrow("no commit changes it");
+  await expect(withSystemAt(release, async (at) => at)).rejects.toThrow("all commits would test the same program");
 });
 
 test("a commit finds no package in the temporary folder, and cleaning finds the commits of dead processes", async () => {

@@ -135,7 +135,7 @@ function git(cwd: string, args: readonly string[], signal?: AbortSignal, environ
       if (error === null) resolveOutput(stdout);
       else if (signal?.aborted === true) reject(error);
       else if (error.code === "ENOENT")
-        reject(new UsageError("git cannot be run", "install it, or put it on the PATH"));
+        reject(new UsageError("minos bisect needs git, but cannot run it", "install git, or add its folder to PATH"));
       else reject(new GitFailed(stderr.trim() === "" ? error.message : stderr.trim()));
     });
   });

@@ -89,7 +89,7 @@ async function buildStore(input: SystemAtCommitInput, tree: string, folder: stri
   const { repository, commit, plan, system } = input;
   if (plan.system_version !== undefined) {
     throw new UsageError(
-      `${system} is installed on this machine, and no commit changes it`,
+      `${system} is installed on this machine and not built from your repository, so all commits would test the same program`,
       "compare its releases with --system-version",
     );
   }
@@ -119,7 +119,7 @@ async function buildUsersSystem(input: SystemAtCommitInput, tree: string): Promi
   if (prepare !== null) await runShellCommand(prepare, tree, signal);
 
   const missing = [workingFolder, ...allPaths].find((path) => !existsSync(join(tree, path)));
-  if (missing !== undefined) return { reason: `it has no ${missing}` };
+  if (missing !== undefined) return { reason: `this commit has no ${missing}` };
   if (!source.needsCheckout) return { system: join(tree, fromRoot(system)) };
 
   const inTree = (paths: readonly string[]): string => paths.map((path) => join(tree, path)).join();

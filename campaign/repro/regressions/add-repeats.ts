@@ -81,7 +81,7 @@ async function failureOnKnownBad(path: string, plan: Plan, options: RepeatsOptio
       if (valid === false && typeof directory === "string") return readRepro(directory);
     }
     throw new UsageError(
-      `${knownBad} has no violation in ${triesOnKnownBad} runs like ${path}`,
+      `the known-bad build ${knownBad} showed no violation in ${triesOnKnownBad} runs like ${path}`,
       "hunt for the bug in that build, and add the run that shows it",
     );
   });
@@ -99,7 +99,7 @@ function draftOf(search: Search, path: string) {
   if (checkMs > maxCheckMs) {
     const seen = `${measured.failures} of ${plural(measured.trials, "trial")} of ${path} reproduce its violation`;
     throw new UsageError(
-      `${seen}, so a fix would need ${plural(clean.trials, "clean trial")}, which would take about ${formatDuration(checkMs)}`,
+      `${seen}, so confirming a fix would need ${plural(clean.trials, "clean trial")}, which would take about ${formatDuration(checkMs)}`,
       `make the failure more frequent with ${shrinkCommandOf(find, path)}, or run the same minos ci add again to measure longer`,
     );
   }
@@ -133,7 +133,7 @@ function neverFailedError({ attempts, isReproduced }: Search, path: string): Usa
   );
   if (isReproduced)
     return new UsageError(
-      `the violation of ${path} came again, but too seldom in ${trials} to measure its rate`,
+      `the violation of ${path} was reproduced, but too rarely in ${trials} to measure how often it occurs`,
       "run the same command again to measure longer, and give it more time with --budget",
     );
 

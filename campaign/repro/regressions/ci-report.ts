@@ -164,7 +164,7 @@ function describePart(part: Part, outcomes: readonly Outcome[]): string {
     const count = outcomes.filter((outcome) => outcome.kind === kind).length;
     if (count > 0) byKind.push(`${count} ${kind}`);
   }
-  const canaries = outcomes.length === 1 ? "1 canary" : `${outcomes.length} canaries`;
+  const canaries = plural(outcomes.length, "canary", "canaries");
   const total = part === "canary" ? canaries : plural(outcomes.length, "regression");
   return `${total}: ${byKind.join(", ")}`;
 }

@@ -1,4 +1,5 @@
 // Runs a regression's plan on a real cluster. Each run is a `minos run` in a process of its own.
+import { plural } from "../../../common/index.js";
 import { flagsOfKnownBad, readPlanFields } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
@@ -50,7 +51,7 @@ export function outcomeOfCurrent(outcomes: readonly Outcome[]): Outcome | null {
   const violated = outcomes.filter((outcome) => outcome.kind === "violated");
   const [first] = violated;
   if (first !== undefined)
-    return { ...first, remarks: [`in ${violated.length} of ${total} runs on a real cluster`], runs: total };
+    return { ...first, remarks: [`in ${violated.length} of ${plural(total, "run")} on a real cluster`], runs: total };
 
   const crashed = outcomes.find(({ kind }) => kind === "crashed");
   if (crashed !== undefined) return crashed;
@@ -64,7 +65,7 @@ export function outcomeOfCurrent(outcomes: readonly Outcome[]): Outcome | null {
   const kind = withoutVerdict.every((outcome) => outcome.kind === "starved") ? "starved" : "undecided";
   return {
     kind,
-    why: `${withoutVerdict.length} of ${total} runs: ${reasonOf(example)}`,
+    why: `${withoutVerdict.length} of ${plural(total, "run")}: ${reasonOf(example)}`,
     share: withoutVerdict.length / total,
     runs: total,
   };

@@ -174,14 +174,14 @@ export async function createPerformanceRegression(
   const beganMs = performance.now();
   const figures = await figuresOf({ ...comparison, seeds }, context);
   const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
-  if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);
+  if ("kind" in figures) throw new UsageError(`the performance of ${from} could not be measured: ${reasonOf(figures)}`);
 
   const { now, bad } = figures;
   const currentText = formatFigure(now, plan, measure);
   const knownBadText = formatFigure(bad, plan, measure);
   if (changeOf(bad, now, band) !== "slower")
     throw new UsageError(
-      `${knownBad} is not clearly slower: ${knownBadText}, and the system ${currentText}`,
+      `the known-bad build ${knownBad} is not clearly slower: it measures ${knownBadText}, and the current build ${currentText}`,
       `the difference must be at least ${percent(2 * band)}, or the regression could not tell it from noise`,
     );
   return {

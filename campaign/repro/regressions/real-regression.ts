@@ -95,7 +95,7 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
 }
 
 function describeProgress({ counted, runs }: Series, wanted: TrialCounts): string {
-  const text = `${counted.trials} of ${wanted.trials} clean trials, ${counted.clusters} of ${wanted.clusters} clusters`;
+  const text = `${counted.trials} of ${wanted.trials} clean trials, ${counted.clusters} of ${plural(wanted.clusters, "cluster")}`;
   const doneShare = Math.min(counted.trials / wanted.trials, counted.clusters / wanted.clusters);
   if (doneShare === 0) return text;
 
@@ -162,7 +162,7 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
     const advice = `if that is intended, remove it from "effects" in ${join(folder, "regression.json")}`;
     return {
       kind: "ineffective",
-      why: `its trials no longer do what they did: ${series.describeLacking()}; ${advice}`,
+      why: `its trials no longer have the effects that they had when the regression was added: ${series.describeLacking()}; ${advice}`,
     };
   }
 

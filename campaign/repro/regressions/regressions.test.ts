@@ -71,7 +71,7 @@ test("a known-bad build that is not detected, one of another class, and an event
     [{ known_bad: "C1" }, /its known-bad build C1 is not detected any more/],
     [{ classes: ["forked CAS"] }, /shows replica divergence, and not forked CAS/],
     [{ events: { "receive Prepare": 1, "crash, batch torn": 1 } }, /"crash, batch torn" 0 of 1 times/],
-    [{ known_bad: "gone.json" }, /its known-bad build gone.json cannot be made or run/],
+    [{ known_bad: "gone.json" }, /its known-bad build gone.json cannot be built or run/],
   ];
   for (const [change, why] of weak) {
     const result = await performed({ ...m13(), ...change });
@@ -128,8 +128,10 @@ test("a replay file becomes a regression, unless its known-bad build passes or t
   const [regression] = readRegressions(root);
   if (regression === undefined) throw new Error("nothing was written");
   expect((await performed(regression)).outcome.kind).toBe("passed");
-  await expect(addRegression(add)).rejects.toThrow(/exists already/);
-  await expect(addRegression({ ...add, name: "none", knownBad: "C1" })).rejects.toThrow(/C1 is not detected/);
+  await expect(addRegression(add)).rejects.toThrow(/already exists/);
+  await expect(addRegression({ ...add, name: "none", knownBad: "C1" })).rejects.toThrow(
+    /no violation on the known-bad build C1/,
+  );
   expect(readRegressions(root)).toHaveLength(1);
 });
 

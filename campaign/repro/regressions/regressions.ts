@@ -119,7 +119,11 @@ const namePattern = /^[a-z0-9][a-z0-9-]{0,79}$/;
 /** Reads all regressions, sorted by name. Throws UsageError naming the folder. */
 export function readRegressions(root: string): readonly Regression[] {
   const names = foldersIn(root).toSorted();
-  if (names.length > maxRegressions) throw new UsageError(`${root} holds more than ${maxRegressions} regressions`);
+  if (names.length > maxRegressions)
+    throw new UsageError(
+      `${root} holds more than ${maxRegressions} regressions, which is the limit`,
+      "remove those that you no longer need",
+    );
   if (names.length === 0)
     throw new UsageError(
       `there are no regressions in ${root}`,
@@ -199,7 +203,8 @@ export function regressionFolder(root: string, name: string): string {
       "give --name up to 80 lower-case letters, digits and dashes",
     );
   const folder = join(root, name);
-  if (existsSync(folder)) throw new UsageError(`${folder} exists already`, "choose another name with --name");
+  if (existsSync(folder))
+    throw new UsageError(`the regression ${folder} already exists`, "choose another name with --name");
   return folder;
 }
 

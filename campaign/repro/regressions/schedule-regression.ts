@@ -106,7 +106,8 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
   const { verdict } = current.judged;
   const [violation] = verdict.violations;
   if (verdict.valid === false) {
-    if (violation === undefined) throw new Error("an invalid verdict without a violation");
+    if (violation === undefined)
+      throw new Error("expected a violation in a verdict that is not valid, but its list of violations is empty");
     return { kind: "violated", violation, simulation: current.judged };
   }
 
@@ -127,7 +128,7 @@ async function whyKnownBadPasses(regression: ScheduleRegression): Promise<string
   const { known_bad: name, replay, classes, events } = regression;
   // The run of the known-bad build, or else the message that says why it could not be made.
   const bad = await tryPlan(replay.plan, knownBadBuildOf(regression)).catch(messageOf);
-  if (typeof bad === "string") return `its known-bad build ${name} cannot be made or run: ${bad}`;
+  if (typeof bad === "string") return `its known-bad build ${name} cannot be built or run: ${bad}`;
   const { valid, violations, summary } = bad.judged.verdict;
   if (valid !== false) return `its known-bad build ${name} is not detected any more: ${summary}`;
   if (!violations.some((violation) => matches({ classes }, violation)))
@@ -214,8 +215,8 @@ export async function createScheduleRegression(from: string, plan: Plan, knownBa
   const { valid, violations, summary } = bad.judged.verdict;
   if (valid !== false)
     throw new UsageError(
-      `${knownBad} is not detected by ${from}: ${summary}`,
-      "name a build that fails in this run with --known-bad",
+      `${from} shows no violation on the known-bad build ${knownBad}: ${summary}`,
+      "pass --known-bad a build on which this run fails",
     );
   const tookMs = processorMsSince(cpu);
 
@@ -283,7 +284,7 @@ export async function renewRegression(regression: ScheduleRegression, options: R
   const found = await findViolation(huntFromBase(base), seeds, huntMs, signal, onRun);
   if (found === null)
     throw new UsageError(
-      `${name}: ${storedKnownBad} is not detected in ${seconds(huntMs)}`,
+      `${name}: a search of ${seconds(huntMs)} found no violation on the known-bad build ${storedKnownBad}`,
       "search longer with a larger --search-time",
     );
 
@@ -292,7 +293,7 @@ export async function renewRegression(regression: ScheduleRegression, options: R
     ...found,
     limitMs: shrinkMs,
     onProgress: ({ tried }) =>
-      onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${tried} ${tried === 1 ? "try" : "tries"}`),
+      onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${plural(tried, "try", "tries")}`),
   });
   const small = { ...(shrunk?.judged.plan ?? plan), system: replay.plan.system };
   const renewed = await createScheduleRegression(`seed ${plan.seed}`, small, knownBad);

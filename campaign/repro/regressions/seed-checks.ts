@@ -120,7 +120,7 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
 
   const [first] = withoutVerdict;
   if (first !== undefined) {
-    const why = `${withoutVerdict.length} of ${runs} runs without a verdict; seed ${first.seed}: ${first.summary}`;
+    const why = `${withoutVerdict.length} of ${plural(runs, "run")} without a verdict; seed ${first.seed}: ${first.summary}`;
     const starved =
       withoutVerdict.every(ranOutOfTime) && processorMsSince(cpu) < tookMs * availableParallelism() * starvedShare;
     return { kind: starved ? "starved" : "undecided", why, share: withoutVerdict.length / runs, runs };

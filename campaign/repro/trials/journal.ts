@@ -76,7 +76,11 @@ export class Journal {
       // The name of a workload can be the path of a module, so only those of the find itself may pass.
       const entry = value as Entry;
       const foreign = entry.candidate.workloads.find((name) => !this.find.plan.workload.name.split(",").includes(name));
-      if (foreign !== undefined) throw new UsageError(`${this.file} is damaged: the run has no workload ${foreign}`);
+      if (foreign !== undefined)
+        throw new UsageError(
+          `${this.file} is damaged: it names the workload ${foreign}, which the run does not have`,
+          "delete this file, and run the command again",
+        );
       return entry;
     });
     return entries.filter(({ classes }) => classes.join() === this.find.signature.classes.join());

@@ -140,7 +140,9 @@ export class Repeater {
     const isBestRefused = attempt.end === "refused" && isSameCandidate(step.candidate, search.best);
     this.#errorsInRow = run.valid === undefined && attempt.end !== "refused" ? this.#errorsInRow + 1 : 0;
     if (isBestRefused || this.#errorsInRow >= maxErrorsInRow)
-      throw new UsageError(`the repeats of ${search.find.folder} come to no verdict: ${run.summary}`);
+      throw new UsageError(
+        `Minos repeated ${search.find.folder}, but the new runs ended without a verdict: ${run.summary}`,
+      );
 
     search.add(attempt);
     options.onAttempt?.(attempt, search.attempts.length);

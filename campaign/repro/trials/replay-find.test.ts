@@ -105,5 +105,5 @@ test("a journal cannot bring a workload that the run does not have", async () =>
   for (const entry of journal.read())
     journal.append({ ...entry, candidate: { ...entry.candidate, workloads: ["log"] } });
 
-  expect(() => journal.read()).toThrow("the run has no workload log");
+  expect(() => journal.read()).toThrow("it names the workload log, which the run does not have");
 });

@@ -134,7 +134,7 @@ test("three runs in a row that end with an error end the search with their messa
   const crash: RunSummary = { exit_code: 255, duration_ms: 500, summary: "n1 did not boot" };
 
   await expect(repeaterOf({ run: () => Promise.resolve(crash) }).shrink()).rejects.toThrow(
-    "no verdict: n1 did not boot",
+    "without a verdict: n1 did not boot",
   );
 });
 

@@ -110,7 +110,8 @@ class Search<State> {
     this.#remaining = completed;
     for (let rank = 0; rank < count; rank++) {
       const operation = operations[memory.positionOf[rank] ?? -1];
-      if (operation === undefined) throw new Error(`invariant: no operation of rank ${rank}`);
+      if (operation === undefined)
+        throw new Error(`the search expected an operation at rank ${rank}, but has none there`);
       this.#byRank.push(operation);
       if (rank < completed) this.#isRead.push(model.isRead(operation));
     }
@@ -266,7 +267,8 @@ class Search<State> {
 
   #operation(rank: number): Operation {
     const operation = this.#byRank[rank];
-    if (operation === undefined) throw new Error(`invariant: no operation of rank ${rank}`);
+    if (operation === undefined)
+      throw new Error(`the search expected an operation at rank ${rank}, but has none there`);
     return operation;
   }
 
@@ -298,7 +300,7 @@ class Search<State> {
 
   #undoStep(): void {
     const step = this.#steps.pop();
-    if (step === undefined) throw new Error("invariant: no step to take back");
+    if (step === undefined) throw new Error("the search tried to undo its last step, but it has made no step");
     const { rank } = step;
     this.#state = step.state;
     this.#firstHash ^= this.#dead.hashOf(rank, 0);

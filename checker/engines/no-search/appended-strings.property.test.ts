@@ -24,9 +24,9 @@ test(`${count} random histories of strings are judged as brute force judges them
   for (const reason of [
     "no order",
     "a get of what was never written",
-    "there is a text before the first operation",
-    "a written text begins with another one",
-    "a text that was seen is written twice",
+    "the key already holds a text before the first operation",
+    "one written text is a prefix of another",
+    "a read shows a text that two operations have written",
   ])
     expect(seen.get(reason), reason).toBeGreaterThan(count / 200);
 });

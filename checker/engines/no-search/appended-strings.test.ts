@@ -48,7 +48,7 @@ describe("which engine answers", () => {
     const nested = [append("a", 0, 5), append("aa", 0, 5), get("aaa", 6, 7), get("aa", 8, 9)];
     expect(check(nested).keys[0]).toMatchObject({ valid: false, engine: "wing-gong" });
     const forced = check(nested, "no-search");
-    expect(forced.unknown[0]?.message).toContain("no-search cannot judge it: a written text begins with another one");
+    expect(forced.unknown[0]?.message).toContain("no-search cannot judge it: one written text is a prefix of another");
   });
 
   test("a violation found without a search has a minimal core, verified", () => {
@@ -121,13 +121,13 @@ describe("splitting", () => {
 
 describe("left to the search", () => {
   test("a text before the first operation", () => {
-    expect(judged([get("z", 0, 1)], "z")).toEqual(searchFor("there is a text before the first operation"));
+    expect(judged([get("z", 0, 1)], "z")).toEqual(searchFor("the key already holds a text before the first operation"));
     expect(judged([get("", 0, 1)], null)).toEqual([0]);
   });
 
   test("an empty text that is written", () => {
     const emptied = [append("a", 0, 1), put("", 2, 3), get("", 4, 5)];
-    expect(judged(emptied)).toEqual(searchFor("a written text begins with another one"));
+    expect(judged(emptied)).toEqual(searchFor("one written text is a prefix of another"));
     expect(check(emptied).keys[0]).toMatchObject({ valid: true, engine: "wing-gong" });
   });
 
@@ -135,7 +135,7 @@ describe("left to the search", () => {
     const twice = [append("a", 0, 1), append("a", 2, 3)];
     expect(judged([...twice, get("aa", 4, 5)])).toEqual([0, 1, 2]);
     expect(judged([append("a", 0, 1), put("b", 2, 3), append("a", 4, 5), get("ba", 6, 7)])).toEqual(
-      searchFor("a text that was seen is written twice"),
+      searchFor("a read shows a text that two operations have written"),
     );
   });
 
@@ -143,6 +143,8 @@ describe("left to the search", () => {
     const twice = [append("a", 0, 1), append("c", 2, 3), append("a", 4, 5), get("aca", 6, 7)];
     expect(judged([...twice, get("", 8, 9)])).toEqual({ kind: "violation", stuck: null });
     expect(judged([...twice, get("z", 8, 9)])).toEqual({ kind: "violation", stuck: 4 });
-    expect(judged([...twice, get("ac", 8, 9)])).toEqual(searchFor("a text that was seen is written twice"));
+    expect(judged([...twice, get("ac", 8, 9)])).toEqual(
+      searchFor("a read shows a text that two operations have written"),
+    );
   });
 });

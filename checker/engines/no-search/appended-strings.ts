@@ -33,18 +33,19 @@ export function judgeAppendedStrings(
   budget?: Budget,
 ): AppendedStringsAnswer {
   if (initial !== "" && typeof initial === "string")
-    return { kind: "not-applicable", reason: "there is a text before the first operation" };
+    return { kind: "not-applicable", reason: "the key already holds a text before the first operation" };
 
   const order = linearize(operations, scratch, budget);
   if (order instanceof Int32Array) return { kind: "linearizable", order };
 
   const repeatedStrings = writtenTwice(operations);
-  if (repeatedStrings === null) return { kind: "not-applicable", reason: "a written text begins with another one" };
+  if (repeatedStrings === null) return { kind: "not-applicable", reason: "one written text is a prefix of another" };
   if (repeatedStrings.length === 0) return { kind: "violation", stuck: order.stuck };
 
   const unambiguous = operations.filter((operation) => !showsAny(operation, repeatedStrings));
   const rest = linearize(unambiguous, scratch, budget);
-  if (rest instanceof Int32Array) return { kind: "not-applicable", reason: "a text that was seen is written twice" };
+  if (rest instanceof Int32Array)
+    return { kind: "not-applicable", reason: "a read shows a text that two operations have written" };
   return { kind: "violation", stuck: rest.stuck === null ? null : operations.indexOf(itemAt(unambiguous, rest.stuck)) };
 }
 
@@ -284,7 +285,8 @@ class AppendReader {
 
   #operation(row: number): Operation {
     const operation = this.operations[this.#rows.position[row] ?? -1];
-    if (operation === undefined) throw new Error(`invariant: no operation of row ${row}`);
+    if (operation === undefined)
+      throw new Error(`the checker expected an operation in row ${row} of the history, but found none`);
     return operation;
   }
 

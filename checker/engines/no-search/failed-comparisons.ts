@@ -28,7 +28,10 @@ export function placeFailedComparisons(
 
   const gaps = chooseGaps(columns, failed, rows, scratch);
   return gaps === null
-    ? { kind: "not-applicable", reason: "a failed cas fits nowhere into the first linearization found" }
+    ? {
+        kind: "not-applicable",
+        reason: "a cas that reported a mismatch has no place in the first order of operations that was tried",
+      }
     : merge(rows, failed, gaps, scratch);
 }
 

@@ -28,9 +28,11 @@ describe("random histories", () => {
     for (const reason of ["nowhere", "order", "fork", "zones"])
       expect(seen.get(reason), reason).toBeGreaterThan(count / 100);
     for (const reason of ["cycle", "not"]) expect(seen.get(reason), reason).toBeGreaterThan(count / 2_500);
-    expect(seen.get("a failed cas fits nowhere into the first linearization found")).toBeGreaterThan(count / 250);
-    expect(seen.get("a value that is looked at is written twice")).toBeGreaterThan(count / 250);
-    expect(seen.get("the initial value is written again and looked at")).toBeGreaterThan(count / 250);
+    expect(
+      seen.get("a cas that reported a mismatch has no place in the first order of operations that was tried"),
+    ).toBeGreaterThan(count / 250);
+    expect(seen.get("an operation observes a value that is written twice")).toBeGreaterThan(count / 250);
+    expect(seen.get("the initial value is written again, and an operation observes it")).toBeGreaterThan(count / 250);
     expect(seen.get("a cas writes the initial value")).toBeGreaterThan(count / 250);
   });
 });

@@ -134,7 +134,7 @@ const left: readonly (readonly [string, readonly Maker[], RegExp])[] = [
   [
     "an F needs an unknown write that was never seen",
     [put(1, 0, null), failedCas(0, 2, 3), put(2, 4, 5)],
-    /a failed cas fits nowhere/,
+    /a mismatch has no place/,
   ],
 ];
 

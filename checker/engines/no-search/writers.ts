@@ -73,8 +73,8 @@ function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
     if (isRewritten[number] === 1 && observed[number] === 1)
       reason =
         number === 0
-          ? "the initial value is written again and looked at"
-          : "a value that is looked at is written twice";
+          ? "the initial value is written again, and an operation observes it"
+          : "an operation observes a value that is written twice";
   return { writer, reason };
 }
 

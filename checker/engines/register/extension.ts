@@ -229,7 +229,8 @@ export class Extension {
   /** The index of the kind's first unknown operation that `#from` has not used. */
   #nextUnknown(kind: WriteKind): number {
     const index = kind.unknown[this.#from[kind.cell] ?? 0];
-    if (index === undefined) throw new Error("invariant: an unknown operation was called but is not listed");
+    if (index === undefined)
+      throw new Error("the checker expected another indeterminate write in its list, but the list is used up");
     return index;
   }
 

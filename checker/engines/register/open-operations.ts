@@ -134,13 +134,14 @@ export class OpenOperations {
 
   operation(index: number): RegisterOperation {
     const operation = this.plan.operations[index];
-    if (operation === undefined) throw new Error(`invariant: no operation ${index}`);
+    if (operation === undefined)
+      throw new Error(`the checker expected an operation with the index ${index}, but found none`);
     return operation;
   }
 
   #kind(index: number): WriteKind {
     const kind = this.plan.kindOf[index] ?? null;
-    if (kind === null) throw new Error("invariant: an indeterminate read is nothing to be linearized");
+    if (kind === null) throw new Error("the checker expected a write, but was asked to order an indeterminate read");
     return kind;
   }
 

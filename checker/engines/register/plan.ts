@@ -74,7 +74,8 @@ export function planSweep({ operations, values }: NumberedRegister, scratch: Scr
     const event = events[eventIndex] ?? 0;
     const index = event >> 1;
     const operation = operations[index];
-    if (operation === undefined) throw new Error("invariant: an event without an operation");
+    if (operation === undefined)
+      throw new Error("the checker expected each event to belong to an operation, but found one that does not");
     const kind = kindOf[index] ?? null;
     const slots = kind === null ? reads : writes;
     const isUnknown = operation.return === Infinity;
@@ -172,9 +173,10 @@ function orderEvents(operations: readonly RegisterOperation[], scratch: Scratch)
   let returnCount = 0;
   for (let index = 0; index < count; index++) {
     const operation = operations[index];
-    if (operation === undefined) throw new Error(`invariant: no operation ${index}`);
+    if (operation === undefined)
+      throw new Error(`the checker expected an operation with the index ${index}, but found none`);
     if (operation.required !== (operation.return !== Infinity))
-      throw new Error("invariant: what certainly happened has a return, and nothing else has");
+      throw new Error(`operation ${index} must have a return time if it certainly happened, and none otherwise`);
     callTimes[index] = operation.call;
     returnTimes[index] = operation.return;
     calls[index] = index;

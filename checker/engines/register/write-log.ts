@@ -156,7 +156,7 @@ export function placeReads({ operations, events, kindOf }: SweepPlan, writes: In
       if ((value === read.value) === (read.kind === "read")) break;
     }
     if (gap > writes.length || (latestCall[gap] ?? 0) > read.return)
-      throw new Error("invariant: a read that was linearized fits nowhere between the writes");
+      throw new Error("the checker accepted a read, but then found no place for it in the order of the writes");
 
     gapOf[index] = gap;
     const before = last[gap] ?? -1;

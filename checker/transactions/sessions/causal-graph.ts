@@ -145,7 +145,8 @@ export class CausalGraph {
       }
       round = nextRound;
     }
-    if (!childOf.has(write)) throw new Error("invariant: a chain is asked for only if there is a dependency");
+    if (!childOf.has(write))
+      throw new Error("the checker expected a chain of dependencies between two transactions, but found none");
 
     const path: number[] = [];
     for (let node = write; node >= 0; node = childOf.get(node) ?? -1) path.push(node);

@@ -119,7 +119,8 @@ export function edgeOf(versions: Versions, { from, to, kind }: Omit<Hop, "edge">
     (isWriteCycle ? null : conflictOf(versions, from, to, "wr")) ??
     conflictOf(versions, from, to, "ww") ??
     conflictOf(versions, from, to, "rw");
-  if (edge === null) throw new Error("invariant: every edge has two steps that conflict");
+  if (edge === null)
+    throw new Error("the checker expected two dependent transactions to have conflicting steps, but found none");
   return edge;
 }
 

@@ -29,7 +29,8 @@ export function versionEngine(versions: Versions): Engine {
 
   return (level, budget) => {
     const { forbids, precedence, mustSee } = levelRules[level];
-    if (forbids === null) throw new Error(`invariant: ${level} is decided in ../sessions/`);
+    if (forbids === null)
+      throw new Error(`the level ${level} needs the checker for sessions, but was given to the checker for versions`);
 
     const mask = kindsOf(forbids, precedence);
     // A broken level is explained by the cycles of all shapes and precedences that it forbids, the narrowest first.

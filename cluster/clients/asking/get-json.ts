@@ -35,7 +35,7 @@ async function openConnection(address: Address, signal: AbortSignal): Promise<Po
   let reader = new ResponseReader();
   const socket = await openSocket(address, signal, {
     onBytes(bytes) {
-      if (waiting === null) throw new Error("the server sent bytes that nothing had asked for");
+      if (waiting === null) throw new Error("the server sent data although no request was open");
       const response = reader.push(bytes);
       if (response === null) return;
 

@@ -31,7 +31,7 @@ export class CommandClient implements Client {
   ) {}
 
   async invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
-    if (this.#isInvoked) throw new Error("a client runs one operation at a time");
+    if (this.#isInvoked) throw new Error("a client got a new operation before its last one had ended");
     this.#isInvoked = true;
     try {
       return await this.#perform(invocation, hooks);

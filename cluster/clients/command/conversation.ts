@@ -89,7 +89,8 @@ export class Conversation {
    * `silence`, and the process stays busy until it answers after all. That late answer is dropped.
    */
   ask(request: Request, limitMs: number, check?: OutputCheck): Promise<Reply> {
-    if (this.#pending !== null) throw new Error("a client's process takes one request at a time");
+    if (this.#pending !== null)
+      throw new Error("Minos tried to send a request to a client's process that has not answered the last one");
     const id = ++this.#lastId;
     const line = JSON.stringify({ id, ...request });
     if (this.#isOver) return this.ended.then((exitStatus) => exit(exitStatus, { id, line }, this.errors));

@@ -253,7 +253,8 @@ export class Lease {
   /** Writes the request at once. The lease must be ready. */
   async ask(request: Request, limitMs: number, check?: OutputCheck): Promise<Reply> {
     const pooled = this.#process;
-    if (pooled === null) throw new Error("a request needs a process");
+    if (pooled === null)
+      throw new Error("Minos tried to send a request before a process of the client was ready for it");
     this.#isAsking = true;
     const reply = await pooled.conversation.ask(request, limitMs, check);
     this.#isAsking = false;

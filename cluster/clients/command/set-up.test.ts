@@ -44,7 +44,7 @@ test.each([[["db"]], [["db", "app-1"]]])(
   async (servers) => {
     expect(await failureWith(servers, "app-1")).toEqual({
       message: "the system did not serve the client, although app-1 did: db: open: refused",
-      hint: "if app-1 should get the clients, add --serve app-1; else raise x-minos.boot_timeout; the log of db is logs/db",
+      hint: "if app-1 should get the clients, add --serve app-1; otherwise raise x-minos.boot_timeout; the log of db is logs/db",
       seconds: 20,
     });
   },

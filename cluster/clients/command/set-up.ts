@@ -98,7 +98,7 @@ export class SetUp {
     const candidates = failing.length === 0 ? [] : nodes.filter(isOfOtherService);
 
     const serving = (await this.serving(candidates)).join();
-    const advice = `if ${serving} should get the clients, add --serve ${serving}; else raise x-minos.boot_timeout`;
+    const advice = `if ${serving} should get the clients, add --serve ${serving}; otherwise raise x-minos.boot_timeout`;
     if (serving !== "" && this.#errors.size > 0) earlyFailure.abort(this.#failure(`, although ${serving} did`, advice));
   }
 

@@ -39,9 +39,12 @@ const obstacles: Readonly<Record<string, ClockObstacle>> = {
   hidden: {
     why: "Linux hides the memory of %, so its timed waits cannot be translated",
     advice:
-      "that happens when a program changes its user by itself: start it as that user, or give Minos CAP_SYS_PTRACE",
+      "Linux does that when a program switches to another user, so start the program as that user, or give Minos CAP_SYS_PTRACE",
   },
-  traced: { why: "% starts a tracer, as debuggers, strace and LeakSanitizer do", advice: "run the node without it" },
+  traced: {
+    why: "% starts a tracer, as debuggers, strace and LeakSanitizer do",
+    advice: "run the node without that tracer",
+  },
   untraceable: {
     why: "the node has a tracer already, or this machine forbids ptrace",
     advice: "run Minos without a tracer",
@@ -54,9 +57,9 @@ const obstacles: Readonly<Record<string, ClockObstacle>> = {
   "too-many": { why: "the node has more than 16,384 threads or timers", advice: leaveOut },
   io_uring: {
     why: "% has ended without io_uring, whose time-outs cannot be translated",
-    advice: "configure it to use epoll",
+    advice: "configure the program to use epoll instead of io_uring",
   },
-  killed: { why: "the tracer of the clock was killed", advice: "look for a lack of memory" },
+  killed: { why: "the tracer of the clock was killed", advice: "check whether the machine ran out of memory" },
 };
 
 /** Why a node cannot have a clock of its own. */
@@ -140,7 +143,7 @@ export class NodeClock {
   /** Reads the node's clocks. Rejects with ClusterError unless the node runs. */
   async observe(): Promise<ClockReading> {
     const answer = await this.ask("show-clock");
-    if (answer === false) throw new ClusterError("the node does not run");
+    if (answer === false) throw new ClusterError("the node's clock cannot be used, because the node is not running");
 
     const reading = parseReading(answer);
     const { speed } = this.shared;

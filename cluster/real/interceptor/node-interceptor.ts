@@ -164,7 +164,9 @@ export class NodeInterceptor {
     const { point, others = [], skip } = order;
     const isValidPoint = !/\p{Cc}/u.test(point + others.join()) && point.length <= maxLineLength;
     if (!isValidPoint || !Number.isSafeInteger(skip) || skip < 0)
-      throw new ClusterError(`an interceptor cannot wait for ${JSON.stringify(point)} after ${skip} calls`);
+      throw new ClusterError(
+        `the crash point ${JSON.stringify(point)} with skip ${skip} is not valid: its name must be one short line, and skip must be a whole number of at least 0`,
+      );
 
     this.#orderForNextStart = order;
     const session = this.#session;

@@ -63,6 +63,7 @@ export function complaintIn(logTail: readonly string[]): string | null {
 export function blameInterceptor(error: ClusterError): ClusterError {
   const complaint = error instanceof SystemFailed ? complaintIn(error.logTail) : null;
   if (complaint === null) return error;
-  const hint = "docs/deep.md#crash-points says what an interceptor needs";
+  const hint =
+    "the interceptor is the program through which Minos watches a node's system calls; docs/deep.md#crash-points says what it needs";
   return new ClusterError(`the interceptor did not start: ${complaint}`, hint, error.logTail);
 }

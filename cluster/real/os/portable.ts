@@ -21,11 +21,15 @@ const answerWithinMs = 20_000;
 const avoidHungToolForMs = 120_000;
 
 function pathOf(name: string): string {
-  if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
+  if (process.platform === "win32")
+    throw new ClusterError("real nodes need Linux or macOS", "on Windows, run Minos in WSL");
 
   const path = findProgram(name);
   if (path === null)
-    throw new ClusterError(`there is no ${name} on this machine`, "install it, or use --on simulation");
+    throw new ClusterError(
+      `Minos needs the program ${name} to watch its nodes, but there is no ${name} on this machine`,
+      "install it, or use --on simulation",
+    );
   return path;
 }
 
@@ -34,7 +38,10 @@ type Tool = "ps" | "lsof" | "sysctl";
 /** When each program last hung. */
 const hungAtMs = new Map<Tool, number>();
 const hangError = (name: Tool): ClusterError =>
-  new ClusterError(`${name} gave no answer within ${answerWithinMs / 1000} s`, `try ${name} in a terminal`);
+  new ClusterError(
+    `${name} gave no answer within ${answerWithinMs / 1000} s`,
+    `check whether ${name} works in a terminal`,
+  );
 
 /** Throws at once if the tool hung recently. Otherwise each waiting caller would use up the time limit again. */
 function assertNotHung(name: Tool): void {
@@ -48,7 +55,7 @@ function assertNotHung(name: Tool): void {
 const failureError = (name: Tool, signalOrCode: unknown, stderr: string): ClusterError =>
   new ClusterError(
     `${name} keeps failing (${stderr.trim().split("\n")[0]?.slice(0, 200) || `it ended with ${String(signalOrCode)}`})`,
-    `try ${name} in a terminal`,
+    `check whether ${name} works in a terminal`,
   );
 
 async function run(name: Tool, args: readonly string[]): Promise<string> {

@@ -157,7 +157,8 @@ export class TrafficTracker {
 
   private newConnection(side: AcceptedSide, proxies: ReadonlyMap<string, MeshProxy>): Connection {
     const proxy = proxies.get(side.proxy);
-    if (proxy === undefined) throw new Error(`a socket of ${side.proxy}, which is not a link proxy`);
+    if (proxy === undefined)
+      throw new Error(`expected a socket of a proxy between two nodes, but found one of ${side.proxy}`);
     this.acceptedByProxy.set(proxy.name, (this.acceptedByProxy.get(proxy.name) ?? 0) + 1);
     return new Connection(side, proxy);
   }
@@ -439,7 +440,7 @@ function couldBePair(view: MeshView, connection: Connection, side: ObservedSide<
 
 /** The two directed links whose bytes a link proxy carries. */
 function linksOf({ role }: MeshProxy): { readonly upstream: string; readonly downstream: string } {
-  if (role.kind !== "link") throw new Error("not a link proxy");
+  if (role.kind !== "link") throw new Error("expected a proxy between two nodes, but found another kind of proxy");
   return { upstream: `${role.from}>${role.to}`, downstream: `${role.to}>${role.from}` };
 }
 

@@ -66,7 +66,8 @@ export class ProxyServer {
     const { host = "127.0.0.1", port = 0 } = this.settings;
     await once(this.http.listen({ host, port }), "listening");
     const bound = this.http.address();
-    if (bound === null || typeof bound === "string") throw new Error("an API without an address");
+    if (bound === null || typeof bound === "string")
+      throw new Error("the proxy's API server is listening, but has no address");
     return { host: bound.address, port: bound.port };
   }
 

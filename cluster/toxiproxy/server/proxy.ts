@@ -56,7 +56,7 @@ export class Proxy {
     server.on("error", () => undefined);
 
     const bound = server.address();
-    if (bound === null || typeof bound === "string") throw new Error("a TCP listener without an address");
+    if (bound === null || typeof bound === "string") throw new Error("a proxy is listening, but has no TCP address");
     this.server = server;
     this.listen = formatAddress(bound.address, bound.port);
     this.enabled = true;

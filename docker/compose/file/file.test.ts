@@ -76,7 +76,7 @@ describe("roles", () => {
     [{ serve: "app" }, /x-minos\.serve: expected a list/],
     [{ serve: ["web"] }, /x-minos\.serve: unknown service "web"; use app, db/],
     [{ nodes: ["db"], exclude: ["db"] }, /db is listed to get faults, but it is also excluded/],
-    [{ nodes: [] }, /no service gets faults/],
+    [{ nodes: [] }, /no service to inject faults into/],
     [{ client: "app" }, /app has several replicas/],
     [{ election_timeout: "2" }, /"2" is not a duration/],
     [{ allow: ["all"] }, /unknown value "all"/],

@@ -131,8 +131,9 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const servers = [...new Set(guess.servers)].map(nodeName);
 
   const [advice = extensionHint] = Object.values(inactive);
-  if (nodes.length === 0) throw new UsageError(`${file}: no service gets faults`, advice);
-  if (servers.length === 0) throw new UsageError(`${file}: no service gets clients`, advice);
+  if (nodes.length === 0) throw new UsageError(`${file}: Minos found no service to inject faults into`, advice);
+  if (servers.length === 0)
+    throw new UsageError(`${file}: Minos found no service for the clients to connect to`, advice);
   // A server without a network has no address. Clients on this machine would dial 127.0.0.1 instead. There they might
   // reach a real database that the user runs from the same compose file, so such a server is refused.
   const unreachable = servers.find((name) => client === null && model.services[name]?.network_mode === "none");
@@ -160,7 +161,10 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
 function assertUsableNames(containers: readonly string[], file: string): void {
   const duplicate = containers.find((name, index) => containers.indexOf(name) !== index);
   if (duplicate !== undefined)
-    throw new UsageError(`${file}: ${duplicate} names both a service and a replica`, "rename the service");
+    throw new UsageError(
+      `${file}: ${duplicate} is the name of a service, and also the name that Minos gives to a replica of another service`,
+      "rename the service",
+    );
 
   const invalid = containers.find((name) => !new RegExp(`^${nodeNamePattern}$`).test(name));
   if (invalid !== undefined) {
@@ -258,7 +262,8 @@ function parsePattern(text: string, origin: string): RegExp {
   try {
     // Compose prints each `$` doubled, which is undone here.
     const pattern = new RegExp(text.replaceAll("$$", "$"));
-    if (pattern.test("")) throw new Error(`"${text}" matches even an empty line`);
+    if (pattern.test(""))
+      throw new Error(`the pattern "${text}" matches even an empty line, so it would match every line of a log`);
     return pattern;
   } catch (error) {
     throw new UsageError(

@@ -98,7 +98,10 @@ export class Diversions implements ServiceConnections {
 
   async #filterOf({ from }: DirectedLink): Promise<Filter> {
     const filter = await this.project.filterOf(from);
-    if (filter === undefined) throw new ClusterError(`${from} has no packet filter`);
+    if (filter === undefined)
+      throw new ClusterError(
+        `Minos cannot redirect the connections of ${from}, because it has started no packet filter for that service`,
+      );
     return filter;
   }
 }

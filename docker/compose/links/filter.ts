@@ -38,7 +38,10 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
   const pending = new Map<string, (answer: readonly string[] | Error) => void>();
   // The start of the filter's error messages, which are quoted if it ends.
   let errorOutput = "";
-  const endedError = () => new ClusterError(`the packet filter of ${service} has ended${errorOutput}`);
+  const endedError = () =>
+    new ClusterError(
+      `the packet filter of ${service}, through which Minos injects network faults, has ended${errorOutput}`,
+    );
   createInterface({ input: output }).on("line", (line) => {
     const [id = "", ...fields] = line.split(" ");
     if (!/^\d+$/.test(id)) errorOutput += `: ${line}`.slice(0, maxErrorCharacters - errorOutput.length);

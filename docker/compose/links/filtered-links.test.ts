@@ -29,13 +29,13 @@ async function linksWith(...talking: readonly string[]) {
 test("a refused connection confirms no cut of nodes that never talk to each other", async () => {
   const { links } = await linksWith("client>a");
   await links.cut([{ from: a, to: b }], "reset");
-  await expect(links.attempt({ from: a, to: b })).rejects.toThrow(/do not talk/);
+  await expect(links.attempt({ from: a, to: b })).rejects.toThrow(/sent nothing over the links/);
 });
 
 test("a cut of nodes without a common network is confirmed only together with a real one", async () => {
   const { links } = await linksWith("b>a");
   await links.cut([{ from: a, to: far }], "reset");
-  await expect(links.attempt({ from: a, to: far })).rejects.toThrow(/do not talk/);
+  await expect(links.attempt({ from: a, to: far })).rejects.toThrow(/sent nothing over the links/);
   await links.cut([{ from: a, to: b }], "reset");
   expect(await links.attempt({ from: a, to: far })).toBe("refused");
 });

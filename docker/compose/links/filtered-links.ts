@@ -144,14 +144,14 @@ export class FilteredLinks implements LinkProxies {
     const state = this.#stateOf(link);
     const address = addressFor(state);
     if (state.cut === "reset" && !(await this.#isAnyPathCut(this.#kindOf(link))))
-      throw new ClusterError("the services do not talk over the links that are cut");
+      throw new ClusterError("the services sent nothing over the links that Minos cut, so the cut cannot be confirmed");
 
     // If the two share no network, no connection can be tried. The link then counts as being in the state that was set.
     if (address === null) return state.cut === "reset" ? "refused" : "accepted";
 
     const [answer] = await state.from.filter.request("dial", address);
     if (answer === "accepted" || answer === "refused") return answer;
-    throw new ClusterError(`${link.to} gave ${link.from} no answer`);
+    throw new ClusterError(`a test connection from ${link.from} to ${link.to} got no answer`);
   }
 
   readonly packets: Packets = {

@@ -50,7 +50,7 @@ function assertNotWritten({ name, from }: Request): void {
   if (written === undefined) return;
 
   running().files.disk.filesRead.add(written);
-  refuse(`it loads ${written} as a module, which it has written`);
+  refuse(`it writes the file ${written}, and then loads that file as a module`);
 }
 
 export class Modules {

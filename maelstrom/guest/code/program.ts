@@ -67,7 +67,7 @@ function checkRunner(args: readonly string[]): void {
 
   const unknownWord = words.find((word) => !isStarter(word) && !harmlessOptions.test(word));
   if (unknownWord === undefined && words.some(isRunner)) return;
-  throw new NotSimulated(unknownWord ? `it is started with ${unknownWord}` : "it is no program for Node.js");
+  throw new NotSimulated(unknownWord ? `it is started with ${unknownWord}` : "it is not a Node.js program");
 }
 
 /** The words after `#!` in a file's first line, if it has such a line. */

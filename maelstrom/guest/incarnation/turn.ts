@@ -45,7 +45,8 @@ let current: Incarnation | null = null;
  * way.
  */
 export function running(): Incarnation {
-  if (current === null) throw new Error("a simulated program runs outside of its turn");
+  if (current === null)
+    throw new Error("the code of a simulated node ran although the simulation had not scheduled it");
   return current;
 }
 
@@ -101,7 +102,8 @@ function switchTo(incarnation: Incarnation | null): void {
 
 /** Runs one turn. No tick or promise of Minos may be waiting, or it would run as the guest's. */
 export function takeTurn(incarnation: Incarnation, callback: Callback): void {
-  if (current !== null) throw new Error("the turn of a simulated program begins inside of another");
+  if (current !== null)
+    throw new Error("the simulation scheduled the code of a node while other simulated code was still running");
   switchTo(incarnation);
   try {
     callGuestCode(callback);

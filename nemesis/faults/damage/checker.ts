@@ -67,11 +67,11 @@ export function damageChecker(
 
   const warnings = [
     damagePromise === undefined
-      ? `files were damaged, and the description of ${name} does not say what it promises then (damagePromise)`
+      ? `files were damaged, and the description of ${name} does not say in its field damagePromise what the system promises then`
       : `files were damaged. The documentation says: ${damagePromise.message} (${damagePromise.source})`,
   ];
   const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => matchesFile(pattern, path)));
-  if (undamaged.length > 0) warnings.push(`no damage reached ${undamaged.join(", ")}`);
+  if (undamaged.length > 0) warnings.push(`no file was damaged on ${undamaged.join(", ")}`);
   const downBefore = count("down before");
   if (downBefore > 0)
     warnings.push(`${downBefore} of the faults that damage files hit a node that could no longer start`);

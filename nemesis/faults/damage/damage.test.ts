@@ -97,7 +97,7 @@ test("the preset takes each way before it repeats one", () => {
 
 test("a system that needs survivors gets no other fault beside damage", () => {
   const frail = { ...limits, system: systemWith({ needsSurvivor: true }) };
-  expect(problemsOf(faults, frail).join()).toContain("needs survivors");
+  expect(problemsOf(faults, frail).join()).toContain("needs some nodes to stay up");
   expect(drawn({ ...frail, seed: 1, nemesis: "damage" }).every(({ kind }) => kind === "damage-file")).toBe(true);
 });
 

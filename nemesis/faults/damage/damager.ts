@@ -84,7 +84,7 @@ export class Damager {
 
     const wanted = patterns.join(", ") || "a crash point so far";
     throw new ClusterError(
-      `no file that has data and belongs to ${node} alone matches ${wanted}; name another, or damage it later`,
+      `Minos found no file of ${node} to damage that matches ${wanted}; the file must hold data and belong to this node alone, so name another file, or let the fault begin later`,
     );
   }
 

@@ -4,6 +4,7 @@
 // A `crash-point` fault whose point does not come is still confirmed, as a plain kill. So a run could pass without ever
 // having tested a crash point. This checker makes the verdict of such a run unknown.
 import type { Checker, Result } from "../../../checker/index.js";
+import { plural } from "../../../common/index.js";
 import { isLogPoint, type KnownPoint, type PointCoverage } from "./coverage.js";
 import type { FaultEvidence } from "../../../history/index.js";
 
@@ -63,7 +64,7 @@ function checkCoverage({ points, selections }: Coverage, mustMeetPoint: boolean)
   const reason = {
     code: "vacuous",
     cause: "fault-unconfirmed",
-    message: `no fault was injected at a crash point; ${filePoints.length} points of files were seen`,
+    message: `no fault was injected at a crash point; Minos saw ${plural(filePoints.length, "crash point")} in files`,
     advice: adviceWithoutInjection(selections.size > 0, filePoints.length > 0),
   } as const;
   return { valid: "unknown", unknown: [reason], table };

@@ -59,7 +59,7 @@ export const clocks = {
     const kinds = toleratedKinds(limits.system.clockTolerance ?? { offsetMs: Infinity });
     if (kinds.length === 0)
       throw new Error(
-        "--nemesis clocks: the system tolerates no wrong clock; to inject one anyway, name a kind of fault, such as clock-jump",
+        "--nemesis clocks: the system tolerates no wrong clock, so this preset has nothing to inject; to change a clock anyway, name a kind of fault, such as clock-jump",
       );
     assertDrawable(kinds, limits);
 

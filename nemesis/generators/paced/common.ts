@@ -43,7 +43,9 @@ export function faultCountToFillRun(preset: string, { timeLimitMs }: ScheduleLim
   if (count <= maxFaults) return count;
 
   const minutes = Math.floor((maxFaults * minMsPerFault) / 60_000);
-  throw new Error(`--nemesis ${preset}: one run lasts at most ${minutes} minutes; make several with minos campaign`);
+  throw new Error(
+    `--nemesis ${preset}: one run can last at most ${minutes} minutes; lower --time-limit, or make several runs with minos campaign`,
+  );
 }
 
 /** Marks all faults except the first `requiredCount` as droppable, so that the time limit may cut them off. */

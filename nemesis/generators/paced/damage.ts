@@ -49,7 +49,8 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
     .flatMap((layout) => tiersOf(layout, limits.system.services))
     .filter(({ members }) => members.length >= 3)
     .map((layout): DamagedGroup => ({ ...layout, minority: drawMinority(layout, limits, random) }));
-  if (groups.length === 0) throw new Error("--nemesis damage targets only a minority: use groups of three or more");
+  if (groups.length === 0)
+    throw new Error("--nemesis damage harms only a minority of a group, so each group needs three or more nodes");
 
   const count = faultCountToFillRun("damage", limits, quietMs);
   const variants = random.shuffle(damageVariants);

@@ -42,7 +42,7 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
     );
   if (system.needsSurvivor === true && groups.some(({ members }) => members.length < 3))
     throw new Error(
-      "an upgrade stops nodes, and this system needs survivors: give each group three or more nodes, so that some always keep running",
+      "an upgrade stops nodes, but this system needs some nodes to keep running at all times: give each group three or more nodes",
     );
 
   // A fault and its recovery take about twice the length of a leader's outage, plus a second. The upgrade of a node

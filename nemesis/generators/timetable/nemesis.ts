@@ -50,7 +50,7 @@ function drawKinds(kinds: readonly string[], seed: number, limits: ScheduleLimit
   }
 
   if (hasUserKinds(faults)) return faults;
-  throw new Error(`a load of ${limits.timeLimitMs} ms has no room for ${userKinds.join(", ")}: raise the time limit`);
+  throw new Error(`a load of ${limits.timeLimitMs} ms is too short for ${userKinds.join(", ")}: raise --time-limit`);
 }
 
 const containsKind = (faults: Faults, kind: string): boolean => faults.some((fault) => fault.kind === kind);
@@ -150,7 +150,7 @@ export function assertDrawable(kinds: readonly string[], limits: ScheduleLimits)
     const isDrawable = hasTemplate(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
     const reason = whyUnable(kind, limits);
     if (reason !== null) {
-      problems.push(`${kind}: the cluster cannot do it: ${reason}`);
+      problems.push(`${kind}: this fault cannot be injected here: ${reason}`);
       isUnsupported = true;
     } else if (!isDrawable) {
       problems.push(

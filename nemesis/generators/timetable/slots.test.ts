@@ -304,7 +304,7 @@ describe("a drawn schedule", () => {
       expect(new Set(ask().map((fault) => fault.kind))).toEqual(new Set([kind]));
     }
     expect(() => draw(1, { nemesis: "kill,pause", capabilities: unable("pause") })).toThrow(
-      /^--nemesis: pause: the cluster cannot do it: no such thing here$/,
+      /^--nemesis: pause: this fault cannot be injected here: no such thing here$/,
     );
   });
 

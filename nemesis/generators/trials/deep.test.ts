@@ -22,7 +22,9 @@ test("a group that needs a survivor is never down as a whole", () => {
   expect(JSON.stringify(deep({ system: systemWith({ needsSurvivor: true, claimsDurability: true }) }))).not.toMatch(
     /kill-again|behind_ms/,
   );
-  expect(() => deep({ ...limitsOf(1, 1), system: systemWith({ needsSurvivor: true }) })).toThrow("needs survivors");
+  expect(() => deep({ ...limitsOf(1, 1), system: systemWith({ needsSurvivor: true }) })).toThrow(
+    "needs some nodes to keep running",
+  );
 });
 
 test("a pause and a partition outlast the lease", () => {

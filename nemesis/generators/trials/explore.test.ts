@@ -54,7 +54,7 @@ test("a family that the test cannot take is refused, with those that it can", ()
   expect(namesFor(limits)).not.toContain("compactions");
   expect(namesFor(takingAll)).toEqual(familyNames.filter((name) => !(name in ownTests)));
   expect(() => drawn({ ...limitsOf(1, 1), seed: 1, nemesis: "explore,churn" })).toThrow(
-    "cannot take churn; it can take crash-points",
+    "does not support churn; it supports crash-points",
   );
 });
 

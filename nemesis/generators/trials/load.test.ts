@@ -46,7 +46,7 @@ test("slow watchers meet a compaction in each of their trials, after they have h
 
 test("clients that cannot use a relay get no trials of slow readers", () => {
   const withoutRelays = { ...limits, capabilities: unable("break-connections") };
-  expect(() => trialsOf("explore,slow-readers", withoutRelays)).toThrow("cannot take slow-readers");
+  expect(() => trialsOf("explore,slow-readers", withoutRelays)).toThrow("does not support slow-readers");
 });
 
 test("the pause of quiet elections begins during the first outage, and outlasts the start of the last", () => {

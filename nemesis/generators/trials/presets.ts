@@ -51,8 +51,8 @@ function chooseFamilies(names: readonly string[], limits: ScheduleLimits, random
   const impossibleName = names.find((name) => !possibleNames.includes(name));
   if (impossibleName !== undefined || possibleNames.length === 0) {
     const refused = impossibleName ?? "any fault";
-    const alternatives = possibleNames.join(", ") || "more with three nodes";
-    throw new Error(`--nemesis explore: this test cannot take ${refused}; it can take ${alternatives}`);
+    const alternatives = possibleNames.join(", ") || "more faults if you give it three nodes";
+    throw new Error(`--nemesis explore: this test does not support ${refused}; it supports ${alternatives}`);
   }
 
   const opening = familiesNamed(possibleNames).filter(({ opensEachRun }) => opensEachRun === true);
@@ -85,7 +85,7 @@ function assertDeepCanRun(limits: ScheduleLimits): void {
   );
   if (hasNoTarget)
     throw new Error(
-      "--nemesis deep kills nodes, and this system needs survivors: give each group three or more nodes, so that some always keep running",
+      "--nemesis deep kills nodes, but this system needs some nodes to keep running at all times: give each group three or more nodes",
     );
 }
 

@@ -23,5 +23,5 @@ test("the leader goes while the disk of a follower is slow, and then all nodes r
 test("a system that needs survivors gets no such trial", () => {
   const limits = { ...limitsOf(3, 3, 60_000), system: systemWith({ needsSurvivor: true }) };
 
-  expect(() => trialsOf(limits)).toThrow("cannot take slow-followers");
+  expect(() => trialsOf(limits)).toThrow("does not support slow-followers");
 });

@@ -50,11 +50,13 @@ function readKeyRows({ checkers }: Verdict, section: Uint8Array, { key, keys: na
 export function decodeRun(sections: readonly Uint8Array[]): Run {
   const [json, linearizations, ...columns] = sections;
   if (json === undefined || linearizations === undefined || columns.length !== sectionCount)
-    throw new Error("the data of this report is not whole");
+    throw new Error("the data of this report is incomplete");
 
   const payload = JSON.parse(new TextDecoder().decode(json)) as Payload;
   if (payload.version !== payloadVersion)
-    throw new Error(`the data of this report has version ${String(payload.version)}`);
+    throw new Error(
+      `the data of this report has version ${String(payload.version)}, but this page reads version ${String(payloadVersion)}`,
+    );
 
   setPageClock(pageClock(payload.plan));
   const operations = withStepKeys(decodeOperations(columns, payload.operations));

@@ -20,7 +20,7 @@ export function inflated(bytes: Uint8Array): Response {
 /** Takes the bytes out of the script element with this id. Throws if the page has no such element. */
 export function takeData(id: string): Uint8Array {
   const element = document.querySelector(`#${id}`);
-  if (element === null) throw new Error("this page carries no run: it is the empty viewer");
+  if (element === null) throw new Error("this page is the empty template of a report, and holds no run");
 
   const data = fromBase64(element.textContent ?? "");
   // These elements hold the largest strings of the page. Removing one lets the browser free that memory.

@@ -180,6 +180,6 @@ class DecisionFetcher {
       if (!reader.take(decisions) || isEnough) return reader;
     }
     // Returning a truncated log would make the later writes look lost, so this is an error.
-    throw new Error(`it has more than ${reader.from()} decisions`);
+    throw new Error(`the node's log has more than ${reader.from()} decisions, which is more than Minos reads`);
   }
 }

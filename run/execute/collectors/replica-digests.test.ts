@@ -77,7 +77,11 @@ test.each([
 test.each<[string, () => unknown, string]>([
   ["lags", () => ({ ...wrong, position: 6 }), "n2 was at position 6, and n1 at 7"],
   ["does not answer", () => Promise.reject(new Error("refused")), "n2 gave no digest: refused"],
-  ["misspells its position", () => ({ ...wrong, postion: 6 }), "n2 gave no digest: a digest is null, or has"],
+  [
+    "misspells its position",
+    () => ({ ...wrong, postion: 6 }),
+    "n2 gave no digest: `digest` must answer null, or an object",
+  ],
 ])("a replica that %s is not accused, and the run says why it was not compared", async (_, ofN2, why) => {
   expect(await compare((node) => (node === "n2" ? ofN2() : { ...right, position: 7 }))).toEqual({
     notes: [{ nodes: ["n1", "n3"], incomplete: expect.stringContaining(why) }],

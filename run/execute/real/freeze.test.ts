@@ -149,7 +149,7 @@ test("a freeze blocks changes and stops timers and the clock; Ctrl-C ends it", a
   const guarded = freeze.guarded(made.cluster);
   await guarded.processes.kill(n1);
   const done = freeze.begin();
-  await expect(guarded.processes.kill(n1)).rejects.toThrow("everything is frozen");
+  await expect(guarded.processes.kill(n1)).rejects.toThrow("Minos has frozen the cluster");
   await expect(guarded.processes.observe(n1)).resolves.toMatchObject({ state: "paused" });
   let over = false;
   const timer = freeze.delay(1, new AbortController().signal).then(() => {

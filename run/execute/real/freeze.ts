@@ -6,7 +6,7 @@
 // violation.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../../../common/index.js";
+import { messageOf, plural } from "../../../common/index.js";
 import { delayWithTimer as elapse } from "../../../nemesis/index.js";
 import { ClusterError, isFaultTarget, type Cluster, type NodeName, type StatusSample } from "../../../cluster/index.js";
 import type { FrozenNode, FrozenReport } from "../../frozen-report.js";
@@ -77,7 +77,7 @@ export class Freeze {
           if (typeof value !== "function") return value;
           return (...args: readonly unknown[]): unknown =>
             this.#frozen && changesCluster(String(name))
-              ? Promise.reject(new ClusterError("everything is frozen, as a violation was seen"))
+              ? Promise.reject(new ClusterError("Minos has frozen the cluster, because it saw a violation"))
               : Reflect.apply(value, target, args);
         },
       });
@@ -117,7 +117,7 @@ export class Freeze {
     note(
       allPausedAfterMs === null
         ? `${frozenNote}not every node could be paused`
-        : `${frozenNote}${confirmedAfterMs.length} nodes seen paused, the last ${allPausedAfterMs.toFixed(1)} ms after the violation was seen (${describePauses(paused)})`,
+        : `${frozenNote}${plural(confirmedAfterMs.length, "node")} seen paused, the last ${allPausedAfterMs.toFixed(1)} ms after the violation was seen (${describePauses(paused)})`,
     );
 
     const copyBeganMs = performance.now();

@@ -68,7 +68,7 @@ export function whyNotFlushing({ node, facts }: Candidate): Rejection | null {
   const isTraced = countsIn(facts).some((counts) => counts.node === node);
   if (!isTraced) {
     const why = `Minos could not see whether ${node} flushes its disk: the kernel has no tracefs, or a note in the history says why the trace could not be read`;
-    return { why, advice: "cut the power on a machine whose kernel has tracefs" };
+    return { why, advice: "run this test on a machine whose kernel has tracefs, so that Minos can see the flushes" };
   }
 
   const missing = missingFlushesIn(facts).find((other) => serviceOf(system, other.node) === serviceOf(system, node));

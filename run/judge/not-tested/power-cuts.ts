@@ -63,7 +63,7 @@ export function whyFsyncNotTested(candidate: Candidate): Rejection | null {
 
   const keepsDataOnDisk = facts.input.isVirtual || diskActivityOf(candidate)?.isReadBack === true;
   if (!keepsDataOnDisk) {
-    const advice = "if it stores data, keep that in a volume, or in the `dataDirectory` of a module";
+    const advice = "if this node stores data, keep the data in a volume, or in the `dataDirectory` of a module";
     return { why: `nothing shows that ${node} keeps its data on a disk that lost its power`, advice };
   }
 

@@ -104,10 +104,10 @@ test("a status behind a whole answer counts, also in trailers that take several 
 });
 
 test.each<[string, Serve, string]>([
-  ["no trailers", (stream, request) => (stream.respond(head), stream.end(request)), "the answer has no status"],
-  ["trailers without a status", (stream, request) => answer(stream, request, { other: "0" }), "no status"],
-  ["half a message", (stream, request) => answer(stream, request.subarray(0, -1)), "not one message"],
-  ["two messages", (stream, request) => answer(stream, Buffer.concat([request, request])), "not one message"],
+  ["no trailers", (stream, request) => (stream.respond(head), stream.end(request)), "has no gRPC status"],
+  ["trailers without a status", (stream, request) => answer(stream, request, { other: "0" }), "no gRPC status"],
+  ["half a message", (stream, request) => answer(stream, request.subarray(0, -1)), "exactly one gRPC message"],
+  ["two messages", (stream, request) => answer(stream, Buffer.concat([request, request])), "exactly one gRPC message"],
   ["a reset", (stream) => stream.close(constants.NGHTTP2_REFUSED_STREAM), "RST_STREAM with code 7"],
   ["the end of the connection", (stream) => stream.session?.destroy(), "Connection dropped"],
 ])("a call that gets %s rejects, and is not sent again", async (_, serve, problem) => {

@@ -303,7 +303,7 @@ export class Channel {
     // A stream's pieces are not collected. Its answer is an empty message, so that the call ends as any other does.
     call.answer = call.onStream === undefined ? Buffer.concat([call.answer ?? noBytes, content]) : emptyMessage;
     if (call.answer.length > maxAnswerBytes) throw new Error(`an answer has more than ${maxAnswerBytes} bytes`);
-    if ((flags & flag.endStream) !== 0) this.#end(call, new Error("the answer has no status"));
+    if ((flags & flag.endStream) !== 0) this.#end(call, new Error("etcd's answer has no gRPC status"));
   }
 
   #onHeadersFrame(call: Call | undefined, type: number, flags: number, payload: Buffer): void {
@@ -317,7 +317,8 @@ export class Channel {
     const error = this.#errorIn(bytes);
     if (error !== null) return this.#end(call, error);
     const { answer } = call;
-    if (answer === null || !isOneMessage(answer)) return this.#end(call, new Error("the answer is not one message"));
+    if (answer === null || !isOneMessage(answer))
+      return this.#end(call, new Error("etcd's answer does not hold exactly one gRPC message"));
     this.#end(call, new Message(answer, messagePrefixBytes));
   }
 

@@ -34,7 +34,7 @@ export function decodeHeaders(block: Buffer): ReadonlyMap<string, string> {
     const length = readInteger(7);
     const bytes = block.subarray(offset, offset + length);
     offset += length;
-    if (bytes.length < length) throw new Error("a header ends inside a text");
+    if (bytes.length < length) throw new Error("an HTTP/2 header of etcd's answer ends in the middle of a string");
     return isHuffman ? decodeHuffman(bytes) : bytes.toString("latin1");
   };
 

@@ -13,7 +13,9 @@ export function eachMessage(onMessage: (message: Message) => void): (piece: Buff
     while (unread.length >= prefixBytes) {
       const end = prefixBytes + unread.readUInt32BE(1);
       if (unread[0] !== 0 || end > maxBytes)
-        throw new Error(`a message is compressed, or has more than ${maxBytes} bytes`);
+        throw new Error(
+          `the client cannot read a message from etcd, because it is compressed or has more than ${maxBytes} bytes`,
+        );
       if (end > unread.length) return;
       onMessage(new Message(unread, prefixBytes, end));
       unread = unread.subarray(end);

@@ -92,5 +92,5 @@ test("a poll returns nothing before its offset, and no more than its limit", asy
 
 test("a poll is empty only if it has read up to the last stable offset", async () => {
   expect(await consumed("A:x:k8 A:commit", {})).toEqual([]);
-  await expect(consumed("A:x:k8 A:commit", { end: 3 })).rejects.toThrow("brought no record");
+  await expect(consumed("A:x:k8 A:commit", { end: 3 })).rejects.toThrow("returned no record");
 });

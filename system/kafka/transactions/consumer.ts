@@ -93,7 +93,8 @@ export async function consume(router: Router, wanted: Wanted, limits: Limits): P
     const next = Number(fetched.messages.at(-1)?.offset ?? -1) + 1;
     const end = Number(isCommittedOnly ? fetched.lastStableOffset : fetched.highWatermark);
     if (Math.max(offset, next) >= end) return [];
-    if (next <= offset) throw new Error("a fetch below the end of the log brought no record");
+    if (next <= offset)
+      throw new Error("Kafka returned no record, although the requested offset lies before the end of the log");
     offset = next;
   }
 }

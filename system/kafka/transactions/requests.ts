@@ -238,7 +238,7 @@ export function offsetFetch(group: string, partition: number): Request<number | 
     });
     throwErrorCode(decoder);
 
-    if (offset === undefined) throw new Error("the coordinator named no offset");
+    if (offset === undefined) throw new Error("the answer of Kafka's group coordinator holds no offset");
     return offset === none ? null : offset;
   }
 

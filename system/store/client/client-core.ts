@@ -168,7 +168,7 @@ export class ClientCore {
   }
 
   #invoke(invocation: Invocation, timeoutMs: number): void {
-    if (this.#open !== null) throw new Error("an operation is open: a client does one at a time");
+    if (this.#open !== null) throw new Error("the client got a new operation before its last one had ended");
     if (this.#dead) throw new Error("the client is closed");
 
     const operation = toOperation(invocation);
@@ -240,7 +240,7 @@ export class ClientCore {
     // Ignore an answer that belongs to no attempt of the open operation, such as a late one to an earlier operation.
     if (open === null || !open.attempts.has(response.id) || open.number === null) return;
     if (response.result.function !== open.operation.function) {
-      this.#finish("the answer is of another operation");
+      this.#finish("the answer belongs to another operation");
       return;
     }
 

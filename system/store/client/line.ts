@@ -139,7 +139,7 @@ class Connection {
   }
 
   #receive(response: ClientResponse | null): void {
-    if (response === null) throw new Error("a malformed response");
+    if (response === null) throw new Error("the node sent a malformed response");
     if (this.seatCount === 1) this.#clients[0]?.response(response);
     else this.#clients[response.id % seats]?.response({ ...response, id: Math.floor(response.id / seats) });
   }

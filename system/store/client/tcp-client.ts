@@ -39,7 +39,7 @@ export class TcpClient implements Client {
   }
 
   async invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientReply> {
-    if (this.#core.busy) throw new Error("an operation is open: a client does one at a time");
+    if (this.#core.busy) throw new Error("the client got a new operation before its last one had ended");
     if (this.#core.dead) throw new Error("the client is closed");
     if (this.#line?.isWasteful() === true) this.#lose("moved to a shared connection");
 

@@ -154,7 +154,7 @@ describe("taking the table", () => {
   test("a disk with another cluster's table is refused at the start", () => {
     const start = (): LoneCore =>
       new LoneCore({ node: 1, state: { table: { ...tableOf(3, 3), clusterId: "another" } } });
-    expect(start).toThrow("the partition table on this disk is refused: it is another cluster's");
+    expect(start).toThrow("the node cannot use the partition table on its disk: it belongs to another cluster");
   });
 
   test("without a table clients are refused, definitely", () => {

@@ -49,7 +49,7 @@ export class Bootstrap {
   restore(table: PartitionTable | null): void {
     if (table !== null) {
       const refusal = refuseTable(table, this.configuration);
-      if (refusal !== null) throw new Error(`the partition table on this disk is refused: ${refusal}`);
+      if (refusal !== null) throw new Error(`the node cannot use the partition table on its disk: ${refusal}`);
       this.#take(table);
       return;
     }

@@ -66,7 +66,7 @@ test("what is compacted is decided: it cannot be truncated", () => {
   const log = new CommandLog();
   for (const number of [1, 2, 3]) log.append(put(number));
   log.compact(2, (key) => key);
-  expect(() => log.truncate(1)).toThrow("decided commands end at 2");
+  expect(() => log.truncate(1)).toThrow("its first 2 commands are decided");
 });
 
 test("commands are cut into messages of bounded count and size, none lost, and there is always one message", () => {

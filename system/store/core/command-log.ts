@@ -54,9 +54,11 @@ export class CommandLog {
   }
 
   get(index: number): Command {
-    if (index < this.#start) throw new Error(`the log is trimmed below ${this.#start}, so it lacks ${index}`);
+    if (index < this.#start)
+      throw new Error(`the log has been trimmed up to index ${this.#start}, so it no longer has command ${index}`);
     const command = index < this.#compacted ? this.#expand(index) : this.#tail[index - this.#compacted];
-    if (command === undefined) throw new Error(`the log has ${this.length} commands, none at ${index}`);
+    if (command === undefined)
+      throw new Error(`expected a command at index ${index}, but the log has the length ${this.length}`);
     return command;
   }
 
@@ -75,7 +77,9 @@ export class CommandLog {
   /** Drops the commands from index `length` on. Throws if one of them is compacted, and therefore decided. */
   truncate(length: number): void {
     if (length < this.#compacted)
-      throw new Error(`decided commands end at ${this.#compacted}, cannot truncate to ${length}`);
+      throw new Error(
+        `the log cannot be truncated to the length ${length}, because its first ${this.#compacted} commands are decided`,
+      );
     if (length < this.length) this.#tail.length = length - this.#compacted;
   }
 
@@ -110,7 +114,7 @@ export class CommandLog {
     const offset = (this.#compacted - this.#base) % CHUNK_LENGTH;
     if (offset === 0) this.#chunks.push(newChunk());
     const chunk = this.#chunks[this.#chunks.length - 1];
-    if (chunk === undefined) throw new Error("the log has no chunk for its next command");
+    if (chunk === undefined) throw new Error("the log has not allocated memory for its next command");
     this.#compacted += 1;
 
     if (command.type !== "operation") {
@@ -136,7 +140,7 @@ export class CommandLog {
   /** Rebuilds a compacted command from the columns. */
   #expand(index: number): Command {
     const chunk = this.#chunks[Math.floor((index - this.#base) / CHUNK_LENGTH)];
-    if (chunk === undefined) throw new Error(`the log has no chunk for ${index}`);
+    if (chunk === undefined) throw new Error(`the log has no memory allocated for the command at index ${index}`);
     const offset = (index - this.#base) % CHUNK_LENGTH;
     const kind = chunk.kinds[offset];
     if (kind === kinds.noop) return noop;

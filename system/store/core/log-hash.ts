@@ -51,7 +51,7 @@ export class LogHash {
     const offset = ((this.#length - this.#base) % CHUNK_LENGTH) * 2;
     if (offset === 0) this.#chunks.push(new Uint32Array(CHUNK_LENGTH * 2));
     const chunk = this.#chunks[this.#chunks.length - 1];
-    if (chunk === undefined) throw new Error("the chain has no chunk for its next hash");
+    if (chunk === undefined) throw new Error("the list of the log's hashes has not allocated memory for its next hash");
     chunk[offset] = digest.high;
     chunk[offset + 1] = digest.low;
 

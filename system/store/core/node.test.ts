@@ -113,7 +113,7 @@ test("a core is restored once, first of all", () => {
         decided: 0,
       },
     }),
-  ).toThrow("a core is restored once");
+  ).toThrow('the event "restored" a second time');
 });
 
 test("a disk that contradicts itself is refused at the start", () => {

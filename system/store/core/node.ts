@@ -63,11 +63,11 @@ class Node implements Core {
   #dispatch(event: CoreEvent): void {
     if (event.type === "clock") return this.#lease.onClock(event.wallMs);
     if (this.#restored === null && event.type !== "restored")
-      throw new Error(`the first event is "restored", not "${event.type}"`);
+      throw new Error(`a node's first event must be "restored", but it got "${event.type}"`);
 
     switch (event.type) {
       case "restored":
-        if (this.#restored !== null) throw new Error("a core is restored once");
+        if (this.#restored !== null) throw new Error('the node got the event "restored" a second time');
         this.#restored = event.state;
         this.#bootstrap.restore(event.state.table);
         return;
@@ -136,7 +136,7 @@ class Node implements Core {
   /** Joins this node's group. The bootstrap calls this once, as soon as the node has the partition table. */
   #join(table: PartitionTable): void {
     const restored = this.#restored;
-    if (restored === null) throw new Error("a table arrived before the state was restored");
+    if (restored === null) throw new Error("the node got a partition table before it had restored its state from disk");
 
     const parts = {
       settings: this.#configuration,

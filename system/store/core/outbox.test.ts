@@ -83,5 +83,7 @@ test("an answer waits for nothing: it rests on a decision, which is durable at a
 });
 
 test("a write that was never asked for cannot be durable", () => {
-  expect(() => new Outbox().persisted(1)).toThrow("write 1 is durable but only 0 were asked for");
+  expect(() => new Outbox().persisted(1)).toThrow(
+    "write 1 was reported as durable, but the last write that the node asked for is 0",
+  );
 });

@@ -44,7 +44,9 @@ export class Outbox {
   /** Notes that all writes up to this number are durable. */
   persisted(write: number): void {
     if (write > this.#lastWrite)
-      throw new Error(`write ${write} is durable but only ${this.#lastWrite} were asked for`);
+      throw new Error(
+        `write ${write} was reported as durable, but the last write that the node asked for is ${this.#lastWrite}`,
+      );
     this.#persistedWrite = Math.max(this.#persistedWrite, write);
   }
 

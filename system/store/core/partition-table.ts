@@ -71,7 +71,7 @@ export function equalTables(left: PartitionTable, right: PartitionTable): boolea
 
 /** Returns why this node cannot use the table, or null. */
 export function refuseTable(table: PartitionTable, configuration: CoreConfiguration): string | null {
-  if (table.clusterId !== configuration.clusterId) return "it is another cluster's";
+  if (table.clusterId !== configuration.clusterId) return "it belongs to another cluster";
   const groups = assignGroups(configuration.nodes, configuration.replication, configuration.spares);
   if (table.replication !== configuration.replication || JSON.stringify(table.groups) !== JSON.stringify(groups))
     return "it was made for another configuration";

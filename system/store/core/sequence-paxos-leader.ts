@@ -99,7 +99,8 @@ export class LeaderRole {
   /** Begins to lead: promises the new ballot itself, and asks all peers to do the same. */
   start(ballot: Ballot): void {
     const state = this.#state;
-    if (compareBallots(ballot, state.promised) <= 0) throw new Error("a leader's ballot must be above its promise");
+    if (compareBallots(ballot, state.promised) <= 0)
+      throw new Error("the node tried to lead with a ballot that is not above the one that it has promised");
 
     this.#ballot = ballot;
     state.role = "leader";
@@ -289,7 +290,7 @@ export class LeaderRole {
   #synchronise(id: NodeId, peer: Peer, promise: PeerPromise): void {
     const state = this.#state;
     const greatest = this.#greatest;
-    if (greatest === null) throw new Error("followers are synchronised only once a log was chosen");
+    if (greatest === null) throw new Error("the leader tried to synchronise a follower before it had chosen its log");
 
     const base = equalBallots(promise.accepted, greatest.accepted)
       ? Math.min(Math.max(greatest.length, promise.decided), promise.length)

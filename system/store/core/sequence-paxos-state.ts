@@ -116,7 +116,8 @@ export class PaxosState {
 
   promise(ballot: Ballot): void {
     const order = compareBallots(ballot, this.#promised);
-    if (order < 0) throw new Error("a promise never shrinks");
+    if (order < 0)
+      throw new Error("the node tried to promise a ballot that is lower than the one that it has already promised");
     if (order === 0) return;
     this.#promised = ballot;
     this.outbox.store({ type: "promised", ballot });
@@ -141,7 +142,10 @@ export class PaxosState {
 
   /** Replaces the log from `base` on. It skips decided commands, which are equal in all logs. */
   replaceTail(base: number, suffix: readonly Command[]): void {
-    if (base > this.log.length) throw new Error(`a log of ${this.log.length} commands cannot go on at ${base}`);
+    if (base > this.log.length)
+      throw new Error(
+        `new commands begin at index ${base}, which would leave a gap after a log of length ${this.log.length}`,
+      );
     const from = Math.max(base, this.#decided);
     if (from < this.log.length) {
       this.outbox.store({ type: "truncate", length: from });

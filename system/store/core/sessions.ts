@@ -194,7 +194,8 @@ export class Sessions {
   /** Stores the answer to operation `number` of session `id`, for later copies of that operation. */
   remember(id: number, number: number, result: KvResult): void {
     const session = this.#sessions.get(id);
-    if (session === undefined) throw new Error(`session ${id} was admitted and is gone`);
+    if (session === undefined)
+      throw new Error(`expected session ${id} in the table of sessions, because it was admitted, but it is missing`);
     session.answers.set(number, result);
     this.#changed(session);
   }

@@ -141,7 +141,7 @@ export class ByteReader {
 
   byte(): number {
     const value = this.#bytes[this.#at];
-    if (value === undefined || this.#at >= this.#end) throw new BytesError("the bytes end too soon");
+    if (value === undefined || this.#at >= this.#end) throw new BytesError("the encoded data ends too soon");
     this.#at++;
     return value;
   }
@@ -158,12 +158,12 @@ export class ByteReader {
       if (byte < 128) break;
       factor *= 128;
     }
-    if (!Number.isSafeInteger(value)) throw new BytesError("an integer is too large");
+    if (!Number.isSafeInteger(value)) throw new BytesError("an integer in the encoded data is too large");
     return value;
   }
 
   double(): number {
-    if (this.#at + 8 > this.#end) throw new BytesError("the bytes end too soon");
+    if (this.#at + 8 > this.#end) throw new BytesError("the encoded data ends too soon");
     const value = this.#bytes.readDoubleLE(this.#at);
     this.#at += 8;
     return value;
@@ -204,10 +204,10 @@ export class ByteReader {
 
   /** Reads a string's length, and checks that the whole string is there. */
   #textLength(): number {
-    if (this.#at + 4 > this.#end) throw new BytesError("the bytes end too soon");
+    if (this.#at + 4 > this.#end) throw new BytesError("the encoded data ends too soon");
     const length = this.#bytes.readUInt32LE(this.#at);
     this.#at += 4;
-    if (this.#at + length > this.#end) throw new BytesError("a text ends too soon");
+    if (this.#at + length > this.#end) throw new BytesError("the encoded data ends in the middle of a string");
     return length;
   }
 }
@@ -215,7 +215,8 @@ export class ByteReader {
 /** Decodes UTF-8, and throws BytesError if it is invalid. Node.js alone would silently put U+FFFD in such places. */
 function decodeText(bytes: Buffer, start: number, end: number): string {
   const text = bytes.toString("utf8", start, end);
-  if (text.includes("\uFFFD") && !isUtf8(bytes.subarray(start, end))) throw new BytesError("a text is not UTF-8");
+  if (text.includes("\uFFFD") && !isUtf8(bytes.subarray(start, end)))
+    throw new BytesError("a string in the encoded data is not UTF-8");
   return text;
 }
 

@@ -76,7 +76,7 @@ export class ClientServer {
 
     const take = (bytes: Buffer, start: number, end: number): void => {
       const request = decodeRequest(bytes, start, end);
-      if (request === null) throw new Error("a malformed request");
+      if (request === null) throw new Error("a client sent a malformed request");
       this.listener.request(connection, request);
     };
     socket.on("data", (chunk: Buffer) => {

@@ -44,7 +44,7 @@ describe("a list of commands", () => {
     const bytes = encodeCommands([put("a"), { type: "noop" }]);
     for (let length = 0; length < bytes.length; length++)
       expect(() => decodeCommands(bytes.subarray(0, length)), `cut at ${length}`).toThrow(BytesError);
-    expect(() => decodeCommands(Buffer.concat([bytes, Buffer.alloc(1)]))).toThrow("bytes behind the last command");
+    expect(() => decodeCommands(Buffer.concat([bytes, Buffer.alloc(1)]))).toThrow("extra bytes after its last command");
   });
 });
 
@@ -75,9 +75,9 @@ describe("storage operations", () => {
 
   it("that contradict what is there are corruption", () => {
     const gap = encodeOperations([{ type: "append", index: 1, commands: [put("a")] }]);
-    expect(() => replay([gap])).toThrow("an append at 1 to a log of 0 entries");
+    expect(() => replay([gap])).toThrow("appends at index 1, but the log has the length 0");
     const beyond = encodeOperations([{ type: "decided", length: 1 }]);
-    expect(() => replay([beyond])).toThrow("the decided length is beyond the log");
+    expect(() => replay([beyond])).toThrow("marks more entries as decided than it holds");
     const decided = encodeOperations([
       { type: "append", index: 0, commands: [put("a")] },
       { type: "decided", length: 1 },

@@ -30,11 +30,11 @@ export function encodeCommands(commands: readonly Command[]): Buffer {
 export function decodeCommands(bytes: Buffer): readonly Command[] {
   const reader = new ByteReader(bytes);
   const count = reader.integer();
-  if (count > bytes.length) throw new BytesError("there are more commands than bytes");
+  if (count > bytes.length) throw new BytesError("the encoded list announces more commands than its bytes can hold");
 
   const commands: Command[] = [];
   for (let index = 0; index < count; index++) commands.push(readCommand(reader));
-  if (!reader.atEnd) throw new BytesError("there are bytes behind the last command");
+  if (!reader.atEnd) throw new BytesError("the encoded list has extra bytes after its last command");
 
   known.set(commands, { length: count, bytes });
   return commands;
@@ -117,7 +117,7 @@ function readOperationOf(reader: ByteReader, kind: number): KvOperation {
     case kinds.transaction:
       return { function: "transaction", key: reader.key(), steps: readSteps(reader, readValue) };
     default:
-      throw new BytesError(`there is no operation of kind ${kind}`);
+      throw new BytesError(`an encoded operation has the unknown kind ${kind}`);
   }
 }
 
@@ -182,6 +182,6 @@ export function readValue(reader: ByteReader): Value {
     case tags.text:
       return reader.text();
     default:
-      throw new BytesError(`there is no value of tag ${tag}`);
+      throw new BytesError(`an encoded value has the unknown tag ${tag}`);
   }
 }

@@ -72,5 +72,7 @@ test("durable data survives a restart, and a torn batch is discarded", () => {
 
 test("an append that does not fit the log is refused", () => {
   const batch = [{ type: "append", index: 7, commands: [] }];
-  expect(() => system.applyBatch(system.emptyDisk(), batch)).toThrow("an append at 7 to a log of 0 entries");
+  expect(() => system.applyBatch(system.emptyDisk(), batch)).toThrow(
+    "appends at index 7, but the log has the length 0",
+  );
 });

@@ -138,13 +138,13 @@ describe("the engine", () => {
 
   it("refuses a core that lets something wait for a write that was never asked for, or whose writes do not grow", () => {
     const early = new Harness([{ sendAfterPersist: [{ after: 1, to: peer, message: guarded(1) }] }]);
-    expect(() => early.turn(linkUp)).toThrow("never asked for");
+    expect(() => early.turn(linkUp)).toThrow("has never requested");
     const again = new Harness([
       { persist: { write: 1, operations: [decided(1)] } },
       { persist: { write: 1, operations: [decided(1)] } },
     ]);
     again.turn(linkUp);
-    expect(() => again.turn(linkUp)).toThrow("do not grow");
+    expect(() => again.turn(linkUp)).toThrow("not above that of its previous write");
   });
 
   it("hands over a turn's events as one, a tick last, and several ticks as one", () => {

@@ -182,7 +182,8 @@ export class Engine {
     for (const { to, message } of effects.sendNow) this.#sendTo(to, message);
 
     if (effects.persist !== null) {
-      if (effects.persist.write <= this.#lastWrite) throw new Error("the core's write numbers do not grow");
+      if (effects.persist.write <= this.#lastWrite)
+        throw new Error("the node asked for a disk write whose number is not above that of its previous write");
       this.#lastWrite = effects.persist.write;
       for (const operation of effects.persist.operations) {
         if (operation.type === "promised") this.#promises.push({ after: this.#lastWrite, ballot: operation.ballot });
@@ -191,19 +192,22 @@ export class Engine {
     }
 
     for (const guarded of effects.sendAfterPersist) {
-      if (guarded.after > this.#lastWrite) throw new Error("a message waits for a write that was never asked for");
+      if (guarded.after > this.#lastWrite)
+        throw new Error("an outgoing message waits for a disk write that the node has never requested");
       if (guarded.after === 0) this.#sendTo(guarded.to, guarded.message);
       else this.#guarded.push(guarded);
     }
 
     for (const answer of effects.replies) {
-      if (answer.after > this.#lastWrite) throw new Error("an answer waits for a write that was never asked for");
+      if (answer.after > this.#lastWrite)
+        throw new Error("an answer to a client waits for a disk write that the node has never requested");
       if (answer.after === 0) this.#ready.push(answer);
       else this.#answers.push(answer);
     }
 
     this.#release();
-    if (this.#guarded.length + this.#answers.length > maximumWaiting) throw new Error("too much waits for the disk");
+    if (this.#guarded.length + this.#answers.length > maximumWaiting)
+      throw new Error(`more than ${maximumWaiting} messages and answers are waiting for the disk`);
   }
 
   /** Releases the messages and answers whose writes are durable, in their original order. */

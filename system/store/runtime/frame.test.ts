@@ -57,9 +57,7 @@ describe("frames", () => {
   });
 
   it("longer than the limit are refused by their header alone", () => {
-    expect(() => new FrameReader(10).push(encodeFrame(Buffer.alloc(11)).subarray(0, 8))).toThrow(
-      "at most 10 are taken",
-    );
+    expect(() => new FrameReader(10).push(encodeFrame(Buffer.alloc(11)).subarray(0, 8))).toThrow("but the limit is 10");
   });
 });
 

@@ -12,7 +12,8 @@ export const frameHeaderBytes = 8;
 export const maximumFrameBytes = 512 * 1024 * 1024;
 
 export function encodeFrame(payload: Uint8Array): Buffer {
-  if (payload.length > maximumFrameBytes) throw new Error(`a frame of ${payload.length} bytes is above the limit`);
+  if (payload.length > maximumFrameBytes)
+    throw new Error(`a frame of ${payload.length} bytes is larger than the protocol allows`);
   const frame = Buffer.allocUnsafe(frameHeaderBytes + payload.length);
   frame.writeUInt32LE(payload.length, 0);
   frame.writeUInt32LE(crc32c(payload), 4);
@@ -29,7 +30,7 @@ export function beginFrame(writer: ByteWriter): number {
 export function endFrame(writer: ByteWriter, start: number): void {
   const payload = start + frameHeaderBytes;
   const length = writer.length - payload;
-  if (length > maximumFrameBytes) throw new Error(`a frame of ${length} bytes is above the limit`);
+  if (length > maximumFrameBytes) throw new Error(`a frame of ${length} bytes is larger than the protocol allows`);
   writer.set32(start, length);
   writer.set32(start + 4, writer.checksum(payload));
 }
@@ -128,7 +129,7 @@ export class FrameReader {
   /** Returns the length, or throws FrameError if it is above the limit. */
   #allowed(length: number): number {
     if (length > this.maximumBytes)
-      throw new FrameError(`a frame of ${length} bytes; at most ${this.maximumBytes} are taken`);
+      throw new FrameError(`a frame has ${length} bytes, but the limit is ${this.maximumBytes}`);
     return length;
   }
 }

@@ -172,7 +172,7 @@ class InboundConnection {
         }
 
         const greeting = decodeGreeting(payload);
-        if (greeting?.type !== "Hello") throw new Error("the first frame is not a Hello");
+        if (greeting?.type !== "Hello") throw new Error("a peer began its connection with another message than Hello");
         this.peer = this.#listener.hello(greeting.hello);
         if (this.peer === null) {
           this.#refused = true;

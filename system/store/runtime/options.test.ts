@@ -37,7 +37,7 @@ describe("the command line", () => {
     [changed("--cluster", null), "--cluster is missing"],
     [changed("--peer", null), "--peer n2=… is missing"],
     [changed("--peer", "n3=h:1"), "--peer n2=… is missing"],
-    [[...good, "--peer", "n1=h:1"], "--peer n1 is not another node"],
+    [[...good, "--peer", "n1=h:1"], "--peer n1 must name one of the other nodes"],
     [changed("--peer", "h:1"), '"h:1" is not NAME=HOST:PORT'],
     [changed("--node", "n9"), "--node n9 is not one of --nodes"],
     [changed("--nodes", "n1,n1"), "--nodes names a node twice"],

@@ -79,7 +79,8 @@ export function parseOptions(args: readonly string[]): NodeOptions {
 
   for (const peer of nodes) if (peer !== node && !peers.has(peer)) throw new Error(`--peer ${peer}=… is missing`);
   for (const peer of peers.keys())
-    if (peer === node || !nodes.includes(peer)) throw new Error(`--peer ${peer} is not another node`);
+    if (peer === node || !nodes.includes(peer))
+      throw new Error(`--peer ${peer} must name one of the other nodes in --nodes`);
 
   return {
     node,

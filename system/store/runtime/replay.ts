@@ -77,11 +77,14 @@ export function applyOperations(state: LoggedState, operations: readonly Storage
         break;
       case "append":
         if (operation.index !== lengthOf(state))
-          throw new CorruptLogError(`an append at ${operation.index} to a log of ${lengthOf(state)} entries`);
+          throw new CorruptLogError(
+            `the write-ahead log appends at index ${operation.index}, but the log has the length ${lengthOf(state)} at that point`,
+          );
         for (const command of operation.commands) state.log.push(command);
         break;
       case "decided":
-        if (operation.length > lengthOf(state)) throw new CorruptLogError("the decided length is beyond the log");
+        if (operation.length > lengthOf(state))
+          throw new CorruptLogError("the write-ahead log marks more entries as decided than it holds");
         state.decided = Math.max(state.decided, operation.length);
         break;
       case "checkpoint":

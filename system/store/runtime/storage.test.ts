@@ -173,7 +173,7 @@ describe("the disk", () => {
   test("has one batch durable before the next is written", () => {
     const writer = new Writer();
     writer.write();
-    expect(() => writer.write()).toThrow("before the last one was durable");
+    expect(() => writer.write()).toThrow("before the previous batch was durable");
     expect(writer.durable).toBe(0);
   });
 

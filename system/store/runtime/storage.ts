@@ -108,7 +108,7 @@ export class Storage {
    */
   commit(write: number, operations: readonly StorageOperation[]): void {
     if (this.background.stopped) return;
-    if (this.busy) throw new Error("a batch was committed before the last one was durable");
+    if (this.busy) throw new Error("the node began to write a batch before the previous batch was durable");
 
     this.busy = true;
     const durable = (): void => {

@@ -115,7 +115,10 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
   // Some formats of transactions have no times, and do not say how the clients' transactions interleave. An exported
   // file would claim an order in real time that was never observed, so the export is refused.
   if (areTransactions(run.operations) && pageClock(run.payload.plan).unit !== "times")
-    return { ok: false, problem: "these transactions have no times: take the original file" };
+    return {
+      ok: false,
+      problem: "these transactions have no times, so this page cannot export them: use the original history file",
+    };
 
   const rows = kind === "these" ? chosen : prefixOnSameKeys(run, chosen, toNs);
   if (rows.length > maxOperations)
@@ -147,7 +150,8 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
     if (!(error instanceof SyntaxError)) throw error;
     return {
       ok: false,
-      problem: "a value is longer than a report keeps: use the file history.jsonl in the run's folder",
+      problem:
+        "this report holds only the beginning of some long values: use the file history.jsonl in the run's folder",
     };
   }
 }

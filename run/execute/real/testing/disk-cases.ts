@@ -179,7 +179,7 @@ export async function showDiskDamage(create: (options: ClusterOptions) => Cluste
       linksHealed: true,
       corrupt: [n5],
       refused: [
-        { node: n4, reason: "after wipe-disk of its disk it runs and was not ready for 15000 ms" },
+        { node: n4, reason: "it started after wipe-disk of its disk, but did not become ready within 15000 ms" },
         { node: n5, reason: "it refused to start after damage-file of its disk, with exit code 1" },
       ],
     });
