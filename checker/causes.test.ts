@@ -105,7 +105,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /correct the client/,
   ],
   "checker-failed": [{ checker: saying({ valid: false }) }, /own checker returned/, /correct the checker/],
-  "answers-malformed": [{ checker: linearizable("set") }, /put|cas/, /forms of the model/],
+  "answers-malformed": [{ checker: linearizable("set") }, /put|cas/, /match the model/],
   "model-does-not-fit": [
     { checker: saying({ valid: "unknown", unknown: [{ code: "not-applicable", message: "a value came twice" }] }) },
     /twice/,

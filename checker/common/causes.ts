@@ -188,7 +188,7 @@ export const causes = {
     code: "malformed",
     meaning: "Some operations or answers do not have the form that the model needs.",
     advice:
-      "if the client or the workload is yours, let it use the forms of the model (docs/models.md); otherwise report " +
+      "if the client or the workload is yours, make its inputs and answers match the model (docs/models.md); otherwise report " +
       "a bug of Minos",
   },
   "model-does-not-fit": {
