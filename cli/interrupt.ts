@@ -7,6 +7,7 @@ import { setMaxListeners } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { runStoppable } from "../checker/index.js";
 import { removeFoldersIfKilled } from "../cluster/index.js";
+import { duplicateSignalMs } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -44,8 +45,12 @@ export async function interruptible<T>(
   // A large cluster makes many calls to Docker at once, and each one listens to the signal.
   setMaxListeners(0, controller.signal);
 
+  let signalledAtMs = -Infinity;
   const listener = (): void => {
+    if (performance.now() - signalledAtMs <= duplicateSignalMs) return;
     if (controller.signal.aborted) throw new LeftAtOnce();
+
+    signalledAtMs = performance.now();
     if (notice !== null) err(`\ninterrupted: ${notice}`);
     controller.abort();
   };

@@ -66,3 +66,4 @@ export { maskLogs } from "./stored-runs/mask-logs.js";
 export { storeWithheldPlaces, withholdStoredPlaces } from "./stored-runs/withheld-places.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
+export { duplicateSignalMs } from "./interrupt.js";

@@ -10,8 +10,16 @@ type SignalName = (typeof signalNames)[number];
 /** By the convention of shells, a process that a signal ends has this exit code plus the signal's number. */
 const signalExitCodeBase = 128;
 
+/**
+ * Signals that arrive within this time count as one. A terminal sends Ctrl-C to each process of its group, and a wrapper
+ * such as `npx` or `timeout` also passes the signal on. So one key press may reach Minos twice.
+ */
+export const duplicateSignalMs = 250;
+
 /** All runs of the process share this controller, so that a run which begins after Ctrl-C ends at once. */
 let interrupt = new AbortController();
+/** When the first signal arrived, as a time of `performance.now()`. */
+let interruptedAtMs = 0;
 let activeRuns = 0;
 
 /** Calls `work` with a signal that aborts at Ctrl-C, and keeps the process alive until all such work has ended. */
@@ -34,7 +42,8 @@ export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise
 }
 
 function onSignal(name: SignalName): void {
-  if (interrupt.signal.aborted) exitUnlessHandled(name);
+  if (!interrupt.signal.aborted) interruptedAtMs = performance.now();
+  else if (performance.now() - interruptedAtMs > duplicateSignalMs) exitUnlessHandled(name);
   interrupt.abort(name);
 }
 
