@@ -143,6 +143,16 @@ test("what a compose file takes from outside is masked, and the names of its ser
   expect(masked("walnut no-sync umbel-16 vetch-17")).toBe("walnut no-sync *** ***");
 });
 
+test("the working folder is no password, although a compose file calls it PWD", () => {
+  vi.stubEnv("PWD", "/home/shop/stack");
+  writeFileSync(join(cache, "compose.yaml"), "volumes: ['${PWD}/nginx.conf:/etc/nginx.conf']");
+  const services = { db: { environment: { PWD: "tansy-19" } } };
+
+  hideVariables([join(cache, "compose.yaml")], { name: "shop", services }, {});
+
+  expect(masked("/home/shop/stack/store tansy-19")).toBe("/home/shop/stack/store ***");
+});
+
 test("on another machine, the user is told how to give the secret", () => {
   const rerun = () => unmasked("NAME=masked-0123abcd", "--set");
   expect(rerun).toThrow(expect.objectContaining({ hint: expect.stringContaining("MINOS_MASKED_0123ABCD") }));

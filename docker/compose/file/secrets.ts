@@ -57,7 +57,9 @@ export function hideVariables(files: readonly string[], model: Model, settings: 
   const resources = Object.keys({ ...model.volumes, ...model.networks, ...model.secrets, ...model.configs });
   for (const name of [...names, ...resources]) keepReadable(name);
   const publicNames = [...files, ...Object.entries(model.services).flatMap(([name, { image }]) => [name, image])];
-  const isPublic = (value: string): boolean => publicNames.some((name) => name?.includes(value));
+  // Compose files often mount `${PWD}/file`. That name looks like one of a password, but Minos must show its own paths.
+  const isPublic = (value: string): boolean =>
+    value === process.env["PWD"] || publicNames.some((name) => name?.includes(value));
 
   const text = files.map((file) => readText(file)).join("\n");
   // The variables of the shell and of `.env`, and then the names and values of those that the files refer to.
