@@ -68,6 +68,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #filters = new Map<string, Promise<Filter>>();
   /** The logs of the services that are not nodes. */
   readonly #serviceLogs = new Map<string, ContainerLog>();
+  /** A service with a restart policy may fail again and again, and the user needs to read that only once. */
+  readonly #toldExits = new Set<string>();
   #docker: Docker | null = null;
   #events: EngineEvents | null = null;
   /** Minos signals the filters only at the teardown, so an earlier signal means that the engine is shutting down. */
@@ -494,7 +496,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     } else if (hasServiceFailed) {
       const detail = `${node}, which gets no faults, ended with code ${exitCode}; its log is ${this.#logOf(node ?? "")}`;
       if (node === this.options.project.roles.client) endRun(detail);
-      else this.emit({ type: "output", line: detail });
+      else if (!this.#toldExits.has(detail)) this.emit({ type: "output", line: detail });
+      this.#toldExits.add(detail);
     }
 
     if (role !== "node") return;
