@@ -1,4 +1,5 @@
 // minos run --dry-run: prints the roles of the nodes and the faults that they support, without starting a node.
+import { groupBy } from "../checker/index.js";
 import { whyUnable } from "../nemesis/index.js";
 import { givenOptions, testOf, workloadNamed } from "../plan/index.js";
 import { prepare, scheduleLimits, type CompleteTest } from "../run/index.js";
@@ -23,9 +24,15 @@ export async function printDryRun(options: RunFlags, terminal: Terminal): Promis
   const support = Object.fromEntries(faults.map(([kind, why]) => [kind, { local: why, docker: why }]));
 
   const roles = on.notes ?? [`nodes on ${on.name}: ${nodes.join(", ")}`];
-  for (const line of [...roles, "", ...faultLines(support)]) terminal.out(line);
+  for (const line of [...roles, ...tierLines(system.services), "", ...faultLines(support)]) terminal.out(line);
   if (lacksClient) terminal.out("\nA client with `status` or admin actions allows more faults.");
   terminal.document({ nodes, servers: system.servers ?? nodes, notes: roles, faults: Object.fromEntries(faults) });
+}
+
+/** One line for each tier, which is a set of nodes that can stand in for each other. A system of one tier gets none. */
+function tierLines(tierByNode: Readonly<Record<string, string>> = {}): readonly string[] {
+  const tiers = groupBy(Object.keys(tierByNode), (node) => tierByNode[node]);
+  return [...tiers].map(([tier, nodes]) => `${`tier ${tier}`.padEnd(18)}  ${nodes.join(", ")}`);
 }
 
 /**

@@ -85,11 +85,14 @@ export const isFaultTarget = (key: unknown): boolean => Object.values(partFor).s
 
 export const needsLinks = (name: CapabilityName): boolean => partFor[name] === "links";
 
+/** Who says what a system can do: its description, or else its client, in the answer to `describe`. */
+const declarerOf = ({ name, clientCommand }: System): string => (clientCommand === undefined ? name : "the client");
+
 /** The capabilities that the system itself rules out, on any cluster, each with the reason. */
 export function unsupportedBySystem(system: System): UnsupportedReasons {
   const { name, repeatsRequests, membership } = system;
   const unlessDeclared = (isDeclared: boolean | undefined, claim: string) =>
-    isDeclared === true ? null : `${name} does not say that ${claim}`;
+    isDeclared === true ? null : `${declarerOf(system)} does not say that ${claim}`;
   const whyMembersAreFixed = unlessDeclared(
     membership !== undefined,
     "it can change its members (docs/faults.md#membership-changes)",
@@ -133,7 +136,7 @@ function whyNot(cluster: Cluster, system: System, name: CapabilityName): string 
 
   if (part === "adminActions" && cluster.adminActions?.offered.length === 0) {
     const qualifier = system.adminActions === undefined ? "" : " for a group of this size";
-    return `${system.name} lists no admin actions${qualifier}`;
+    return `${declarerOf(system)} lists no admin actions${qualifier}`;
   }
 
   if (part === "outsideService" && cluster.outsideService === undefined)

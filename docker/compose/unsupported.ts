@@ -14,7 +14,7 @@ import { dataMountsOf } from "./file/data.js";
 import type { Project } from "./file/project.js";
 import { callingLinksOf } from "./links/diversions.js";
 
-const noFiles = "Minos does not know the files of a service";
+const noFiles = "Minos cannot do this to the volumes of a compose file";
 
 /** Stands in for each method of a cluster that would have to know the files of a service. */
 export const rejectFileAccess = (): Promise<never> => Promise.reject(new ClusterError(noFiles));
