@@ -11,6 +11,7 @@ import { programOf } from "../cli/cli.js";
 import { optionsFrom } from "../cli/run-options.js";
 import { createTerminal } from "../cli/terminal.js";
 import { anchorOf } from "../site/pages.js";
+import { temporaryFolder } from "../test/testing/minos.js";
 
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
 const textOf = (page: string): string => readFileSync(page, "utf8");
@@ -63,12 +64,17 @@ async function refusal(line: string): Promise<CommanderError | Error | null> {
       }
     });
   }
+  // A command with --junit writes a provisional result before its action, so it gets a folder of its own.
+  const before = process.cwd();
+  process.chdir(temporaryFolder());
   try {
     await program.parseAsync(["node", "minos", ...argsOf(line)]);
     return null;
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     return error instanceof CommanderError && error.exitCode === 0 ? null : error;
+  } finally {
+    process.chdir(before);
   }
 }
 
@@ -97,7 +103,7 @@ test("a page with a command, an option or a value that does not exist would be n
     "hunt --seeds 1000",
     "bisect",
   ];
-  expect(await Promise.all(wrong.map(refusal))).not.toContain(null);
+  for (const line of wrong) expect(await refusal(line), line).not.toBeNull();
   expect(typed("```sh\nnpx --no-install minos run --seed 1 # again\n```\n")).toEqual(["run --seed 1 # again"]);
 });
 
