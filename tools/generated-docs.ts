@@ -30,14 +30,20 @@ function plansDocument(): string {
   return filled("docs/plans.md", { fields: table(["field", "option", "allowed"], rows) });
 }
 
+/** Turns the name of a measure, such as "confirmed faults", into a quantity, such as "number of confirmed faults". */
+function quantityOf(name: string, unit: string): string {
+  if (unit === "share" || unit === "ms" || name.startsWith("mean ")) return name;
+  return name.startsWith("fewest ") ? name.replace("fewest", "smallest number of") : `number of ${name}`;
+}
+
 function strengthDocument(): string {
   const items = requirementNames.map((key) => {
     const { description, default: given, isOfPresets = false } = requirementTable[key];
-    const [, name, meaning] = description;
+    const [unit, name, meaning] = description;
 
     // Verdicts call a measure by its name, so the page gives that name too.
-    const bound = key.startsWith("max_") ? "an upper limit" : "a minimum";
-    const title = `- **\`${key}\`** sets ${bound} for the measure "${name}".`;
+    const bound = key.startsWith("max_") ? "must not exceed" : "must reach";
+    const title = `- **\`${key}\`**: The ${quantityOf(name, unit)} ${bound} this value.`;
 
     const sentences = [title, ...meaning.split("; ").map((clause) => `${capitalized(clause)}.`)];
     if (typeof given === "number") sentences.push(`Default: ${given}.`);

@@ -65,7 +65,7 @@ export const set: Workload = objectWorkload({
     wholeNumber("max_elements", 60, [1, 1000], "number of elements after which a new set replaces the old one"),
   ],
   initialContent: () => "",
-  checker: { name: "set", question: "whether an element is lost, stale or from nowhere", check },
+  checker: { name: "set", question: "whether an element is lost, is stale, or was never added", check },
   writer({ random, objects, numberOption }) {
     let lastElement = 0;
     return (key, known) => {

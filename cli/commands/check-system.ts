@@ -16,7 +16,7 @@ import { addShortHelp } from "../short-help.js";
 export function registerCheckSystem(command: Command, session: Session): void {
   command
     .description(
-      "Find mistakes in your client, compose file or system module before you trust a verdict. Minos runs the system without faults and then with one fault of each kind, and says what you need to correct.",
+      "Find mistakes in your client, compose file or system module before you trust a verdict. Minos runs the system without faults and then with one fault of each kind, and says what you need to correct.\n\nThat takes about 15 s, and 35 times the system's election timeout.",
     )
     .argument("[system]", "A name from `minos systems`, or a module's path. See docs/system-module.md.")
     .option(

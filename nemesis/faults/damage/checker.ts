@@ -4,6 +4,7 @@
 // started on its damaged file or refused it, and which of the system's files were never damaged.
 import type { Checker } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
+import { plural } from "../../../common/index.js";
 import type { FaultEvent, FileDamage, HistoryEvent, NodeEvidence } from "../../../history/index.js";
 import { damageFile } from "../damage-file.js";
 import { matchesFile } from "./damager.js";
@@ -74,7 +75,7 @@ export function damageChecker(
   if (undamaged.length > 0) warnings.push(`no file was damaged on ${undamaged.join(", ")}`);
   const downBefore = count("down before");
   if (downBefore > 0)
-    warnings.push(`${downBefore} of the faults that damage files hit a node that could no longer start`);
+    warnings.push(`${plural(downBefore, "fault")} damaged the files of a node that was already unable to start`);
 
   const table = {
     title: message,
