@@ -14,7 +14,7 @@ export interface Progress {
   readonly fail: number;
   readonly info: number;
   /** The faults that are on now. */
-  readonly active: readonly Pick<ActiveFault, "kind" | "targets">[];
+  readonly active: readonly Pick<ActiveFault, "kind" | "targets" | "stage">[];
   readonly faultsConfirmed: number;
   /**
    * Null if the number is not known in advance, because faults follow the system's recovery or react to its messages.
@@ -72,6 +72,8 @@ export function progressLine(progress: Progress): string {
   // Show the active faults with their targets if that fits, else their kinds, else their number.
   const withTargets = active.map(({ kind, targets }) => `${kind} ${targets.join(",")}`).join(", ");
   const kinds = active.map(({ kind }) => kind).join(", ");
-  const candidates = [withTargets, kinds, plural(active.length, "fault")].map((text) => `${line}  now ${text}`);
+  // A fault that is being healed ends only when its nodes are ready again, which may take much longer than the fault.
+  const verb = active.every(({ stage }) => stage === "heal-requested") ? "healing" : "now";
+  const candidates = [withTargets, kinds, plural(active.length, "fault")].map((text) => `${line}  ${verb} ${text}`);
   return candidates.find((candidate) => candidate.length <= maxLineLength) ?? line;
 }

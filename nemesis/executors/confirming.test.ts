@@ -43,6 +43,17 @@ describe("against a slow system", () => {
     await time.drive(nemesis.run(never));
     expect(stages().at(-1)).toBe("0 unconfirmed");
   });
+
+  test("an interrupted run starts a killed node again, but does not wait until it is ready", async () => {
+    const setup = { defects: slow, timing, interrupted: AbortSignal.abort() };
+    const { time, nemesis, stages } = setUp(faults.slice(0, 1), setup);
+
+    await time.drive(nemesis.run(never));
+    await time.drive(nemesis.finalHeal(never));
+
+    expect(stages().slice(-2)).toEqual(["0 heal-requested", "0 unconfirmed"]);
+    expect(time.nowMs()).toBeLessThan(slow.bootMs);
+  });
 });
 
 describe("where some links are never used", () => {

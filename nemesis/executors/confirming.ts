@@ -58,6 +58,9 @@ import type { ClusterView } from "../faults/view.js";
  */
 const loadPollMs = 1;
 
+/** How long confirmations still go on after the user has interrupted the run. */
+const maxWaitAfterInterruptMs = 5_000;
+
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
 
 /** A fault that was requested and is not over. */
@@ -111,6 +114,8 @@ class ConfirmingExecutor implements Executor {
   #failure: Error | null = null;
   /** Aborts when the load ends or the executor fails, and so ends all waits of the schedule. */
   readonly #stop = new AbortController();
+  /** When the executor first noticed that the user has interrupted the run. */
+  #interruptSeenMs: number | undefined;
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
@@ -514,7 +519,21 @@ class ConfirmingExecutor implements Executor {
 
   /** Waits for a confirmation, for at most `confirmMs` or `timeoutMs`, whichever is longer. */
   #confirm(confirmation: Confirmation, signal: AbortSignal, timeoutMs = 0): Promise<Observation> {
-    return confirm(confirmation, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
+    const untilUserLeaves: Confirmation = {
+      probes: () => confirmation.probes(),
+      evaluate: (sample) => ({
+        ...confirmation.evaluate(sample),
+        ...(this.#hasUserWaitedEnough() && { isFinal: true }),
+      }),
+    };
+    return confirm(untilUserLeaves, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
+  }
+
+  /** A node that does not come back would otherwise keep an interrupted run alive for the whole time limit of a boot. */
+  #hasUserWaitedEnough(): boolean {
+    if (this.#options.interrupted?.aborted !== true) return false;
+    this.#interruptSeenMs ??= this.#nowMs();
+    return this.#nowMs() - this.#interruptSeenMs >= maxWaitAfterInterruptMs;
   }
 
   /**

@@ -26,6 +26,7 @@ export interface Setup {
   readonly failRecordAt?: number;
   readonly timing?: SystemTiming;
   readonly pace?: Pace;
+  readonly interrupted?: AbortSignal;
   /** The transitions that have been sighted by a time. */
   readonly sightings?: (nowMs: number) => Transitions["sightings"];
   /** Operations under way, and called so far. */
@@ -34,7 +35,7 @@ export interface Setup {
 
 export function setUp(
   faults: readonly Fault[],
-  { defects, leaderOf, failRecordAt, timing, load, clients, pace, sightings }: Setup = {},
+  { defects, leaderOf, failRecordAt, timing, load, clients, pace, sightings, interrupted }: Setup = {},
 ) {
   const time = createVirtualTime();
   const cluster = createFakeCluster(nodes, time.nowMs, defects);
@@ -44,6 +45,7 @@ export function setUp(
     cluster,
     faults,
     pace,
+    interrupted,
     transitions: {
       isUrgent: false,
       get sightings() {

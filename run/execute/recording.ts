@@ -10,6 +10,7 @@ import { setMaxListeners } from "node:events";
 import { messageOf } from "../../common/index.js";
 import { SinkError, type Recorder, type TimeNs } from "../../history/index.js";
 import { ClientFailed, ExpectedExits, isMachineFailure, type Cluster, type ClusterEvent } from "../../cluster/index.js";
+import type { FaultRecord } from "../../nemesis/index.js";
 import { isDiskFull } from "../disk-full.js";
 import type { CutShort } from "../run-record.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
@@ -84,6 +85,16 @@ export class Recording {
     } catch (error) {
       this.cutByError(error);
     }
+  }
+
+  /** Records a stage of a fault, and tells the user at once of each node that has not come back from it. */
+  recordFault(event: FaultRecord): void {
+    this.record(event);
+    if (event.stage !== "unconfirmed") return;
+
+    for (const [node, { not_ready: reason }] of Object.entries(event.evidence.nodes ?? {}))
+      if (reason !== undefined)
+        this.note(`${node} is still not ready after fault ${event.fault} (${event.kind}): ${reason}`);
   }
 
   /**
