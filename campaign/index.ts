@@ -41,7 +41,7 @@ export { distributionOf, type Tally } from "./record/tally.js";
 export {
   AdaptiveParallel,
   resourcesAtMaxRate,
-  resourcesAtSpeed,
+  resourcesOfBusyCluster,
   resourcesOfCluster,
   resourcesOfSimulation,
 } from "./batch/parallel.js";

@@ -58,10 +58,10 @@ const gibibyte = 2 ** 30;
 /** At its default rate, a cluster with its proxy and its runner needs less than one core. */
 export const resourcesOfCluster: RunResources = { cores: 1, bytes: gibibyte };
 /**
- * At a higher speed, the nodes send more heartbeats and the faults follow each other more closely. A short wait for a
- * processor also weighs more, because the time-outs are shorter.
+ * A run of a hunt has several workloads with their clients, and restarts nodes all the time. A run at a higher speed has
+ * more heartbeats, and its shorter time-outs make each wait for a processor weigh more.
  */
-export const resourcesAtSpeed: RunResources = { cores: 2, bytes: gibibyte };
+export const resourcesOfBusyCluster: RunResources = { cores: 2, bytes: gibibyte };
 /** A run with `--rate max` takes all the processors that it can get. */
 export const resourcesAtMaxRate: RunResources = { cores: 4, bytes: 2 * gibibyte };
 /** A simulation keeps one core busy. Its time is virtual, so a slow machine cannot starve it. */

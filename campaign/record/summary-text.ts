@@ -207,6 +207,11 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
     lines.push(
       `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`,
     );
+    if (summary.starved > 0)
+      lines.push(
+        `  The machine was too busy for ${summary.starved} of them. Stop other programs, make one run at a time with --parallel 1,`,
+        "  or lighten the load with fewer workloads, a lower --rate or a longer --operation-timeout.",
+      );
   } else if (hasNoNewViolation && reached !== null && hasTriedNoPair(reached)) {
     lines.push("unknown  no run has judged a workload under the faults of a trial, so this hunt proves too little");
   }

@@ -28,7 +28,7 @@ import {
   recordWorkerError,
   requestsOf,
   resourcesAtMaxRate,
-  resourcesAtSpeed,
+  resourcesOfBusyCluster,
   resourcesOfCluster,
   resourcesOfSimulation,
   slowFirst,
@@ -415,15 +415,13 @@ interface Runs {
   readonly prepared: Pick<PreparedRun, "on" | "plan">;
   /** How much longer new runs may start. */
   readonly leftMs: number;
-  /** Whether the runs may have a higher speed than normal. Default: false. */
-  readonly areFast?: boolean;
 }
 
 /** Sets up a session: how a run is started, and how many run at a time. */
 export async function sessionOf(
   options: CampaignOptions,
   record: BatchRecord,
-  { work, prepared, leftMs, areFast = false }: Runs,
+  { work, prepared, leftMs }: Runs,
   { err: note }: Terminal,
 ): Promise<BatchSession> {
   // Warn about limits of the backend, and about what killed runs have left behind on this machine.
@@ -432,7 +430,8 @@ export async function sessionOf(
   const fixedParallel = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
   const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   // Without a fixed number, Minos starts a run whenever the machine has the resources that such a run needs.
-  const resourcesAtUsualRate = areFast || (prepared.plan.speed ?? 1) > 1 ? resourcesAtSpeed : resourcesOfCluster;
+  const isBusy = record.header.work.kind === "hunt" || (prepared.plan.speed ?? 1) > 1;
+  const resourcesAtUsualRate = isBusy ? resourcesOfBusyCluster : resourcesOfCluster;
   const resourcesOfRealRun = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesAtUsualRate;
   const executable = process.argv[1] ?? "";
 

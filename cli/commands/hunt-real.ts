@@ -83,7 +83,7 @@ export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: 
     const options = { results, ...(parallel && { parallel: String(parallel) }) };
     // The session is set up like that of a campaign with one run. `realHuntRunner` then draws each actual run.
     const firstRun = { plans: [{}], words, cells: [cellOf(record.header, 0)] };
-    const runs = { work: firstRun, prepared: hunt.prepared, leftMs, areFast: hunt.speed > 1 };
+    const runs = { work: firstRun, prepared: hunt.prepared, leftMs };
     const session = await sessionOf(options, record, runs, terminal);
     return { ...session, runner: realHuntRunner(hunt, record, session.runner), after: shrinkFinds };
   }, terminal);
