@@ -117,6 +117,24 @@ test("a correct description has no findings", () => {
   expect(tried()).toEqual([]);
 });
 
+test("a system that serves nothing between two faults is named, and one that recovers late is not", () => {
+  const refused: Asked = { atS: 8, node: n2, name: "get", outcome: "fail", error: "no leader" };
+
+  expect(tried({}, [refused])).toEqual([
+    "missing: no operation succeeded in the 2.9 s between the faults kill and terminate",
+  ]);
+  expect(tried({}, [refused, { atS: 9.5, node: n2, name: "get", outcome: "ok" }])).toEqual([]);
+});
+
+test("the exits of a client during different requests are one finding", () => {
+  const exitDuring = (name: string) => ({ outcome: "info", reason: `the client exited in ${name}`, count: 1 }) as const;
+  const errors = [exitDuring("put"), exitDuring("cas")];
+
+  expect(tried({ verdict: { violations: [], unknown: [], errors } })).toEqual([
+    "wrong: the client exited in put (2 times, taken as info)",
+  ]);
+});
+
 test("a replica without a digest is named", () => {
   const detail = { nodes: [n1, n2], incomplete: "n3 gave no digest: no such table" };
   expect(tried({}, [], [{ type: "runner", time: ns(20), what: "replicas-compared", detail }])).toEqual([
@@ -160,7 +178,7 @@ test("a client that goes to another node, that calls a timed-out write failed, o
   const passedBy = { code: "infrastructure", cause: "answered-while-down", message: "n1 answered" } as const;
   expect(tried({ verdict: { violations: [], unknown: [passedBy] } })).toEqual(["wrong: n1 answered"]);
   const late: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "request timed out", tookS: 0.5 };
-  expect(tried({}, [late])).toEqual(["wrong: 1 write ended in `fail` with an error such as `request timed out`"]);
+  expect(tried({}, [late])).toEqual(["risky: 1 write ended in `fail` with an error such as `request timed out`"]);
   const reason = "the client gave no answer within its time-out of 500 ms";
   const errors = [{ outcome: "info", reason, count: 4 }] as const;
   expect(tried({ verdict: { violations: [], unknown: [], errors } })).toEqual([

@@ -11,6 +11,7 @@ import {
   isRefusedCas,
   isTransaction,
   keysWritten,
+  groupBy,
   type FaultSpan,
   type Verdict,
 } from "../../checker/index.js";
@@ -80,6 +81,7 @@ export function findingsOf(trial: DescriptionTrial): readonly Finding[] {
     ...groupFindings(observed),
     ...clientFindings(observed),
     ...faultFindings(observed),
+    ...recoveryFindings(observed),
     ...timingFindings(observed),
   ].toSorted((one, other) => order.indexOf(one.kind) - order.indexOf(other.kind));
 }
@@ -89,6 +91,7 @@ const finding =
   (kind: Finding["kind"]) =>
   (message: string, advice: string): Finding => ({ kind, message, advice });
 const wrong = finding("wrong");
+const risky = finding("risky");
 const missing = finding("missing");
 const unused = finding("unused");
 
@@ -225,6 +228,9 @@ function* groupFindings(observed: Observed): Generator<Finding> {
   }
 }
 
+const afterExit =
+  "catch each error in the client; if its library has crashed, as the client's standard error may show, that is a bug of the library";
+
 /** Checks that the client reaches each node, and keeps the contract of a client. */
 function* clientFindings(observed: Observed): Generator<Finding> {
   const { operations, verdict, system, advice } = observed;
@@ -246,13 +252,20 @@ function* clientFindings(observed: Observed): Generator<Finding> {
     if (cause === "answered-while-down") yield wrong(message, advice.answeredWhileDown);
 
   // The reason of an error shows if the client has broken its contract, for example by answering too late.
-  for (const { outcome, reason, count } of verdict.errors ?? []) {
-    const broken = brokenContractIn(reason);
-    if (broken !== null)
-      yield wrong(
-        `${reason} (${times(count)}, taken as ${outcome === "info" ? advice.indeterminateOutcome : outcome})`,
-        broken === "late" ? advice.lateOutcome : advice.brokenClient,
-      );
+  // Such errors quote their requests, and so differ even if they have one cause. The first of each kind stands for all.
+  const adviceByKind = {
+    late: advice.lateOutcome,
+    threw: advice.brokenClient,
+    answered: advice.brokenClient,
+    exited: afterExit,
+  };
+  for (const [kind, errors] of groupBy(verdict.errors ?? [], ({ reason }) => brokenContractIn(reason))) {
+    const [first] = errors;
+    if (kind === null || first === undefined) continue;
+
+    const count = errors.reduce((sum, error) => sum + error.count, 0);
+    const outcome = first.outcome === "info" ? advice.indeterminateOutcome : first.outcome;
+    yield wrong(`${first.reason} (${times(count)}, taken as ${outcome})`, adviceByKind[kind]);
   }
 
   yield* outcomeFindings(observed);
@@ -290,10 +303,12 @@ function* outcomeFindings({
   const writes = operations.filter(({ function: name }) => !(reads ?? ["get", "is-empty"]).includes(name));
   const uncertain = writes.filter((operation) => mayHaveHappenedDespiteFail(operation, timeoutMs));
   const [first] = uncertain;
+  // Only the wording of these errors raises the suspicion. A write may well consist of several requests, such as a read
+  // and a conditional write, or statements and a commit. If an early one fails, `fail` is the right answer.
   if (first !== undefined && failedButApplied.length === 0)
-    yield wrong(
+    yield risky(
       `${plural(uncertain.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
-      `answer \`${advice.indeterminateOutcome}\` if a request was sent but got no answer, because the system may still carry it out; if the request was never sent, put "${notSent}" into the error`,
+      `that is right only if the error came before the write itself or its commit was sent; put "${notSent}" into such an error. Otherwise answer \`${advice.indeterminateOutcome}\`, because the system may still carry the write out`,
     );
 
   const malformed = unknown.find(({ code }) => code === "malformed");
@@ -377,6 +392,27 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
       `${node} ended though no fault had stopped it`,
       `read its log, which is nodes/${node}/log.txt in the run's folder${advice.unexpectedExit}`,
     );
+}
+
+/** Checks that the system served between its faults. A fault that hits a system which is still down tests little. */
+function* recoveryFindings({ faults, operations, advice }: Observed): Generator<Finding> {
+  const ofNodes = faults.filter(({ kind }) => !isConnectionFault(kind));
+
+  for (const [index, next] of ofNodes.entries()) {
+    const { kind, healRequested, confirmedOff = null } = ofNodes[index - 1] ?? {};
+    // `faultFindings` reports a fault that was not seen to end.
+    if (confirmedOff === null || healRequested == null || next.requested === null) continue;
+
+    const { requested: untilNs } = next;
+    const between = operations.filter(({ callNs }) => healRequested < callNs && callNs < untilNs);
+    if (between.length === 0 || between.some(({ outcome }) => outcome === "ok")) continue;
+
+    yield missing(
+      `no operation succeeded in the ${seconds((untilNs - healRequested) / 1e6)} between the faults ${kind} and ${next.kind}`,
+      `let a node count as ready only when it can serve, or raise ${advice.electionTimeout}, which also lengthens the time between faults`,
+    );
+    return;
+  }
 }
 
 /** Reports measured times that are close to the limits of the description, which a busy machine would then exceed. */

@@ -99,5 +99,8 @@ function conclusionOf(
   if (count > 0)
     return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix ${subject} first, or verdicts will be unreliable`;
   if (valid !== true) return `nothing is wrong with ${subject}, but the run was not valid: ${summary}`;
-  return `nothing is wrong with ${subject}`;
+  const hasRisk = findings.some(({ kind }) => kind === "risky");
+  return hasRisk
+    ? `nothing is certainly wrong with ${subject}, but check each line that begins with "risky" before you trust a violation`
+    : `nothing is wrong with ${subject}`;
 }

@@ -81,7 +81,8 @@ const withinText = (ms: number): string => `within ${Math.round(ms / 100) / 10} 
 export function exit(exitStatus: number | string, asked: Asked | null, errors: readonly string[]): Trouble {
   const cause = typeof exitStatus === "number" ? `code ${exitStatus}` : exitStatus;
   const when = asked === null ? "before the end of its input" : `without an answer to \`${printable(asked.line)}\``;
-  const expected = asked === null ? "" : `; expected ${exampleAnswer(asked.id)}`;
+  // A verdict shortens long errors. If the process has said why it ended, that matters more than the form of an answer.
+  const expected = asked === null || errors.length > 0 ? "" : `; expected ${exampleAnswer(asked.id)}`;
   const tail = errors.length === 0 ? "" : `. Its standard error ends with \`${errors.join(" | ")}\``;
   return {
     kind: "exit",
