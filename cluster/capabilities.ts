@@ -101,10 +101,14 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
     membership?.removedNode === "serves"
       ? null
       : `a node of ${name} does not serve clients while it is outside of its group, so use a fault that adds the removed node again`;
+  const whyNoLeader =
+    system.clientCommand === undefined
+      ? `${name} has no leader`
+      : "Minos knows no leader, because the client has no function `status`";
   const noSpare = `${name} has no spare node: give it one more node, and a setting such as --set spares=1`;
 
   return {
-    "replace-leader": system.electsLeaders === false ? `${name} has no leader` : null,
+    "replace-leader": system.electsLeaders === false ? whyNoLeader : null,
     "break-connections":
       system.clientsAt !== undefined && system.clientCommand === undefined
         ? `${name} creates its own clients, so Minos cannot put a relay into their connections`

@@ -9,7 +9,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allTcpSockets, BootInterrupted, ClusterError, hideCommand, nodeName } from "../../cluster/index.js";
 import { systemOfClient, type DescribedClient } from "../../cluster/clients/command/index.js";
-import { callEngine, connectEngine, inspectContainer } from "../index.js";
+import { callEngine, connectEngine, EngineError, inspectContainer } from "../index.js";
 import { ComposeCluster } from "./cluster.js";
 import { isOnLoopback } from "./relays.js";
 import { minosFileOf } from "./file/files.js";
@@ -75,7 +75,7 @@ async function observe(
 
   // The trial must not pull images, so it fails here if one is missing.
   for (const { image = "" } of Object.values(services).filter(({ build }) => build === undefined))
-    await callEngine(`find the image ${image}`, () => docker.getImage(image).inspect());
+    await assertImageExists(docker, image);
 
   onProgress?.("starting the services once, to see what each of them does");
   const roles = { ...original.roles, nodes: [], servers: [], client: hasClient ? original.roles.client : null };
@@ -115,6 +115,19 @@ async function observe(
   }
   rmSync(run.directory, { recursive: true, force: true });
   return observations;
+}
+
+/** Rejects with ClusterError if the engine does not have the image. */
+async function assertImageExists(docker: Docker, image: string): Promise<void> {
+  try {
+    await callEngine(`find the image ${image}`, () => docker.getImage(image).inspect());
+  } catch (error) {
+    if (!(error instanceof EngineError) || error.status !== 404) throw error;
+    throw new ClusterError(
+      `the image ${image} is not on this machine`,
+      "for a better guess, run `docker compose pull`, delete compose.minos.yml, and run `minos init` again",
+    );
+  }
 }
 
 /** Writes an IPv4 address as /proc/net/tcp does: in hexadecimal, with the last byte first. */

@@ -180,11 +180,11 @@ export const optionTable = {
   },
   operation_timeout_ms: {
     type: duration(50, 60_000), default: 500, group: "Workload and faults", inPlan: "always",
-    help: "How long a client waits for an answer. After that, the operation may or may not have happened, and Minos records it as indeterminate (info).",
+    help: "How long a client waits for an answer. After that, the operation may or may not have happened, and Minos records it as indeterminate (info). A system or a client command may have a longer default.",
   },
   recovery_bound_ms: {
     type: duration(500, 600_000), default: 10_000, group: "Checks and results", inPlan: "always",
-    help: "How soon the system must serve requests again after the last fault has ended.",
+    help: "How soon the system must serve requests again after the last fault has ended. A system or a client command may have a longer default.",
   },
   seed: {
     type: wholeUpTo(0, 2 ** 32 - 1, Number.MAX_SAFE_INTEGER), group: "Workload and faults", inPlan: "always",

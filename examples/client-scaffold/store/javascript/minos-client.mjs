@@ -24,6 +24,7 @@ await serve({
     put: async (db, key, value) => {
       await put(db, key, JSON.stringify(value));
     },
+    // You can add more functions here, such as cas, setup or status. docs/clients.md describes them.
   },
   // Set this if your library chooses a node by itself, and connect to server.hosts.
   routes: false,

@@ -26,6 +26,7 @@ minos.serve(
     functions={
         "get": lambda db, key, _: json.loads(get(db, key) or "null"),
         "put": lambda db, key, value: put(db, key, json.dumps(value)),
+        # You can add more functions here, such as cas, setup or status. docs/clients.md describes them.
     },
     # Set this if your library chooses a node by itself, and connect to server.hosts.
     routes=False,

@@ -30,6 +30,7 @@ func main() {
 				return JSON(value), err
 			},
 			"put": func(key string, value JSON) (any, error) { return nil, put(key, value) },
+			// You can add more functions here, such as cas, setup or status. docs/clients.md describes them.
 		},
 		Description: map[string]any{
 			// Set this if your library chooses a node by itself, and connect to server.Hosts.
