@@ -25,6 +25,7 @@ test.each([
   ["Authorization: Bearer %", "maple13x"],
   ["%\n", "nutmeg14"],
   ["password: %\n", "ash&21x"],
+  ["PROXY_PASS=%\n", "quince28x"],
   ["DB_PW=%\n", "birch22x"],
   ["x-password: &shared %\n", "cedar23x"],
   ["RABBITMQ_ERLANG_COOKIE: %\n", "DOGWOODELM"],
@@ -53,6 +54,7 @@ test.each([
   '{"jsonwebtoken": "^9.0.2"}\nencrypt: required\nurl: amqp://guest:guest@mq',
   "password_encryption = scram-sha-256\nssl_key = /etc/tls/server.key\nauth: true\nnum_tokens: 256",
   "# If you lose the password: make another one.\nsecrets: [first]\npartition_key: tenant",
+  "server {\n    proxy_pass storefront:3320;\n    grpc_pass grpc://inventory;\n}",
   "POSTGRES_PASSWORD: postgres\nTOKEN: ${FROM_OUTSIDE}\nTOKEN_FILE: tokens.txt",
 ])("configuration without a secret stays as it is: %j", (text) => expect(shared(text)).toBe(text));
 

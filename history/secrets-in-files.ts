@@ -52,6 +52,8 @@ const formsInConfiguration = [
 const inConnectionString = new RegExp(`(${secretName}=)${bareValue}`, "gi");
 /** Matches values that are no secret: a variable, a template, an alias or a list of YAML, a version, or a path. */
 const notASecret = /^(?:[$<{[%*&|>=?]|[~^]?\d+\.\d+\.|\.{0,2}\/[a-z][\w.-]*\/|\.\/)/;
+/** Matches the directives of nginx that pass a request on to an address. They only look like names of passwords. */
+const forwardingDirective = /^\s*(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass[ \t]+["']?$/;
 /** The name under which the content of a PEM key is registered and reported. */
 export const privateKey = "a private key";
 /** The name under which the content of a file that is just one password is registered and reported. */
@@ -76,7 +78,8 @@ export function hideInFile(text: string, isCode: boolean): void {
     // A short value under a name such as `sort_key` only names some data, and a short value under `encrypt` is a
     // setting. Neither is a secret.
     const isShortSetting = /(?:[_-]key|encrypt)\W*$/i.test(before) && value.length < 12;
-    if (!isShortSetting && !isPlainValue(value) && !notASecret.test(value)) hide(value, before);
+    const isSetting = isShortSetting || forwardingDirective.test(before);
+    if (!isSetting && !isPlainValue(value) && !notASecret.test(value)) hide(value, before);
   }
 
   if (!isCode && wholeFileSecret.test(text)) for (const line of text.trim().split(/\s+/)) hide(line, wholeFile);
