@@ -34,6 +34,8 @@ interface Read {
 interface Miss extends Read {
   /** The call of that reader's last read of the key, or null if that read was right. */
   readonly lastNs: TimeNs | null;
+  /** Whether the reader had returned the value before it missed it. */
+  readonly hasVanished: boolean;
 }
 
 export class WrittenOnceChecker {
@@ -47,6 +49,8 @@ export class WrittenOnceChecker {
   readonly shown = new Set<string>();
   /** The misses by reader and key. */
   readonly #misses = new Map<string, Miss>();
+  /** The pairs of a reader and a key for which a read was right. */
+  readonly #found = new Set<string>();
 
   constructor(
     /** Set if the workload does not require linearizable gets, so that a node must only catch up in the end. */
@@ -65,10 +69,14 @@ export class WrittenOnceChecker {
 
     const id = `${read.reader} ${key}`;
     const earlier = this.#misses.get(id);
-    if (earlier !== undefined || !isRight) {
-      this.#misses.set(id, { ...(earlier ?? read), lastNs: isRight ? null : read.callNs });
-    }
-    return isRight;
+    const firstMiss = earlier ?? { ...read, hasVanished: this.#found.has(id) };
+    if (earlier !== undefined || !isRight) this.#misses.set(id, { ...firstMiss, lastNs: isRight ? null : read.callNs });
+    if (!isRight) return false;
+
+    this.#found.add(id);
+    // A node that may lag has now caught up. If it loses the value later, that is a new miss, with a time of its own.
+    if (this.mayLag && earlier !== undefined && this.#isEmpty(earlier.output)) this.#misses.delete(id);
+    return true;
   }
 
   /** The keys that some reader still lacks. */
@@ -81,7 +89,9 @@ export class WrittenOnceChecker {
     const misses = this.shown.size === 0 ? [] : [...this.#misses.values()];
     const violations: Violation[] = [];
     for (const alike of groupBy(misses, (miss) => `${miss.reader} ${this.#classOf(miss, isUnsettled)}`).values()) {
-      const [first] = alike;
+      // Where a node may lag, its earliest miss was allowed at the time, and would point to the wrong fault. A value that
+      // has vanished shows when the damage was done.
+      const first = (this.mayLag ? alike.find(({ hasVanished }) => hasVanished) : undefined) ?? alike[0];
       if (first === undefined) continue;
       const name = this.#classOf(first, isUnsettled);
       if (name === null) continue;
@@ -98,9 +108,13 @@ export class WrittenOnceChecker {
    * missing value may still come back, so it does not count as lost.
    */
   #classOf({ output, lastNs }: Miss, isUnsettled: boolean): string | null {
-    if (output !== null && canonical(output) !== canonical(this.initialValue)) return "value from nowhere";
+    if (!this.#isEmpty(output)) return "value from nowhere";
     if (!isUnsettled && lastNs !== null && lastNs >= this.lostFromNs) return "lost write";
     return this.mayLag ? null : "stale read";
+  }
+
+  #isEmpty(output: JsonValue): boolean {
+    return output === null || canonical(output) === canonical(this.initialValue);
   }
 }
 
