@@ -177,7 +177,9 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
       // needs no line either, because the error ends the hunt and is shown in the summary.
       if (isSimulatedHunt(header) && result.exit_code !== exitCodes.violation) return;
 
-      const position = String(tally.runs).padStart(4) + (total === null ? "" : `/${total}`);
+      // The summary of a hunt on real nodes names runs by their numbers, and they may end in another order.
+      const number = isRealHunt(header) ? run + 1 : tally.runs;
+      const position = String(number).padStart(4) + (total === null ? "" : `/${total}`);
       const head = isCanaryRun(header, run) ? "canary   " : position;
       terminal.err(`${head} ${runLine(titleOf(record, run), result)}`);
       for (const line of newFindLines(record, run, result)) terminal.err(line);

@@ -427,6 +427,14 @@ describe("the summary", () => {
     ]);
   });
 
+  test("names the later runs of a find, because they may have another cause", () => {
+    const { make, summary } = sessionOf();
+    make(staleRead);
+    make(staleRead);
+
+    expect(confidenceLines(summary())).toContain("  also   in run 2, with the same symptom but perhaps another cause");
+  });
+
   test("gives each run the command that makes it again", () => {
     const { make, summary } = sessionOf();
     const cell = make(staleRead);

@@ -108,7 +108,8 @@ export function suspectGroupsOf(rows: readonly SummaryRow[]): readonly SuspectGr
 /** The terminal lines of a find. */
 export function findLines({ classes, runs, summary, origin, report, again, shrink }: Find): readonly string[] {
   const heading = `found    ${classes.join(", ")} in ${describeRuns(runs)}`;
-  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), report, again, shrink })];
+  const also = describeLaterRuns(runs.slice(1));
+  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), report, again, shrink, also })];
 }
 
 /** The terminal lines of a group of suspects. */
@@ -116,6 +117,15 @@ export function suspectLines(group: SuspectGroup): readonly string[] {
   const { cause, runs, summary, origin, advice, report, logs, again } = group;
   const heading = `suspect  ${cause} in ${describeRuns(runs)}`;
   return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), advice, report, logs, again })];
+}
+
+const maxNamedRuns = 5;
+
+/** Runs are grouped by their symptom, and one symptom may have several causes. So the later runs deserve a look too. */
+function describeLaterRuns(runs: readonly number[]): string | undefined {
+  if (runs.length === 0) return undefined;
+  const numbers = [...runs.slice(0, maxNamedRuns), ...(runs.length > maxNamedRuns ? ["…"] : [])].join(", ");
+  return `in ${runs.length === 1 ? "run" : "runs"} ${numbers}, with the same symptom but perhaps another cause`;
 }
 
 const describeRuns = (runs: readonly number[]): string => `${plural(runs.length, "run")}, first in run ${runs[0]}`;

@@ -183,8 +183,12 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
   const lines = summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`);
   lines.push(...groups);
   if (suspects.runs > 0) {
+    // With a violation, the result is certain, and the label `unknown` would contradict it.
+    const doubt = `the system may have a bug in ${plural(suspects.runs, "run")}`;
     lines.push(
-      `unknown  the system may have a bug in ${plural(suspects.runs, "run")}, so this ${summary.kind} does not pass`,
+      violation > accepted
+        ? `besides  ${doubt} without a violation`
+        : `unknown  ${doubt}, so this ${summary.kind} does not pass`,
       "  Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).",
     );
   }
