@@ -38,12 +38,13 @@ export function parseLine(line: string, mask = (text: string): string => text): 
 const shortened = (text: string): string => (text.length > maxLineLength ? `${text.slice(0, maxLineLength)}…` : text);
 
 /** Matches the date and the time at the start of a line, also in brackets or after a process id. */
-const leadingTimestamp = /^(?:\[\d+\] )?\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d[\d.,]*(?:Z|[+-][\d:]+| UTC)?\]? */;
+const leadingTimestamp =
+  /^(?:\[\d+\] )?\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,:]\d+)?(?:Z| ?[+-]\d\d[\d:]*| UTC)?\]? */;
 
 export const withoutTimestamp = (text: string): string => text.replace(leadingTimestamp, "");
 
-/** Matches a quoted value, or a word with a digit in it. */
-const variablePart = /"[^"]*"|\b[A-Za-z_]*\d\w*/g;
+/** Matches a quoted value, a UUID, or a word with a digit in it. A part of a UUID may consist of letters alone. */
+const variablePart = /"[^"]*"|\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b[A-Za-z_]*\d\w*/g;
 /** Matches a list of such parts, whose length must not make a new kind. */
 const listOfMasks = /#(?:[ ,.:/-]+#)+/g;
 

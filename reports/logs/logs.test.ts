@@ -35,6 +35,12 @@ test("lines that differ only in numbers, ids and quoted values are of one kind",
   expect(lines.map((line) => parseLine(line).kind)).toEqual(["# got # from [#]", "# got # from [#]"]);
 });
 
+test("a UUID is masked as a whole, also if a part of it has no digit", () => {
+  const line = "2026-01-01 00:00:08:344 +0000 lock held by 01a2cc3e-fbea-0000-0642-126f00000001";
+
+  expect(parseLine(line).kind).toBe("lock held by #");
+});
+
 test("lines that differ in a word are of different kinds", () => {
   expect(parseLine("n1 became leader").kind).not.toBe(parseLine("n1 became follower").kind);
 });

@@ -168,10 +168,11 @@ test("a run that does not say when its clock began is refused", async () => {
   await expect(read()).rejects.toThrow("environment.json does not say when the load began");
 });
 
-test("a timestamp needs a time zone and must be near the start of the line", () => {
+test("a timestamp is in UTC unless it names a time zone, and must be near the start of the line", () => {
   expect(timestampMsOf('{"time":"2026-01-01T00:00:01.500Z"}')).toBe(zeroMs + 1500);
   expect(timestampMsOf("2026-01-01 01:00:01,5+0100 started")).toBe(zeroMs + 1500);
-  expect(timestampMsOf("2026-01-01T00:00:01 no zone")).toBeNull();
+  expect(timestampMsOf("2026-01-01 01:00:01:500 +0100 started")).toBe(zeroMs + 1500);
+  expect(timestampMsOf("[2026-01-01T00:00:01,500][INFO ] no zone")).toBe(zeroMs + 1500);
   expect(timestampMsOf(`${"x".repeat(200)}2026-01-01T00:00:01Z`)).toBeNull();
 });
 

@@ -160,15 +160,20 @@ export function timeOfLine(text: string, [, sinceMs, seenMs]: LogMark): Pick<Log
 
 /** Timestamps have whole milliseconds, so a true one may miss the times of its mark by this much. */
 const slackMs = 1;
-const isoTime = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)/;
+const isoTime = /(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,:](\d{1,9}))? ?(Z|[+-]\d\d:?\d\d)?/;
 /** A timestamp counts only within this many leading characters. */
 const stampWithinCharacters = 120;
 
-/** Parses a line's timestamp to Unix milliseconds. It must have a time zone. */
+/**
+ * Parses a line's timestamp to Unix milliseconds. One without a time zone is read as UTC, which containers use. If that
+ * guess is wrong, the result is hours off, and `timeOfLine` rejects it.
+ */
 export function timestampMsOf(text: string): number | null {
   const match = isoTime.exec(text.slice(0, stampWithinCharacters));
   if (match === null) return null;
-  const ms = Date.parse(match[0].replace(" ", "T").replace(",", "."));
+
+  const [, date, time, fraction = "0", zone = "Z"] = match;
+  const ms = Date.parse(`${date}T${time}.${fraction}${zone}`);
   return Number.isNaN(ms) ? null : ms;
 }
 
