@@ -170,7 +170,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   ],
   "not-settled": [
     withEvent(noting("not-settled", { nodes: ["n2"], groups: [], waited_ms: 5000 })),
-    /n2 answered nothing/,
+    /n2 had not recovered/,
     /--recovery-bound/,
   ],
   "fault-unconfirmed": [faultsEnding("confirmed-on", "unconfirmed", {}), /never confirmed/, /which faults work/],

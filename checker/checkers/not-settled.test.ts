@@ -58,7 +58,7 @@ test("a run whose system has not settled is not valid, and says who was missing"
     {
       code: "not-settled",
       message:
-        "the system had not settled 10000 ms after its last fault was over: n3 answered nothing, group 1 accepted no write",
+        "the system had not settled 10000 ms after its last fault was over: n3 had not recovered, group 1 accepted no write",
     },
   ]);
 });

@@ -19,7 +19,7 @@ export function whyNotSettled(history: History): UnknownReason | null {
 
   const { nodes, groups, waited_ms: waitedMs } = event.detail;
   const problems = [
-    ...nodes.map((node) => `${node} answered nothing`),
+    ...nodes.map((node) => `${node} had not recovered`),
     ...groups.map((group) => `group ${group} accepted no write`),
   ];
   const callsDuringWait = history.where(

@@ -298,7 +298,8 @@ export const causes = {
     owner: "system",
     code: "not-settled",
     meaning: "The system had not recovered yet when the run ended.",
-    advice: "give the system more time to recover: --recovery-bound 1m; minos logs --errors shows what delayed it",
+    advice:
+      "minos logs --errors shows what delayed the recovery; if the system only needs more time, raise --recovery-bound",
   },
   "fault-unconfirmed": {
     owner: "setup",

@@ -36,7 +36,7 @@ interface LogOptions {
 export function registerLogs(command: Command, session: Session): void {
   command
     .description(
-      'Print the logs of all nodes of a stored run, merged in order of time and with the faults between the lines.\n\nTimes are seconds since the clients began to send requests, and are negative before that. A line shows its own timestamp if that is plausible. Otherwise it is marked with "~" and shows when Minos saw it, which is up to 100 ms late for local nodes and a few ms late for containers.\n\nWith `--around violation`, Minos folds repeated lines as the report does, and then lists the most unusual lines. To see every line, give the time in seconds instead, or add --grep, --errors or --json.',
+      'Print the logs of all nodes of a stored run, merged in order of time and with the faults between the lines.\n\nTimes are seconds since the clients began to send requests, and are negative before that. A line shows its own timestamp if that is plausible. Otherwise it is marked with "~" and shows when Minos saw it, which is up to 100 ms late for local nodes and a few ms late for containers.\n\nWith `--around violation`, Minos folds repeated lines as the report does, and then lists the most unusual lines. For an outage, it begins at the fault before it. To see every line, give the time in seconds instead, or add --grep, --errors or --json.',
     )
     .argument("[run]", "The folder of the run.", "store/latest")
     .option(
@@ -155,9 +155,12 @@ function violationTime({ violations }: Verdict): number {
 /** Prints the log as the report shows it, and then the leads of the violation's story. */
 function printFolded(input: ReportInput, query: LogQuery, { out, colors }: Terminal): void {
   const report = decodeReport(input);
+  // An outage is certain only when the recovery bound has passed, long after its cause. Its story begins at the cause.
+  const isOutage = input.verdict.violations[0]?.class === "unavailable";
+  const span = isOutage ? { ...query, fromNs: Math.min(query.fromNs, report.story?.fromNs ?? Infinity) } : query;
   const nodeColumns = Math.max(4, ...query.nodes.map((node) => node.length));
 
-  for (const entry of foldedLogOf(report, query, query.nodes)) {
+  for (const entry of foldedLogOf(report, span, query.nodes)) {
     const seconds = (entry.timeNs / 1e9).toFixed(3).padStart(9);
     const text = `${visible(entry.text)}${colors.dim(repeatsText(entry))}`;
     if (entry.type === "line") out(`${seconds}  ${colors.cyan((entry.node ?? "").padEnd(nodeColumns))} ${text}`);

@@ -102,6 +102,8 @@ export function replacementOf(scene: Scene, group: GroupRecord | null): { readon
 
 /** A shorter standstill of Minos itself is usual on any machine. */
 const minLagMs = 200;
+/** A standstill explains nothing if the story is this many times as long, as with an outage of minutes. */
+const maxSceneToLagRatio = 100;
 
 /** Says if time ran faster than usual, and if the machine was overloaded. */
 export function describeMachine(scene: Scene): readonly string[] {
@@ -111,9 +113,10 @@ export function describeMachine(scene: Scene): readonly string[] {
   const starved = marksIn(scene, "node-starved").map(({ detail }) => detail.node);
   const lagsMs = marksIn(scene, "lag").flatMap(({ detail }) => (detail.worst === true ? [] : detail.lag_ms));
   const worstLagMs = Math.max(0, ...lagsMs);
+  const isLagNotable = worstLagMs >= Math.max(minLagMs, (scene.toNs - scene.fromNs) / 1e6 / maxSceneToLagRatio);
   const signs = [
     ...(starved.length > 0 ? [`${listed(starved)} had to wait for a processor`] : []),
-    ...(worstLagMs >= minLagMs ? [`Minos itself stood still for ${duration(worstLagMs * 1e6)}`] : []),
+    ...(isLagNotable ? [`Minos itself stood still for ${duration(worstLagMs * 1e6)}`] : []),
   ];
 
   if (signs.length > 0) sentences.push(`The machine was overloaded at that time: ${signs.join(", and ")}.`);
