@@ -24,6 +24,16 @@ function campaignOf(all: number, { parallel = 1, leftMs = Infinity, work = campa
   return { tally, live, end };
 }
 
+test("the line shows the progress of a run if no other run is under way", () => {
+  const { live } = campaignOf(2);
+  live.started("run 1");
+  live.printed("run 1", "5 of 60 s  225 operations (9 ok)");
+
+  expect(live.line()).toBe("0/2  run 1: 5 of 60 s  225 operations (9 ok)");
+  live.started("run 2");
+  expect(live.line()).toBe("0/2  running: run 1 (1 s), run 2 (1 s)");
+});
+
 test("the line shows verdict counts, active runs and the remaining time", () => {
   const { live, end } = campaignOf(24);
   expect(live.line()).toBe("0/24");

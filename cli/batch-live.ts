@@ -31,6 +31,8 @@ const maxNamedRuns = 3;
 export class BatchProgress {
   /** When each active run began, by the run's title, such as "seed 8". */
   readonly #underWay = new Map<string, number>();
+  /** The last line that each active run has printed, which is usually its progress. */
+  readonly #lastLines = new Map<string, string>();
   /** How many runs have ended since this process began, and their total duration. */
   readonly #endedRuns = { runs: 0, ms: 0 };
 
@@ -48,7 +50,12 @@ export class BatchProgress {
     this.#underWay.set(title, performance.now());
   }
 
+  printed(title: string, line: string): void {
+    this.#lastLines.set(title, line);
+  }
+
   ended(title: string): void {
+    this.#lastLines.delete(title);
     this.#endedRuns.runs += 1;
     this.#endedRuns.ms += performance.now() - (this.#underWay.get(title) ?? performance.now());
     this.#underWay.delete(title);
@@ -69,12 +76,17 @@ export class BatchProgress {
     // The runs of a simulated hunt end faster than anybody could read their titles, so the line shows their totals.
     const activity = isSimulatedHunt(tally.header) ? figuresLine(tally.figures()) : this.#describeRunning(nowMs);
     const reach = isRealHunt(tally.header) && tally.runs > 0 ? reachSoFar(reachOf(tally)) : "";
-    return [progress, results, estimate, reach, activity].filter(Boolean).join("  ");
+    // A terminal cuts the line at its width, and the reach changes only when a run ends, so the reach comes last.
+    return [progress, results, estimate, activity, reach].filter(Boolean).join("  ");
   }
 
   #describeRunning(nowMs: number): string {
     const running = [...this.#underWay].map(([title, startedMs]) => `${title} (${roundedDuration(nowMs - startedMs)})`);
     if (running.length === 0) return "";
+
+    // A run may last minutes. If it is the only one, there is room to show whether its system serves.
+    const [lastLine] = this.#lastLines.values();
+    if (running.length === 1 && lastLine !== undefined) return `${[...this.#underWay.keys()].join()}: ${lastLine}`;
 
     const more = running.length > maxNamedRuns ? ` and ${running.length - maxNamedRuns} more` : "";
     return `running: ${running.slice(0, maxNamedRuns).join(", ")}${more}`;

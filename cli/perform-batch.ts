@@ -29,7 +29,7 @@ import {
   type Summary,
 } from "../campaign/index.js";
 import { plural, formatDuration } from "../common/index.js";
-import { exitCodes, quoted, type ExitCode } from "../run/index.js";
+import { exitCodes, frozenNote, quoted, type ExitCode } from "../run/index.js";
 import { strengthOf } from "../checker/index.js";
 import { BatchProgress, showProgress, loudLabelOf, openEvents, type Events } from "./batch-live.js";
 import { printSummary } from "./batch-text.js";
@@ -124,7 +124,9 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
  * With --on-violation freeze, a run stops at its first violation and waits for its user. This prints the run's message
  * on how to reach its nodes.
  */
-const printFrozen = (terminal: Terminal) => (run: number, text: string) => terminal.err(`run ${run + 1} ${text}`);
+function printIfFrozen(run: number, line: string, terminal: Terminal): void {
+  if (line.startsWith(frozenNote)) terminal.err(`run ${run + 1} ${line}`);
+}
 
 /** Writes an event for the start and the end of each run. */
 function runEvents(record: BatchRecord, events: Events): Pick<SessionObserver, "onStart" | "onEnd"> {
@@ -161,17 +163,22 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   const page = isJob(header) ? null : keepPageLive(record);
   if (page !== null) terminal.err(`Follow it on ${page.path}`);
 
+  // The title of a hunt's run is long, and says little.
+  const nameOf = (run: number): string => (isRealHunt(header) ? `run ${run + 1}` : titleOf(record, run));
   const live = new BatchProgress(tally, parallelRuns, untilMs);
   const drawing = showProgress(live, terminal);
   return performSession(session, {
     ...observer,
-    onFrozen: printFrozen(terminal),
+    onLine(run, line) {
+      printIfFrozen(run, line, terminal);
+      live.printed(nameOf(run), line);
+    },
     onStart(run) {
-      live.started(titleOf(record, run));
+      live.started(nameOf(run));
       observer.onStart?.(run);
     },
     onEnd(run, result) {
-      live.ended(titleOf(record, run));
+      live.ended(nameOf(run));
       observer.onEnd?.(run, result);
       // A simulated hunt has too many runs to print, so it prints only those with a violation. A run with an error
       // needs no line either, because the error ends the hunt and is shown in the summary.
@@ -218,5 +225,6 @@ export function repeatRuns(session: Session, runs: readonly number[], observer: 
     observer.onEnd?.(run, result);
     terminal.err(`repeated  ${runLine(titleOf(session.record, run), result)}`);
   };
-  return performRuns(session, runs, { ...observer, onEnd, onFrozen: printFrozen(terminal) });
+  const onLine = (run: number, line: string): void => printIfFrozen(run, line, terminal);
+  return performRuns(session, runs, { ...observer, onEnd, onLine });
 }

@@ -29,11 +29,8 @@ export interface BatchOptions<O> {
   readonly executable?: ProcessOptions["executable"];
   /** Called when a run starts. `pid` is that of the run's process, or null if it runs in a thread. */
   onStart?(request: O, pid: number | null): void;
-  /**
-   * With `--on-violation freeze`, a run pauses its nodes at a violation, and prints lines that tell the user how to
-   * inspect them. This is called with each such line, while the run is still under way.
-   */
-  onFrozen?(request: O, line: string): void;
+  /** Called with each line that a run in a process of its own prints on standard error, such as its progress. */
+  onLine?(request: O, line: string): void;
 }
 
 /** How often a waiting batch asks again whether the machine has the resources for another run. */
@@ -50,7 +47,7 @@ export async function* batch<O extends RunRequest>(
   requests: Iterable<O>,
   options: BatchOptions<O>,
 ): AsyncGenerator<readonly [request: O, run: RunSummary]> {
-  const { workers, budgetMs = Infinity, hangMs = Infinity, executable, onStart, onFrozen } = options;
+  const { workers, budgetMs = Infinity, hangMs = Infinity, executable, onStart, onLine } = options;
   const parallel = typeof workers === "number" ? fixedParallel(workers) : workers;
   const untilMs = performance.now() + budgetMs;
   const callerHasLeft = new AbortController();
@@ -66,7 +63,7 @@ export async function* batch<O extends RunRequest>(
     }
     const hooks = {
       onStart: (pid: number) => onStart?.(request, pid),
-      onFrozen: (line: string) => onFrozen?.(request, line),
+      onLine: (line: string) => onLine?.(request, line),
     };
     return runInProcess(request, { executable, signal, ...hooks });
   };

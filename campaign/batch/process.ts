@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { packageInfo } from "../../common/index.js";
-import { exitCodeOf, exitCodes, frozenNote, parsedJson, type ExitCode } from "../../run/index.js";
+import { exitCodeOf, exitCodes, parsedJson, type ExitCode } from "../../run/index.js";
 import { withLogTail, type RunSummary } from "./run-summary.js";
 
 export interface ProcessRequest {
@@ -20,8 +20,8 @@ export interface ProcessOptions {
   readonly signal?: AbortSignal;
   /** Called with the id of the process when it has started. */
   onStart?(pid: number): void;
-  /** Receives the run's lines about nodes that it has paused at a violation. */
-  onFrozen?(line: string): void;
+  /** Receives each line that the command prints on standard error, such as its progress. */
+  onLine?(line: string): void;
 }
 
 /** How the process of a `minos` command has ended, and what it has printed. */
@@ -46,7 +46,7 @@ export function runMinosCommand(
   options: ProcessOptions,
   cwd?: string,
 ): Promise<CommandResult> {
-  const { executable, signal, onStart, onFrozen } = options;
+  const { executable, signal, onStart, onLine } = options;
   // The child gets the flags of this Node.js, except for the debugger's, whose port is already in use.
   const nodeArgs =
     executable === undefined
@@ -71,11 +71,7 @@ export function runMinosCommand(
     child.stderr?.setEncoding("utf8").on("data", (text: string) => {
       stderrTail = (stderrTail + text).slice(-tailLength);
     });
-    if (child.stderr !== null) {
-      createInterface({ input: child.stderr }).on("line", (line) => {
-        if (line.startsWith(frozenNote)) onFrozen?.(line);
-      });
-    }
+    if (child.stderr !== null && onLine !== undefined) createInterface({ input: child.stderr }).on("line", onLine);
 
     const onAbort = (): void => void child.kill("SIGINT");
     signal?.addEventListener("abort", onAbort, { once: true });

@@ -179,8 +179,12 @@ export function reachLines(reach: HuntReach): readonly string[] {
     const counts = seen === 0 ? "none seen" : `${seen}, and a fault interrupted ${interrupted}`;
     return `  ${transitionTitles[kind].padEnd(22)} ${counts}`;
   });
+  const hasSeenElection = reach.transitions.election.seen > 0;
+  const blindSpot = hasSeenElection
+    ? []
+    : ["  Minos sees elections only if the nodes, or the client's `status`, name a leader."];
   const moreTime = adviceOnTime(reach).map((advice) => `time     ${advice}`);
-  return [`reached  ${totals.join(", ")}`, ...transitions, ...pairLines(reach), ...moreTime];
+  return [`reached  ${totals.join(", ")}`, ...transitions, ...blindSpot, ...pairLines(reach), ...moreTime];
 }
 
 /** After this many attempts, a pair is not expected to work in a later run either. */

@@ -42,8 +42,8 @@ export interface SessionObserver {
   readonly signal: AbortSignal;
   onStart?(run: number): void;
   onEnd?(run: number, result: RunSummary): void;
-  /** Receives a run's lines about nodes that it has paused at a violation, for the user to inspect. */
-  onFrozen?(run: number, line: string): void;
+  /** Receives each line that a run on real nodes prints while it is under way. */
+  onLine?(run: number, line: string): void;
 }
 
 /** The reason that `performSession` returns if it stopped at its deadline. */
@@ -102,7 +102,7 @@ export async function performSession(session: Session, observer: SessionObserver
 export async function performRuns(
   { record, runner, untilMs, ...options }: Session,
   runs: Iterable<number>,
-  { signal, onStart, onEnd, onFrozen }: SessionObserver,
+  { signal, onStart, onEnd, onLine }: SessionObserver,
 ): Promise<string | null> {
   const isHunt = record.header.work.kind === "hunt";
   const isSimulated = isSimulatedHunt(record.header);
@@ -188,7 +188,7 @@ export async function performRuns(
       if (pid !== null) record.started(run, pid);
       onStart?.(run);
     },
-    onFrozen: ({ run }, line) => onFrozen?.(run, line),
+    onLine: ({ run }, line) => onLine?.(run, line),
   })) {
     recordResult(run, runner.collect?.(run, summary) ?? summary);
     if (hasFound(record) || (isHunt && isGivenUp(run))) break;
