@@ -37,7 +37,7 @@ test.each([
   ["run", "--no-such-option", "unknown option"],
   ["run", "--plan plan.yaml --require-system", "no system to test was given"],
   ["campaign", "--seeds 1..2 --require-system", "no system to test was given"],
-  ["ci", "--only a", "there are no regressions"],
+  ["ci", "--only a", "has no regressions"],
 ])("minos %s %s replaces green files with its error", async (command, args, message) => {
   const { code, junit, sarif, summary } = await resultsOf(command, args);
   expect([code, junit]).toEqual([254, expect.stringContaining('failures="0" errors="1"')]);

@@ -126,17 +126,18 @@ const kindsOf = ({ best }: Search): string =>
 
 const shrinkCommandOf = ({ plan }: Find, path: string): string => allowingCode(`minos shrink ${quoted(path)}`, plan);
 
-function neverFailedError({ attempts, isReproduced }: Search, path: string): UsageError {
+function neverFailedError(search: Search, path: string): UsageError {
+  const { attempts, isReproduced } = search;
+  if (isReproduced)
+    return new UsageError(
+      `the time was over before the rate of the violation of ${path} was measured: that takes ${minFailures} failures, and Minos has counted ${measurementIn(search).failures} so far`,
+      "run the same command again, which goes on from here, or give it more time with --budget",
+    );
+
   const trials = plural(
     attempts.reduce((sum, attempt) => sum + attempt.trials.length, 0),
     "trial",
   );
-  if (isReproduced)
-    return new UsageError(
-      `the violation of ${path} was reproduced, but too rarely in ${trials} to measure how often it occurs`,
-      "run the same command again to measure longer, and give it more time with --budget",
-    );
-
   const last = attempts.findLast(({ end }) => end !== "clean");
   return new UsageError(
     `none of ${trials} of ${path} reproduces its violation${last === undefined ? "" : `; one run ended with: ${last.summary}`}`,

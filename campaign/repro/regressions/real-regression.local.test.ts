@@ -126,8 +126,8 @@ test("a new regression has its measured rate, what its trials did, and a loop th
 test("when the time is over, no regression is added, and the same command goes on from its runs", async () => {
   const { addAgain } = await add({ failsIn: 1 }, { budgetMs: 1 });
 
-  await expect(addAgain()).rejects.toThrow("was reproduced, but too rarely in 1 trial to measure how often it occurs");
-  await expect(addAgain()).rejects.toThrow("too rarely in 2 trials");
+  await expect(addAgain()).rejects.toThrow("that takes 3 failures, and Minos has counted 0 so far");
+  await expect(addAgain()).rejects.toThrow("has counted 1 so far");
 });
 
 test("a regression with a known-bad build is refused while the current build has the bug too", async () => {

@@ -126,7 +126,7 @@ export function readRegressions(root: string): readonly Regression[] {
     );
   if (names.length === 0)
     throw new UsageError(
-      `there are no regressions in ${root}`,
+      `the folder "${root}" has no regressions`,
       "a regression is a failed run that you keep (docs/ci.md); find one with a hunt, and keep it with: minos ci add RUN",
     );
   return names.map((name) => readRegression(root, name));
