@@ -2,7 +2,7 @@
 import type { DecodedReport } from "../decode-report.js";
 import type { Span } from "../viewer/src/faults.js";
 import { count, seconds } from "../viewer/src/format.js";
-import { folded, logEntriesOf, type FoldedEntry } from "./entries.js";
+import { folded, logEntriesOf, type FoldedEntry, type LogEntry } from "./entries.js";
 
 /** The folded lines and events within a span. `nodes` limits the lines to those of some nodes. */
 export function foldedLogOf(
@@ -11,7 +11,24 @@ export function foldedLogOf(
   nodes: readonly string[] = logs.nodes,
 ): readonly FoldedEntry[] {
   const entries = logEntriesOf(run, logs).filter(({ timeNs }) => timeNs >= fromNs && timeNs <= toNs);
-  return folded(entries.filter(({ type, node }) => type !== "line" || nodes.includes(node ?? "")));
+  return folded(withShortTraces(entries.filter(({ type, node }) => type !== "line" || nodes.includes(node ?? ""))));
+}
+
+/** Matches a frame in a stack trace of Java or JavaScript, or the line that stands for omitted ones. */
+const stackFrame = /^\s+(?:at \S|\.\.\. \d+ )/;
+/** The first frames say where an error was raised. The others would fill the excerpt, and push out the lines that matter. */
+const maxFrames = 3;
+
+/** Keeps only the first frames of each stack trace. */
+export function withShortTraces(entries: readonly LogEntry[]): readonly LogEntry[] {
+  const depthByNode = new Map<string | null, number>();
+
+  return entries.filter(({ type, node, text }) => {
+    if (type !== "line") return true;
+    const depth = stackFrame.test(text) ? (depthByNode.get(node) ?? 0) + 1 : 0;
+    depthByNode.set(node, depth);
+    return depth <= maxFrames;
+  });
 }
 
 /** What follows the text of an entry that stands for several, as in ` [× 60, until 8.936 s]`. Otherwise "". */

@@ -1,6 +1,7 @@
 // How lines of different programs are read, merged and folded.
 import { expect, test } from "vitest";
 import { folded, type LogEntry } from "./entries.js";
+import { withShortTraces } from "./excerpt.js";
 import { parseLine } from "./line.js";
 import { logTableOf } from "./table.js";
 
@@ -49,6 +50,23 @@ test("the frames of a stack trace have the level of its first line", () => {
   const table = logTableOf([{ node: "n1", lines: ["ERROR broken", "\tat Log.sync", "next"], timesNs: [0, 0, 0] }]);
 
   expect(table.level).toEqual([3, 3, 1]);
+});
+
+test("an excerpt keeps three frames of each stack trace, also if another node logs in between", () => {
+  const lineOf = (node: string, text: string): LogEntry => ({
+    timeNs: 0,
+    type: "line",
+    node,
+    level: "info",
+    kind: 0,
+    text,
+  });
+  const frames = ["a", "b", "c", "d"].map((name) => lineOf("n1", `\tat Log.${name}`));
+  const entries = [...frames, lineOf("n2", "elected"), ...frames, lineOf("n1", "Caused by: x"), ...frames];
+
+  const kept = withShortTraces(entries).map(({ text }) => text.replace("\tat Log.", ""));
+
+  expect(kept).toEqual(["a", "b", "c", "elected", "Caused by: x", "a", "b", "c"]);
 });
 
 test("a password that the escapes of JSON disguise is masked too", () => {

@@ -34,6 +34,9 @@ const usualShare = 0.5;
 /** Matches a field that only says where in the program a line comes from. */
 const fieldOfOrigin = / (?:level|logger|caller)=\S+/g;
 
+/** Matches a line that means nothing without the one above it, such as a frame or a cause in a stack trace. */
+const continuesLine = /^(?:\s|$|Caused by: )/;
+
 /** How one kind has occurred. */
 interface Occurrences {
   readonly inScene: LogEntry[];
@@ -83,8 +86,7 @@ function occurrencesByKind({ earlier, fromNs, toNs }: Scene, entries: readonly L
 
   for (const entry of entries) {
     const { timeNs, kind, text } = entry;
-    // An indented line, such as a frame of a stack trace, means nothing without the line above it.
-    if (kind === null || !/^\S/.test(text)) continue;
+    if (kind === null || continuesLine.test(text)) continue;
 
     const occurrences = getOrCreate(byKind, kind, () => ({ inScene: [], periods: new Set<number>(), laterCount: 0 }));
     if (timeNs > toNs + aftermathNs) occurrences.laterCount += 1;
