@@ -6,7 +6,7 @@
 //   (3) get = 1                ─► ███
 //
 // A solid arrow shows real-time order. A dashed arrow leads from a write to an operation that saw its value.
-import { mono, textShape, type Ink, type Shape } from "../../picture/shapes.js";
+import { fitted, mono, textShape, textWidth, type Ink, type Shape } from "../../picture/shapes.js";
 import { coreSpan, edgesOf, type CoreOperation, type Edge } from "./core.js";
 import { faultsDuring, mergedSpans, targetText, type FaultSpan, type Span } from "./faults.js";
 import { duration, seconds } from "./format.js";
@@ -49,6 +49,17 @@ function shownFaultsOf(run: Run, core: readonly CoreOperation[]): readonly Fault
 export const coreHeight = (run: Run, core: readonly CoreOperation[]): number =>
   shownFaultsOf(run, core).length * bandHeight + core.length * rowHeight + 8 + footHeight;
 
+/** Where the names of the clients begin, and their style. */
+const clientX = 32;
+const clientStyle = { size: 12 };
+
+/** The bars begin behind the longest name of a client, but they keep at least two thirds of the width. */
+function leftOfBars(run: Run, core: readonly CoreOperation[], width: number): number {
+  const names = core.map(({ operation }) => describeClient(operationOf(run, operation)));
+  const neededPx = clientX + Math.max(...names.map((name) => textWidth(name, clientStyle))) + 12;
+  return Math.max(168, Math.min(Math.ceil(neededPx), Math.floor(width / 3)));
+}
+
 /** The drawing, `width` pixels wide. `culprit` is the index of the operation whose answer is impossible; it is red. */
 export function coreShapes(
   run: Run,
@@ -57,7 +68,7 @@ export function coreShapes(
   width: number,
 ): Shape[] {
   const isNarrow = width < 620;
-  const left = isNarrow ? 34 : 168;
+  const left = isNarrow ? 34 : leftOfBars(run, core, width);
   const right = width - 34;
   const top = shownFaultsOf(run, core).length * bandHeight;
   const bottom = coreHeight(run, core) - footHeight;
@@ -151,6 +162,7 @@ function drawOperation(frame: Frame, operation: CoreOperation, fill: Ink): Shape
   const width = Math.max(axis.x(operation.endNs) - x, 4);
   const bar = { class: "interval", x, y: y - barHeight / 2, width, height: barHeight, rx: 2 };
 
+  const client = fitted(describeClient(operationOf(run, operation.operation)), left - clientX, clientStyle);
   const isNearRightEdge = x > left + (right - left) * 0.6;
   const text = labelOf(run, operation.operation).slice(0, isNarrow ? 40 : 90);
   const label = textShape(isNearRightEdge ? x + width : x, y - 14, text, "text", {
@@ -167,9 +179,7 @@ function drawOperation(frame: Frame, operation: CoreOperation, fill: Ink): Shape
   return [
     { tag: "circle", attributes: { cx: 13, cy: y, r: 10 }, fill: "bad" },
     textShape(13, y + 4, badgeOf(run, operation.number), "page", { ...centred, "font-size": 12, "font-weight": 700 }),
-    textShape(32, y + 4, isNarrow ? "" : describeClient(operationOf(run, operation.operation)), "muted", {
-      "font-size": 12,
-    }),
+    textShape(clientX, y + 4, isNarrow ? "" : client, "muted", { "font-size": clientStyle.size }),
     Number.isFinite(operation.endNs)
       ? { tag: "rect", attributes: bar, fill }
       : { tag: "rect", attributes: { ...bar, "fill-opacity": 0.25, "stroke-dasharray": "4 3" }, fill, stroke: "info" },
