@@ -63,9 +63,10 @@ function runLine(title: string, run: RunSummary): string {
   const problem = run.error?.message ?? reasons.join("; ");
   const details = [classesOf(run).join(", "), problem].filter(Boolean).join(" | ");
 
-  const { ok = 0, info = 0 } = run.counts ?? {};
+  const { ok = 0, fail = 0, info = 0 } = run.counts ?? {};
   const faults = run.sizes?.faults ?? strengthOf(run).find(({ id }) => id === "confirmed_faults")?.value;
-  const sizes = [`${ok} ok`, `${info} info`];
+  // Some operations fail under any fault. Their number is worth its room only if they outnumber those that succeeded.
+  const sizes = [`${ok} ok`, ...(fail > ok ? [`${fail} fail`] : []), `${info} info`];
   if (faults !== undefined) sizes.push(plural(faults, "fault"));
 
   const label = loudLabelOf(run).padEnd(9);

@@ -29,7 +29,7 @@ const standardWords = new Set(
   development dev production prod testing staging local default always never all any new existing trust disable enable
   require required prefer optional strict sync async leader follower primary secondary replica master standby single
   standalone cluster server agent node broker controller worker start run serve internal external tcp udp http https
-  grpc ssl tls utc utf8 utf-8 c.utf-8 en_us.utf-8 md5 scram-sha-256 localhost 0.0.0.0 127.0.0.1 secret
+  grpc ssl tls utc utf8 utf-8 c.utf-8 en_us.utf-8 md5 sha256 scram-sha-256 localhost 0.0.0.0 127.0.0.1 secret
   app api bin conf config data db etc home lib log logs mnt opt secrets share srv tmp usr var . .. * cmd cmd-shell`.split(
     /\s+/,
   ),

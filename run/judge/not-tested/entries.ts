@@ -195,7 +195,7 @@ export const entriesOfStatuses = {
   },
   otherCopy: {
     id: "clients-reach-nodes",
-    topic: "whether the clients reach these nodes",
+    topic: "whether the clients really talk to the nodes that get the faults",
     isUnknown: true,
     message:
       "The clients may talk to another copy of the system, or all to one node: no kill or pause has shown whom they reach.",
