@@ -66,6 +66,9 @@ export async function interruptible<T>(
   }
 }
 
+/** Waits for two turns of the event loop, which are sure to include a poll for signals. */
+export const handlePendingSignals = (): Promise<void> => setImmediate().then(() => setImmediate());
+
 /**
  * Calls synchronous work that may take long and has no nodes to stop, such as a check. No signal handler could run
  * before such work ends. So while it runs, Ctrl-C breaks it off and makes this reject with Interrupted, and the
@@ -81,9 +84,8 @@ export async function endedBySignals<T>(work: () => T): Promise<T> {
   const wasAborted = current?.signal.aborted;
   // A process that SIGTERM kills runs no exit handler, so a helper process removes its temporary folders then.
   const cancelRemoval = removeFoldersIfKilled();
-  // A signal that has arrived but was not handled yet would be lost when its handler is removed. So wait for two turns
-  // of the event loop, which are sure to include a poll for signals.
-  await setImmediate().then(() => setImmediate());
+  // A signal that has arrived but was not handled yet would be lost when its handler is removed.
+  await handlePendingSignals();
 
   const handlers = (["SIGTERM", "SIGHUP"] as const).map((name) => ({ name, listeners: process.listeners(name) }));
   for (const { name } of handlers) process.removeAllListeners(name);

@@ -36,7 +36,7 @@ import { plural } from "../common/index.js";
 import { type HistoryEvent, type Operation, type Sequence } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
-import { endedBySignals, interruptible } from "./interrupt.js";
+import { endedBySignals, handlePendingSignals, interruptible } from "./interrupt.js";
 import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
@@ -93,6 +93,8 @@ export async function performRun(
     const observer = observerFor(terminal);
     const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun };
     const result = await runWith(endedBySignals, prepared, options);
+    // A signal may have come while the report was written. Handled any later, it would end the process without a result.
+    await handlePendingSignals();
     return { ...result, interrupted: signal.aborted };
   });
 }

@@ -15,7 +15,7 @@ import { explainBootFailure } from "./failure.js";
 import type { FrozenReport } from "./frozen-report.js";
 import { untilInterrupted } from "./interrupt.js";
 import type { Coverage } from "./judge/coverage.js";
-import { judgeRun } from "./judge/judge-run.js";
+import { judgeRun, type AroundJudging } from "./judge/judge-run.js";
 import { withLoggedTimes } from "./judge/known-bugs.js";
 import { reachedBy, type Reached } from "./judge/reached.js";
 import { readMemory, remember, sizesOf, type Sizes } from "./judge/states.js";
@@ -80,9 +80,6 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
   return runWith(async (work) => work(), test, options);
 }
 
-/** Calls the synchronous work that follows the end of all nodes: the check and the report. */
-type AroundJudging = <Result>(work: () => Result) => Promise<Result>;
-
 /** `run` for a caller that owns the process. Its `aroundJudging` can let a signal end a long check. */
 export async function runWith(
   aroundJudging: AroundJudging,
@@ -139,7 +136,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   }
 
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, folder.environment.clock_zero_unix_ms ?? null);
-  const { verdict, coverage, story } = await aroundJudging(() => judgeRun({ ...input, bugs }, folder, record));
+  const { verdict, coverage, story } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 

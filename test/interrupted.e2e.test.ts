@@ -18,6 +18,17 @@ test("the run of a killed campaign ends by itself, with a verdict", async () => 
   expect(namesIn(cwd)).toContain("verdict.json");
 });
 
+test("Ctrl-C just after a run's verdict keeps the violation in the campaign's result", async () => {
+  const cwd = temporaryFolder();
+  const args = "campaign --mutant M15 --nodes 3 --keys 1 --nemesis none --time-limit 3m --seeds 1..1".split(" ");
+  const { child, ended } = startMinos(args, { cwd });
+
+  await expect.poll(() => namesIn(cwd), { ...patient, interval: 5 }).toMatch(/verdict\.json(?:,|$)/);
+  child.kill("SIGINT");
+
+  expect(await ended).toMatchObject({ code: 1 });
+});
+
 test("Ctrl-C during the boot is no crash", async () => {
   const started = startMinos(["run", ...long], { cwd: temporaryFolder() });
   await started.errMatches(/run \S+ in /);

@@ -31,15 +31,30 @@ export interface JudgedRun {
 }
 
 /**
+ * Calls the synchronous check of the history. A caller that owns the process can let a signal break it off. The report
+ * is written outside of it, because a signal must not discard a verdict that is already stored.
+ */
+export type AroundJudging = <Result>(work: () => Result) => Promise<Result>;
+
+/**
  * Judges the history, and writes the verdict, the decided logs, the faults, the history as EDN and the report.
- * Throws ClusterError if the disk was full at any time: the nodes share that disk, so their failures would prove
+ * Rejects with ClusterError if the disk was full at any time: the nodes share that disk, so their failures would prove
  * nothing.
  */
-export function judgeRun(input: RunInput, folder: RunFolder, record: RunRecord): JudgedRun {
+export async function judgeRun(
+  input: RunInput,
+  folder: RunFolder,
+  record: RunRecord,
+  aroundJudging: AroundJudging,
+): Promise<JudgedRun> {
   let { diskFull } = record;
   try {
-    const judged = judgeAndStore(input, folder, record);
-    if (diskFull === null) return judged;
+    const verdict = await aroundJudging(() => judgeAndStore(input, folder, record));
+    const coverage = coverageOf(record.history, input.workload.functions);
+
+    input.observer.progress(noProgress(input.plan, "report"));
+    const story = writeReportOfRun(input, folder, record, verdict);
+    if (diskFull === null) return { verdict, coverage, story: story === null ? [] : sentencesOf(story) };
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
       // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is
@@ -58,7 +73,7 @@ export function judgeRun(input: RunInput, folder: RunFolder, record: RunRecord):
 /** For the measures of test strength, a read is near a fault within this many election time-outs. */
 const nearFaultInElectionTimeouts = 5;
 
-function judgeAndStore(input: RunInput, folder: RunFolder, record: RunRecord): JudgedRun {
+function judgeAndStore(input: RunInput, folder: RunFolder, record: RunRecord): Verdict {
   const { plan, system, observer } = input;
   const { directory, sink } = folder;
   const { history } = record;
@@ -91,11 +106,7 @@ function judgeAndStore(input: RunInput, folder: RunFolder, record: RunRecord): J
   writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault")));
   writeEdn(input, directory, record, verdict);
   storeVerdict(directory, verdict, fileHash.update(lastLine).digest("hex"));
-  const coverage = coverageOf(history, input.workload.functions);
-
-  observer.progress(noProgress(plan, "report"));
-  const story = writeReportOfRun(input, folder, record, verdict);
-  return { verdict, coverage, story: story === null ? [] : sentencesOf(story) };
+  return verdict;
 }
 
 /** A longer history is not written as EDN, because that would take more time than all other work after the run. */
