@@ -202,7 +202,8 @@ describe("reads", () => {
     expect(findingsIn({ ...late, recoveryBoundMs: 20_000 })).toEqual(["unknown: stopped-working"]);
   });
 
-  test("errors that end with a write of their key give a warning", () => {
+  /** The warnings of a run in which n2 answers reads of k1 with this error, until the load overwrites that key. */
+  function warningsAfter(error: string) {
     let errors = 0;
     let isLost = true;
     const { warnings } = judgeRecoveringRun({
@@ -211,12 +212,22 @@ describe("reads", () => {
         if (isWrite(request)) isLost &&= errors < 3;
         if (isWrite(request) || request.node !== "n2" || !isLost) return null;
         errors += 1;
-        return "checksum mismatch";
+        return error;
       },
     });
-    expect(warnings).toContainEqual(
+    return warnings;
+  }
+
+  test("errors that end with a write of their key give a warning", () => {
+    expect(warningsAfter("checksum mismatch")).toContainEqual(
       expect.stringMatching(/no read of key "k1" until the load wrote .*"checksum mismatch"/),
     );
+  });
+
+  test("reads that the client could not send give no warning about the node", () => {
+    const warnings = warningsAfter("the client had no free process: others are starting");
+
+    expect(warnings).not.toContainEqual(expect.stringContaining("until the load wrote"));
   });
 
   test.for([

@@ -169,10 +169,13 @@ export function warnOfOverwrittenErrors(run: RecoveringRun): readonly string[] {
       nodes.clear();
     }
 
+    // An operation for which the client had no process has not reached the node, and so says nothing about it.
+    const isOk = history.outcome(index) === "ok";
+    if (!isOk && lackedProcess(history.at(index)?.error ?? "")) continue;
+
     const node = history.node(index);
     const since = getOrCreate(nodes, node, () => ({ isServing: false, readable: new Set(), refused: new Map() }));
     const key = history.keyNumber(index);
-    const isOk = history.outcome(index) === "ok";
     const request = { function: history.function(index), key: null, input: null };
 
     if (keysWritten(request, setup?.declared?.reads).length > 0) {
