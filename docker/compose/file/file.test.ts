@@ -232,6 +232,6 @@ test("a service is not removed from its group if Minos cannot bring it back", ()
   const membership = { removedNode: "loses-disk", change: async () => undefined } as const;
   expect(unsupportedReasonsOf(projectOf(modelOf({ db: {} })), { ...tinySystem(), membership })).toMatchObject({
     "change-members": expect.stringContaining("decides its command"),
-    "replace-member": expect.stringContaining("files of a service"),
+    "replace-member": expect.stringContaining("volumes of a compose file"),
   });
 });
