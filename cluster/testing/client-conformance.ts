@@ -243,7 +243,7 @@ export function describeClientConformance(subject: ClientUnderTest): void {
     it("rejects a second invocation while one is open", async () => {
       const { client } = await start({ actions: [{ do: "answer-after", delayMs: 200 }] });
       const first = invoke(client, 0);
-      await expect(invoke(client, 1)).rejects.toThrow("open");
+      await expect(invoke(client, 1)).rejects.toThrow("before its last one had ended");
       expect((await first).reply.outcome).toBe("ok");
     });
 

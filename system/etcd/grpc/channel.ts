@@ -325,7 +325,7 @@ export class Channel {
   #errorIn(trailers: Buffer): Error | null {
     if (this.#lastOkTrailers?.equals(trailers) === true) return null;
     const headers = decodeHeaders(trailers);
-    const status = headers.get("grpc-status") ?? "no status";
+    const status = headers.get("grpc-status") ?? "no gRPC status";
     if (status !== "0")
       return new Error(`${statusNames[Number(status)] ?? status}: ${unescape(headers.get("grpc-message") ?? "")}`);
     this.#lastOkTrailers = Buffer.from(trailers);
