@@ -31,8 +31,8 @@ export interface JudgedRun {
 }
 
 /**
- * Calls the synchronous check of the history. A caller that owns the process can let a signal break it off. The report
- * is written outside of it, because a signal must not discard a verdict that is already stored.
+ * Calls the synchronous check of the history. A caller that owns the process can let a signal break it off. The verdict
+ * and the report are written outside of it, because a signal must not discard a verdict that is already stored.
  */
 export type AroundJudging = <Result>(work: () => Result) => Promise<Result>;
 
@@ -49,7 +49,8 @@ export async function judgeRun(
 ): Promise<JudgedRun> {
   let { diskFull } = record;
   try {
-    const verdict = await aroundJudging(() => judgeAndStore(input, folder, record));
+    const { verdict, historySha256 } = await aroundJudging(() => judgeHistory(input, folder, record));
+    storeVerdict(folder.directory, verdict, historySha256);
     const coverage = coverageOf(record.history, input.workload.functions);
 
     input.observer.progress(noProgress(input.plan, "report"));
@@ -73,7 +74,8 @@ export async function judgeRun(
 /** For the measures of test strength, a read is near a fault within this many election time-outs. */
 const nearFaultInElectionTimeouts = 5;
 
-function judgeAndStore(input: RunInput, folder: RunFolder, record: RunRecord): Verdict {
+/** Checks the history, and completes its files. Returns the verdict, and the hash of the file that it is about. */
+function judgeHistory(input: RunInput, folder: RunFolder, record: RunRecord) {
   const { plan, system, observer } = input;
   const { directory, sink } = folder;
   const { history } = record;
@@ -105,8 +107,7 @@ function judgeAndStore(input: RunInput, folder: RunFolder, record: RunRecord): V
 
   writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault")));
   writeEdn(input, directory, record, verdict);
-  storeVerdict(directory, verdict, fileHash.update(lastLine).digest("hex"));
-  return verdict;
+  return { verdict, historySha256: fileHash.update(lastLine).digest("hex") };
 }
 
 /** A longer history is not written as EDN, because that would take more time than all other work after the run. */
