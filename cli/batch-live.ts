@@ -50,6 +50,7 @@ export class BatchProgress {
     this.#underWay.set(title, performance.now());
   }
 
+  /** Notes a line that the run with this title has printed. */
   printed(title: string, line: string): void {
     this.#lastLines.set(title, line);
   }
@@ -85,8 +86,8 @@ export class BatchProgress {
     if (running.length === 0) return "";
 
     // A run may last minutes. If it is the only one, there is room to show whether its system serves.
-    const [lastLine] = this.#lastLines.values();
-    if (running.length === 1 && lastLine !== undefined) return `${[...this.#underWay.keys()].join()}: ${lastLine}`;
+    const [titleAndLine] = this.#lastLines;
+    if (running.length === 1 && titleAndLine !== undefined) return titleAndLine.join(": ");
 
     const more = running.length > maxNamedRuns ? ` and ${running.length - maxNamedRuns} more` : "";
     return `running: ${running.slice(0, maxNamedRuns).join(", ")}${more}`;

@@ -164,7 +164,7 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   const page = isJob(header) ? null : keepPageLive(record);
   if (page !== null) terminal.err(`Follow it on ${page.path}`);
 
-  // The title of a hunt's run is long, and says little.
+  // In the status line, a hunt's run goes by its number, because its title would leave no room for its progress.
   const nameOf = (run: number): string => (isRealHunt(header) ? `run ${run + 1}` : titleOf(record, run));
   const live = new BatchProgress(tally, parallelRuns, untilMs);
   const drawing = showProgress(live, terminal);

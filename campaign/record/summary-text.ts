@@ -183,7 +183,8 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
   const lines = summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`);
   lines.push(...groups);
   if (suspects.runs > 0) {
-    // With a violation, the result is certain, and the label `unknown` would contradict it.
+    // If another run has a violation, the whole batch has certainly failed. This line then must not begin with `unknown`,
+    // because a reader would take that for the result of the batch.
     const doubt = `the system may have a bug in ${plural(suspects.runs, "run")}`;
     lines.push(
       violation > accepted
