@@ -97,6 +97,17 @@ test("the mixed tracebacks of two threads that have lost their connections are n
   expect(findPanics(log)).toEqual([]);
 });
 
+test.for(['INFO:     127.0.0.1:5000 - "GET / HTTP/1.1" 200 OK', "WARNING: slow query", "debug: tick"])(
+  "the log line %j inside a traceback is not taken for its exception",
+  (logged) => {
+    const panicsWith = (exception: string) =>
+      findPanics(["Traceback (most recent call last):", '  File "app.py", line 1, in <module>', logged, exception]);
+
+    expect(panicsWith("KeyError: 3")).toMatchObject([{ line: "KeyError: 3" }]);
+    expect(panicsWith("ConnectionResetError: [Errno 104] Connection reset by peer")).toEqual([]);
+  },
+);
+
 test("a traceback of Patroni is no panic of the PostgreSQL that it stops", () => {
   expect(panicIn(python, "/usr/lib/postgresql/15/bin/postgres")).toBeUndefined();
 });

@@ -41,6 +41,27 @@ function handlingOfTraceback(text: string): Handling {
   return ["<module>", "_run_module_as_main", "_bootstrap"].includes(firstFunction) ? "uncaught" : "caught";
 }
 
+/** The level with which a logger begins a line. A class may be called "Error" or "Warning", so these are no levels. */
+const logLevel = "TRACE|DEBUG|INFO|NOTICE|LOG|WARN(?:ING)?|ERROR|CRITICAL|FATAL|trace|debug|info|notice|warn(?:ing)?";
+
+/** The line that ends a traceback of Python: the name of an exception, either alone or with a colon and a message. */
+const pythonException = String.raw`(?!(?:${logLevel}):)[\w.<>]+(?:: .*)?`;
+
+/**
+ * Matches a traceback of Python. Other threads and processes may log between its lines, so it goes on up to the first
+ * line that has the form of an exception. A traceback that only leads to a further exception ("During handling…") does
+ * not match, so that the last exception of a chain is quoted.
+ */
+const pythonTraceback = new RegExp(
+  [
+    String.raw`^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n`,
+    String.raw`(?:(?!Traceback|${pythonException}$).*\n)+?`,
+    String.raw`(?: {4}\| )?(?<line>${pythonException})\n`,
+    String.raw`(?!\n(?:During handling|The above exception))`,
+  ].join(""),
+  "m",
+);
+
 /** Matches the path of every executable. */
 const anyProgram = /^/;
 
@@ -72,10 +93,8 @@ const patterns: readonly Pattern[] = [
   { kind: "recovered", text: /^.{0,80}(?:http2?: panic serving |panic recovered|[Rr]ecovered (?:from )?panic).*/m },
   // Panics of Go and Rust that may have been recovered. A supervisor may put its own prefix before each line.
   { kind: "catchable", text: /^(?:(?:.{0,60} )?(?:panic: .*|fatal error: .*|thread '.*'(?: \(\d+\))? panicked at .*?(?::\n.*)?)|Aborted)$/m },
-  // An uncaught exception of Python. The pattern must not match a traceback that only leads to a further exception
-  // ("During handling…"), so that the last exception of a chain is quoted. Other threads may log between the lines of a
-  // traceback, so the exception is the first line that begins with a name alone, or with a name and a colon.
-  { kind: "catchable", text: /^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n(?:(?!Traceback|[\w.<>]+(?:: .*)?$).*\n)+?(?: {4}\| )?(?<line>[\w.<>]+(?:: .*)?)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true, handlingOf: handlingOfTraceback },
+  // An uncaught exception of Python.
+  { kind: "catchable", text: pythonTraceback, endOf: /python|pypy/, isException: true, handlingOf: handlingOfTraceback },
   // An uncaught exception of Java.
   { kind: "catchable", text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
   // An uncaught exception of Node.js: the error, which may follow a line of carets, and later the version of Node.js.
