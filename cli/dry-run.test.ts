@@ -1,5 +1,7 @@
 // docker/compose/init.docker.nightly.test.ts has the dry run of a compose file.
 import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith } from "./testing/perform.js";
@@ -11,6 +13,19 @@ test("a dry run lists the nodes and says why a fault is not possible, and writes
     faults: { kill: null, partition: "a single node has no links; they need two nodes or more" },
   });
   expect(readdirSync(cwd)).toEqual([]);
+});
+
+test("a dry run lists the nodes of each tier", async () => {
+  const example = pathToFileURL(join(import.meta.dirname, "../examples/primary-backup.mjs"));
+  const { minos } = folderWith({
+    "tiers.mjs": `
+      import system from "${example.href}";
+      export default { ...system, services: { n1: "storage", n2: "gateway", n3: "storage" } };`,
+  });
+
+  const { out, err } = await minos("run", "--dry-run", "--system", "./tiers.mjs", "--nodes", "3");
+
+  expect(out, err).toMatch(/^tier storage +n1, n3\ntier gateway +n2$/m);
 });
 
 /** The options for a client that answers `describe` with these functions. */

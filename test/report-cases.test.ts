@@ -1,7 +1,8 @@
 // What Minos says about the inputs in test/report-cases/, each of which once got a false or misleading report.
-import { cpSync, readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { judgeRecoveringRun } from "../checker/testing/recovering-run.js";
 import { folderWith } from "../cli/testing/perform.js";
 
 function copyOfCases() {
@@ -39,6 +40,20 @@ test("a burst of lines is folded, and the only warning before it is the first le
   expect(out).toMatch(/n1 .*INFO request 0 took 3500 ms \[× \d\d, until/);
   expect(out).toMatch(/need not be the cause:\n {2}WARN lease is older than its term/);
   expect(out.split("\n").length).toBeLessThan(30);
+});
+
+test("the log around an outage begins at the fault before it, and that around a wrong answer keeps its window", async () => {
+  const { cwd, minos } = copyOfCases();
+  const logAroundViolation = async () => (await minos("logs", "burst", "--around", "violation", "--window", "1s")).out;
+  const lineDuringFault = /^ +6\.500 +n2 .*became leader/m;
+  expect(await logAroundViolation()).not.toMatch(lineDuringFault);
+
+  // Only a run can find an outage, so the stored run gets the verdict of one.
+  const outage = judgeRecoveringRun({ errorOf: ({ age }) => (age >= 0 ? "no leader" : null) });
+  const violations = outage.violations.map((violation) => ({ ...violation, operations: [], timeNs: 9e9 }));
+  writeFileSync(join(cwd, "burst/verdict.json"), JSON.stringify({ ...outage, violations }));
+
+  expect(await logAroundViolation()).toMatch(lineDuringFault);
 });
 
 test("a value that all nodes showed and then lacked is a lost write, and no weaker model excuses it", async () => {

@@ -1,4 +1,4 @@
-// A disk that fills up while a run writes its history.
+// What a run records and tells when its disk fills up, or when its nodes end or do not come back.
 import { mkdtempSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -148,4 +148,17 @@ test("an assertion of the boot is recorded when the history begins", () => {
   recording.see({ type: "assertion", node: nodeName("n1"), id: "a", state: "failed", line: '"a"' });
   recording.begin(recorder);
   expect(recorder.history.others.at(-1)).toMatchObject({ what: "assertion", expected: false, detail: { id: "a" } });
+});
+
+test("the user is told of a node that has not come back from a fault, and not of one that has", () => {
+  const notes: string[] = [];
+  const recording = new Recording((text) => notes.push(text));
+  const spec = { kind: "kill" };
+  const evidence = { nodes: { n1: {}, n2: { not_ready: "its port is closed" } } };
+  const kill = { type: "fault", fault: 4, kind: "kill", spec, targets: ["n1", "n2"], evidence } as const;
+
+  recording.recordFault({ ...kill, stage: "heal-requested" });
+  recording.recordFault({ ...kill, stage: "unconfirmed" });
+
+  expect(notes).toEqual(["n2 is still not ready after fault 4 (kill): its port is closed"]);
 });
