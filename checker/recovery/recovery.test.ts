@@ -224,6 +224,18 @@ describe("reads", () => {
     );
   });
 
+  test("a group that has no leader for a while gives no warning, although its nodes serve another group", () => {
+    const members = ["n1", "n2", "n3"];
+
+    const { warnings } = judgeRecoveringRun({
+      groups: [0, 1].map((group) => ({ group, members })),
+      groupOfKey: (key) => (key === "k1" ? 1 : 0),
+      errorOf: ({ key, age }) => (key === "k1" && age >= 0 && age < 2 ? "no leader" : null),
+    });
+
+    expect(warnings).not.toContainEqual(expect.stringContaining("until the load wrote"));
+  });
+
   test("reads that the client could not send give no warning about the node", () => {
     const warnings = warningsAfter("the client had no free process: others are starting");
 

@@ -142,9 +142,12 @@ function* completions(history: History, fromNs: TimeNs): Generator<number> {
   }
 }
 
-/** What one node has answered since the latest start of any node. */
+/**
+ * What one node has answered for the keys of one group, since the latest start of any node. The groups are kept apart,
+ * because a node may serve one of them while another has no leader.
+ */
 interface SinceStart {
-  /** Whether the node's latest operation succeeded. */
+  /** Whether the latest of these operations succeeded. */
   isServing: boolean;
   /** The numbers of the keys that it has read. */
   readonly readable: Set<number>;
@@ -161,21 +164,24 @@ export function warnOfOverwrittenErrors(run: RecoveringRun): readonly string[] {
   const startsNs = nodeEvents(history.others, "started").map(({ time }) => time);
   if (startsNs[0] === undefined || history.hasFunction(transactionFunction)) return [];
 
-  const nodes = new Map<string | null, SinceStart>();
+  const groups = new Map<number, Map<string | null, SinceStart>>();
+  const groupByKey: number[] = [];
   const hidden: number[] = [];
   for (const index of completions(history, startsNs[0])) {
     while ((startsNs[0] ?? Infinity) <= history.completedNs(index)) {
       startsNs.shift();
-      nodes.clear();
+      groups.clear();
     }
 
     // An operation for which the client had no process has not reached the node, and so says nothing about it.
     const isOk = history.outcome(index) === "ok";
     if (!isOk && lackedProcess(history.at(index)?.error ?? "")) continue;
 
+    const key = history.keyNumber(index);
+    groupByKey[key] ??= run.groupOfKey(history.keys[key] ?? null);
+    const nodes = getOrCreate(groups, groupByKey[key], () => new Map<string | null, SinceStart>());
     const node = history.node(index);
     const since = getOrCreate(nodes, node, () => ({ isServing: false, readable: new Set(), refused: new Map() }));
-    const key = history.keyNumber(index);
     const request = { function: history.function(index), key: null, input: null };
 
     if (keysWritten(request, setup?.declared?.reads).length > 0) {
