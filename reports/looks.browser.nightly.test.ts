@@ -22,11 +22,11 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
             : event,
       ),
       verdict: { ...sample.verdict, violations: [{ ...violation, message: hostile }] },
-      logs: [{ node: hostile, lines: [hostile] }],
+      logs: [{ node: hostile, lines: [hostile], timesNs: [violation.timeNs ?? 0] }],
     });
-    expect(await page.locator(".sentence").innerText()).toBe(hostile);
+    expect(await page.locator(".sentence").innerText()).toBe(`${hostile}.`);
     expect(await page.locator(".rerun code").innerText()).toBe(hostile);
-    expect(await page.locator("pre.log").innerText()).toBe(hostile);
+    expect(await page.locator("#logs .type-line .text").innerText()).toBe(hostile);
     await page.locator("#search").fill("onerror");
     await expect.poll(async () => await page.locator(".search output").innerText()).toMatch(/\d+ found/);
     await page.locator("#search").press("Enter");

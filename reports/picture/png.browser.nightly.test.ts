@@ -38,6 +38,6 @@ test("without a browser, or with one that draws nothing, there is an error and n
   await expect(writePng(path, draw())).rejects.toThrow(NoPictureError);
   await expect(writePng(path, draw())).rejects.toThrow("--svg, which needs no browser");
   vi.stubEnv("MINOS_CHROMIUM", "/bin/true");
-  await expect(writePng(path, draw())).rejects.toThrow("/bin/true drew no picture: it ended without one");
+  await expect(writePng(path, draw())).rejects.toThrow("/bin/true drew no picture: it ended without writing the file");
   expect(existsSync(path)).toBe(false);
 });
