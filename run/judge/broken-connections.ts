@@ -21,6 +21,8 @@ import { onlyReads } from "../../workloads/index.js";
 export interface Suspect extends BrokenConnection {
   /** The operation whose connection was broken. */
   readonly hit: Operation;
+  /** For a late request, the index of the write that was unfinished at the server when the request arrived. */
+  readonly openWrite?: number | undefined;
 }
 
 /** The newest evidence for each operation whose connection was broken, in the order of the breaks. */
@@ -33,9 +35,31 @@ export function brokenConnections(history: History): readonly Suspect[] {
   const suspects: Suspect[] = [];
   for (const connection of newestByOperation.values()) {
     const hit = history.at(connection.operation);
-    if (hit !== undefined) suspects.push({ ...connection, hit });
+    if (hit !== undefined) suspects.push({ ...connection, hit, openWrite: openWriteAt(connection, history) });
   }
   return suspects;
+}
+
+/**
+ * Finds the write of which a late request may have become a part. A late request arrives in the middle of its client's
+ * next write, or just after it. In the second case, that write may still be open at the server if the client gave it up
+ * halfway. A late COMMIT then commits a transaction that has failed:
+ *
+ *   client   BEGIN  put a  COMMIT (held)  COMMIT      BEGIN  put b  put c (error)
+ *   server   BEGIN  put a                 COMMIT      BEGIN  put b                 COMMIT
+ */
+function openWriteAt(connection: BrokenConnection, history: History): number | undefined {
+  const { operation, request, answered_late, arrived_during } = connection;
+  if (arrived_during !== undefined) return arrived_during;
+  // The first request of an operation continues nothing, so it cannot complete another write either.
+  if (answered_late !== true || request <= 1) return undefined;
+
+  const thread = history.thread(operation);
+  for (let index = operation + 1; index < history.length; index++) {
+    const next = history.thread(index) === thread ? history.at(index) : undefined;
+    if (next !== undefined && !onlyReads(next)) return next.outcome === "ok" ? undefined : index;
+  }
+  return undefined;
 }
 
 /**
@@ -116,8 +140,8 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
 
     // A connection that was closed after the operation's last request has done no harm.
     if (suspect.how === "closed-after-answer" && suspect.later_requests === 0) return 0;
-    // A late request that has arrived in the middle of one of the violation's operations is the best fit of all.
-    if (suspect.arrived_during !== undefined && involved.has(suspect.arrived_during)) return 8;
+    // A late request that has arrived while one of the violation's writes was unfinished is the best fit of all.
+    if (suspect.openWrite !== undefined && involved.has(suspect.openWrite)) return 8;
     // If a node had a fault since the break, that is the likelier cause, unless the break made the client repeat one of
     // the violation's own operations.
     if (hasNodeFaultSince(hit) && !(isInvolved && isRepeated(suspect))) return 0;
@@ -182,7 +206,7 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
 
   if (isRepeated(suspect)) {
     const repetition = suspect.sent_again ? "sent the same request again" : "started the operation again";
-    if (suspect.arrived_during !== undefined) {
+    if (suspect.openWrite !== undefined) {
       return {
         reaction: `${repetition} and ${reported}, so the server may have taken the late copy for a part of the next write`,
         advice:

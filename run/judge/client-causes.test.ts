@@ -94,6 +94,38 @@ test("a late request that arrived in the middle of an operation of the violation
   expect(message).toMatch(/In the put of process 2 .* in the middle of that client's next write.* a part of the next/);
 });
 
+/** A read shows a failed put of process 0. An earlier put of that process and one of process 1 had late requests. */
+function messageOfFailedPutSeen(heldRequest: number) {
+  const operations = [
+    { process: 0, function: "put", key: "k1", input: 1, type: "ok", output: null },
+    { process: 0, function: "get", key: "k1", input: null, type: "ok", output: 1 },
+    { process: 1, function: "put", key: "k0", input: 2, type: "ok", output: null },
+    { process: 0, function: "put", key: "k0", input: 3, type: "fail", output: null },
+    { process: 2, function: "get", key: "k0", input: null, type: "ok", output: 3 },
+  ] as const;
+  const events = operations.flatMap(({ type, input, output, ...common }, index): HistoryEvent[] => [
+    { ...common, type: "invoke", time: index * 10e6, thread: common.process, node: null, input },
+    { ...common, type, time: index * 10e6 + 1e6, output },
+  ]);
+  const late = { how: "request-held", request: heldRequest, sent_again: true, answered_late: true } as const;
+  for (const operation of [0, 2])
+    events.push({ type: "runner", time: 1e9, what: "broken-connection", detail: breakAt(operation, late) });
+
+  const history = History.of(events);
+  const verdict = judge({ mode: "history", events: history, checker: linearizable("cas-register"), initial: null });
+  return withClientCauses(verdict, history).violations[0]?.message;
+}
+
+test("a failed write that took effect points to the late request of the same client that arrived just after it", () => {
+  expect(messageOfFailedPutSeen(3)).toMatch(
+    /In the put of process 0 .* after that client's next .* a part of the next/,
+  );
+});
+
+test("a late request that began its own operation is not said to have completed a failed write", () => {
+  expect(messageOfFailedPutSeen(1)).toMatch(/In the put of process 1 .* taken effect twice/);
+});
+
 test("a connection that is closed after the last answer of its operation is no cause", () => {
   const closed = breakAt(0, { how: "closed-after-answer", later_requests: 0, new_connections: 0 });
   expect(messageIfPutEndsAt(20, [closed])).not.toContain("broken connection");
