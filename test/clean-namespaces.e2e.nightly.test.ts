@@ -31,7 +31,7 @@ test.runIf(canUnshare)("a clean-up that sees into the owner's namespace keeps it
   const shell = spawn("unshare", [...inNamespace, "sh", "-c", script, "sh", ...program, ...run()], { cwd });
   onTestFinished(() => void shell.kill("SIGKILL"));
   await new Promise((up) => shell.stderr.on("data", (text) => String(text).includes(" up in ") && up(null)));
-  expect((await minos(["clean"], { cwd })).out).toMatch(/^kept +run \S+: .* of another namespace, lives/m);
+  expect((await minos(["clean"], { cwd })).out).toMatch(/^kept +run \S+: .* of another namespace, is still running/m);
   shell.stdin.write("\n");
   await once(shell.stdout, "data");
   expect((await minos(["clean"], { cwd })).out).toMatch(/^removed +run \S+: its record/m);

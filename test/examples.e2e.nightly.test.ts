@@ -59,8 +59,8 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ],
 ];
 
-/** These need more than Minos. They run with the packed file in package.e2e.test.ts and in the compose examples' test. */
-const elsewhere = ["vitest", "compose", "workflows"];
+/** These folders need more than Minos. The tests of the package, of the compose examples and of the elections run them. */
+const elsewhere = ["vitest", "compose", "workflows", "elections"];
 
 test("each folder of the examples has a test", () => {
   const folders = readdirSync(inProject("examples"), { withFileTypes: true }).filter((entry) => entry.isDirectory());
