@@ -4,9 +4,14 @@ on:
     - cron: "17 2 * * *"
   workflow_dispatch:
 jobs:
+  # One after another, the parts take longer than the time limit. So each gets a machine of its own.
   nightly:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [unit, local, e2e, browser, docker, systems, releases]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -18,7 +23,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: bash docker/prepare.sh --browser --systems --kubernetes
       - run: npm ci
-      - run: npm run nightly
+      - run: npm run nightly -- ${{ matrix.part }}
         env:
           MINOS_REQUIRE_DOCKER: "1"
   # The job above skips this comparison, because only the compilers of Debian 12 give the committed bytes.

@@ -1,7 +1,8 @@
 // Each test file runs in one command at least, and never in one that it does not belong to.
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { realKinds } from "./kinds.js";
+import { parse } from "yaml";
+import { nightlyParts, realKinds } from "./kinds.js";
 
 const made = new Set(["node_modules", "dist", "store"]);
 const files = readdirSync(".", { withFileTypes: true })
@@ -13,4 +14,10 @@ test("each test file has a known kind, so a misspelt one cannot put a real test 
   const wellNamed = new RegExp(`/[\\w-]+(\\.(property|${realKinds.join("|")}))?(\\.nightly)?\\.test\\.ts$`);
   expect(files.length).toBeGreaterThan(400);
   expect(files.filter((file) => !wellNamed.test(file))).toEqual([]);
+});
+
+test("the nightly workflow has a job for each part of the night", () => {
+  const workflow: unknown = parse(readFileSync(".github/workflows/nightly.yml", "utf8"));
+
+  expect(workflow).toHaveProperty("jobs.nightly.strategy.matrix.part", nightlyParts);
 });

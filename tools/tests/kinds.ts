@@ -8,6 +8,9 @@ export const kinds = ["unit", ...realKinds] as const;
 
 export type Kind = (typeof kinds)[number];
 
+/** The parts of `npm run nightly`. The last one repeats the day's unit tests on other releases of Node.js. */
+export const nightlyParts = [...kinds, "releases"] as const;
+
 const filesOf = (kind: Kind): string[] => [`**/*.${kind}.test.ts`, `**/*.${kind}.nightly.test.ts`];
 
 /** The patterns that select a kind's files. Each test file belongs to exactly one kind at night. */

@@ -1,7 +1,7 @@
 // The three test commands. Each goes on after a failure, so that one run shows everything.
 import { existsSync } from "node:fs";
 import { Command } from "commander";
-import { kinds, realKinds, type Kind } from "./kinds.js";
+import { kinds, nightlyParts, realKinds, type Kind } from "./kinds.js";
 import { build, checkSources, testKind, testReleases } from "./parts.js";
 import { isGreen, summaryOf, sumOf, tallyOfPaths, type PartResult, type Tally } from "./tally.js";
 
@@ -13,7 +13,7 @@ const suites = {
   nightly: {
     called: "npm run nightly",
     does: "All tests, with ten times the generated cases. Run them on an idle machine.",
-    parts: [...kinds, "releases"],
+    parts: nightlyParts,
   },
 } as const satisfies Record<string, { called: string; does: string; parts: readonly Part[] }>;
 
