@@ -100,6 +100,33 @@ test("the ids of one call have their effects at once, and those of two calls do 
   expect(validOf([{ ids: [second] }, { ids: [first] }])).toBe(false);
 });
 
+/** An ordered run in which the second id is refused, the first accepted, and the second accepted in a try at `retryNs`. */
+function runWithRetry(retryNs: number, calls: readonly Partial<ServiceCall>[]): Recorded {
+  const operations = [
+    operation(0, "submit", second, null, 0, 0.1 * secondNs, { outcome: "fail" }),
+    operation(1, "submit", first, null, 0.2 * secondNs, 0.3 * secondNs),
+    operation(2, "submit", second, null, retryNs, retryNs + 1),
+  ];
+  return { ...runWith(calls, "arrived", { ordered: true }), operations };
+}
+
+test("a refused submit does not allow its id to overtake one that was accepted before the retry", () => {
+  const { violations } = checker.check(runWithRetry(secondNs, [{ ids: [second] }, { ids: [first] }]));
+
+  expect(violations).toMatchObject([{ class: "reordered effect" }]);
+  expect(violations?.[0]?.message).toContain("before 1100000002 was submitted at 1.000 s");
+});
+
+test("a retried id may share its call with one that was accepted before the retry", () => {
+  expect(checker.check(runWithRetry(secondNs, [{ ids: [second, first] }])).valid).toBe(true);
+});
+
+test("a retry does not explain an effect that came before it", () => {
+  const { violations } = checker.check(runWithRetry(10 * secondNs, [{ ids: [first] }, { ids: [second] }]));
+
+  expect(violations).toMatchObject([{ class: "effect of a refused submit", operations: [0] }]);
+});
+
 test("among random numbers, only a call with a single submitted id proves a duplicate", () => {
   const checksums = { ids: Array.from({ length: 10 }, (_, index) => 1_200_000_000 + 7_919 * index) };
 

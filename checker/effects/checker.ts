@@ -1,16 +1,16 @@
 // Judges whether an application has caused the effects that it promised, such as one charge for each payment.
 //
 //   rule                                                              holds under
-//   An id whose submits were all refused has no effect.               every promise
+//   An id has no effect while all its submits were refused.           every promise
 //   No id has two effects.                                            at most once, exactly once
 //   Each accepted id has an effect in the end.                        at least once, exactly once
 //   If one id was accepted before another was first submitted,        `ordered`, for two ids of one key
-//   its first effect comes first.
+//   its first effect comes first. Refused submits do not count.
 //
 // An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
 // only if the run has waited for it on a healed system, and has recorded that (run/execute/late-effects.ts).
 import { plural } from "../../common/index.js";
-import { runnerEvents, type HistoryEvent, type Operation } from "../../history/index.js";
+import { runnerEvents, type HistoryEvent, type Operation, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { FinalReadRule, isMarkedAsFinal } from "../common/final-reads.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -22,6 +22,7 @@ import { maxShown } from "../objects/common.js";
 import { Explainer, modelName, type FirstEffect } from "./explain.js";
 import {
   effectsIn,
+  firstPossibleSubmit,
   missingEffects,
   type Effects,
   type EffectSequence,
@@ -56,7 +57,9 @@ class Findings {
   }
 }
 
-const isRefused = ({ submits }: Submission): boolean => submits.every(({ outcome }) => outcome === "fail");
+/** Whether each submit that had begun by this time was refused. */
+const isRefusedUntil = ({ submits }: Submission, timeNs: TimeNs): boolean =>
+  submits.every(({ outcome, callNs }) => outcome === "fail" || callNs > timeNs);
 
 /** Applies the rules that no later event can undo to one sequence of effects. */
 function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Explainer, findings: Findings): void {
@@ -82,7 +85,9 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
     }
     firstById.set(id, occurrence);
     firstEffects.push({ submission, occurrence });
-    if (isRefused(submission))
+
+    const seenNs = occurrence.call?.timeNs ?? sequence.listing?.returnNs ?? Infinity;
+    if (isRefusedUntil(submission, seenNs))
       findings.addIfCertain("refused", id, [occurrence], () => explainer.refused(sequence, submission, occurrence));
   }
 
@@ -101,12 +106,12 @@ function judgeOrder(
   for (const effect of firstEffects) {
     const { submission, occurrence } = effect;
     const latest = latestByKey.get(submission.key);
-    const latestCallNs = latest?.submission.submits[0].callNs ?? -Infinity;
+    const latestCallNs = latest === undefined ? -Infinity : firstPossibleSubmit(latest.submission).callNs;
     if (latest !== undefined && (submission.accepted?.returnNs ?? Infinity) < latestCallNs)
       findings.addIfCertain("reordered", submission.id, [occurrence, latest.occurrence], () =>
         explainer.reordered(sequence, effect, latest),
       );
-    if (submission.submits[0].callNs > latestCallNs) latestByKey.set(submission.key, effect);
+    if (firstPossibleSubmit(submission).callNs > latestCallNs) latestByKey.set(submission.key, effect);
   }
 }
 

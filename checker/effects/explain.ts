@@ -6,7 +6,15 @@ import { violationAt, type Violation, type ViolationClass } from "../common/verd
 import { seconds, type Clock } from "../explain/moments.js";
 import { clientOf, describeWith } from "../objects/common.js";
 import { overtakingOf, type Overtaking } from "./overtaking.js";
-import type { Effects, EffectSequence, MissingEffect, Occurrence, Submission, TimedCall } from "./submissions.js";
+import {
+  firstPossibleSubmit,
+  type Effects,
+  type EffectSequence,
+  type MissingEffect,
+  type Occurrence,
+  type Submission,
+  type TimedCall,
+} from "./submissions.js";
 
 export const modelName = "effects";
 
@@ -102,12 +110,13 @@ export class Explainer {
 
     const hint =
       "If that error leaves open whether the id was stored, the client must answer with the outcome `unknown` instead of `fail`.";
-    return this.#violation("effect of a refused submit", submits, listing, call?.timeNs, message, [hint]);
+    const refusals = submits.filter(({ outcome }) => outcome === "fail");
+    return this.#violation("effect of a refused submit", refusals, listing, call?.timeNs, message, [hint]);
   }
 
   reordered({ listing }: EffectSequence, overtaken: FirstEffect, overtaker: FirstEffect): Violation {
     const earlier = overtaken.submission.accepted ?? overtaken.submission.submits[0];
-    const [later] = overtaker.submission.submits;
+    const later = firstPossibleSubmit(overtaker.submission);
     const earlierId = overtaken.submission.id;
     const laterId = overtaker.submission.id;
     const lateCall = overtaken.occurrence.call;

@@ -27,6 +27,13 @@ export interface Submission {
   accepted: Operation | null;
 }
 
+/**
+ * The first submit that may have stored an id. A refused submit stores nothing, so it gives the id no place in the order
+ * and explains no effect. If all submits were refused, this returns the first of them.
+ */
+export const firstPossibleSubmit = ({ submits }: Submission): Operation =>
+  submits.find(({ outcome }) => outcome !== "fail") ?? submits[0];
+
 /** A call to the outside service, with its time. */
 export type TimedCall = ServiceCall & { readonly timeNs: TimeNs };
 
@@ -122,6 +129,10 @@ const maxConstants = 5;
 function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions): EffectSequence {
   const carriedOut = calls.filter(({ result }) => result === "carried-out");
   const submittedNsOf = (id: number): TimeNs => submissions.find(String(id), null)?.submits[0].callNs ?? Infinity;
+  const earliestStoredNsOf = (id: number): TimeNs => {
+    const submission = submissions.find(String(id), null);
+    return submission === undefined ? Infinity : firstPossibleSubmit(submission).callNs;
+  };
 
   const strangers = new Set(carriedOut.flatMap(({ ids }) => ids.filter((id) => submittedNsOf(id) === Infinity)));
   const hasRandomNumbers = strangers.size > maxConstants;
@@ -129,7 +140,7 @@ function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions):
   const occurrences = carriedOut.flatMap((call) => {
     const ids = call.ids.filter((id) => submittedNsOf(id) < call.timeNs);
     // The ids of one call have their effects at once. Where they stand in a format that Minos does not know means nothing.
-    ids.sort((one, other) => submittedNsOf(one) - submittedNsOf(other));
+    ids.sort((one, other) => earliestStoredNsOf(one) - earliestStoredNsOf(other));
     return ids.map((id) => ({ id: String(id), call, mayBeChance: hasRandomNumbers && ids.length > 1 }));
   });
   return { occurrences, listing: null };
