@@ -1,5 +1,5 @@
-// Connects the recognition of elections, catch-ups and other transitions (nemesis/transitions/) to a run with paced
-// faults. The watch gets the run's events, statuses and logs, and its findings go into the history.
+// Connects the recognition of elections, catch-ups and other transitions (nemesis/transitions/) to a run.
+// The watch gets the run's events, statuses and logs, and its findings go into the history.
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { logFile, type Cluster, type NodeName, type Runtime } from "../../cluster/index.js";
@@ -20,12 +20,17 @@ export interface TransitionsContext {
   readonly directory: string | undefined;
 }
 
-/** Returns null if the run needs no watch. A simulated run has one only if a step waits for it. */
+/**
+ * Returns null if the run needs no watch. Paced faults need one, and so do trials with fixed times: if a bug came only
+ * with an election, a clean trial without one must not count towards its fix. A simulated run has a watch only if a step
+ * waits for it.
+ */
 export function createTransitionWatch(test: PreparedTest, context: TransitionsContext): TransitionWatch | null {
   const { plan, system, workload } = test;
   const { cluster, runtime, recording, statuses, nowNs, directory } = context;
   const isVirtual = runtime.inside !== undefined;
-  if (timingOf(plan.nemesis) !== "paced") return null;
+  const hasTrials = plan.nemesis.faults.some(({ trial }) => trial !== undefined);
+  if (timingOf(plan.nemesis) !== "paced" && !hasTrials) return null;
   if (isVirtual && plan.nemesis.faults.every(({ when }) => when === undefined)) return null;
 
   const signatures = signaturesOf(workload);
