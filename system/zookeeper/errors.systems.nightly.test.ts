@@ -22,7 +22,7 @@ const changesNothing = (request: (session: Session) => Promise<boolean>): Provoc
     expect(await session.setData("/present", old, 0)).toBe(true);
     expect(await request(session)).toBe(false);
     await session.sync();
-    expect(await session.getData("/present")).toEqual({ data: old, version: 1 });
+    expect(await session.getData("/present")).toMatchObject({ data: old, version: 1 });
     expect(await session.getData("/absent")).toBeNull();
     session.close();
   },

@@ -85,7 +85,8 @@ test("a confined node is valid if it fails an assertion only after an injected e
   const verdict = await judged(cwd, { time_limit_ms: 6_000, faults }, ["--system", "./confined.mjs"], newGo);
   expect(verdict.summary).toMatch(/^Valid: .* Assertions: 2 reached, 0 failed\./);
   expect(verdict.warnings).toContainEqual(expect.stringMatching(/^n1 had a reason to fail "the disk has failed"/));
-  expect(verdict).toHaveProperty("states", expect.arrayContaining(["assertion the node starts"]));
+  const history = readFileSync(join(cwd, "store/latest/history.jsonl"), "utf8");
+  expect(history).toContain('"id":"the node starts","state":"reached"');
   expect(verdict).toHaveProperty(
     "not_tested",
     expect.arrayContaining([expect.objectContaining({ id: "assertion the moon is full" })]),

@@ -39,7 +39,7 @@ test("the commands in the Markdown repeat a lost write from the archive, which h
   const { out } = await minos(["report", "--issue", "--json"], options);
   const { issue } = JSON.parse(out) as { issue: Record<"markdown" | "archive", string> };
   const text = readFileSync(issue.markdown, "utf8");
-  expect(text).toMatch(/^# .*: lost write .*\n[^]*images: minos.local\/jar[^]*power-cut: Kills the target/);
+  expect(text).toMatch(/^# .*: lost write .*\n[^]*power-cut: Kills the target[^]*images: minos.local\/jar/);
   expect(text).toContain("Docker with Compose");
   expect(text).not.toMatch(/## Configuration|python3 client.py/);
   expect(text + gunzipSync(readFileSync(issue.archive)).toString("latin1")).not.toMatch(/walnut22x|Yew23/);
