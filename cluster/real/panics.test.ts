@@ -1,5 +1,5 @@
 // Shows that the default patterns find the panics of common runtimes, and nothing that a correct system logs.
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { PanicReader, unwatchedProcesses, type ProcessEnds } from "./panic-reader.js";
 import { findPanics } from "./panics.js";
 
@@ -107,6 +107,43 @@ test.for(['INFO:     127.0.0.1:5000 - "GET / HTTP/1.1" 200 OK', "WARNING: slow q
     expect(panicsWith("ConnectionResetError: [Errno 104] Connection reset by peer")).toEqual([]);
   },
 );
+
+describe("a chain of exceptions in Python", () => {
+  const refused = "ConnectionRefusedError: [Errno 111] Connection refused";
+  const during = "\n\nDuring handling of the above exception, another exception occurred:\n\n";
+  const directCause = "\n\nThe above exception was the direct cause of the following exception:\n\n";
+
+  const traceback = (source: string, exception: string, name = "put"): string =>
+    `Traceback (most recent call last):\n  File "store.py", line 9, in ${name}\n    ${source}\n${exception}`;
+  const lostConnection = traceback("send(request)", refused);
+  const wrapper = traceback('raise StoreError("request failed")', "StoreError: request failed");
+
+  test.for([
+    ["wraps a lost connection", [lostConnection, during, wrapper]],
+    ["wraps a lost connection twice", [lostConnection, directCause, wrapper, during, wrapper]],
+  ] as const)("is no panic if it only %s", ([, parts]) => {
+    expect(findPanics(parts.join("").split("\n"))).toEqual([]);
+  });
+
+  test.for([
+    ["the handler of a lost connection fails", [lostConnection, during, traceback("del peers[id]", "KeyError: 3")]],
+    ["that handler calls a function that raises", [lostConnection, during, traceback("raise Gap", "Gap", "replay")]],
+    ["it wraps another error", [traceback("del peers[id]", "KeyError: 3"), during, wrapper]],
+    ["the lost connection is no part of it", [lostConnection, "\n", wrapper]],
+  ] as const)("is a panic if %s", ([, parts]) => {
+    expect(findPanics(parts.join("").split("\n"))).toHaveLength(1);
+  });
+});
+
+test.for([
+  ["Java", 'Exception in thread "main" app.StoreFailure: no result\n\tat App.main(App.java:3)\nCaused by: CAUSE'],
+  ["Node.js", "Error: no result\n    at main (/app.js:3:9) {\n  [cause]: CAUSE\n}\n\nNode.js v20.19.0"],
+] as const)("an exception of %s is no panic if its cause is a lost connection", ([, log]) => {
+  const panicsWith = (cause: string) => findPanics(log.replace("CAUSE", cause).split("\n"));
+
+  expect(panicsWith("IOError: Connection refused")).toEqual([]);
+  expect(panicsWith("IOError: bad checksum")).toHaveLength(1);
+});
 
 test("a traceback of Patroni is no panic of the PostgreSQL that it stops", () => {
   expect(panicIn(python, "/usr/lib/postgresql/15/bin/postgres")).toBeUndefined();

@@ -3,6 +3,7 @@
 // An exit code is not enough to find crashes, because a supervisor or a start script may hide the death of a server.
 // But text alone can mislead: a server may log a panic that it has caught. So each pattern has a kind, which says how
 // much its text proves. panic-reader.ts gets the rest of the proof from the node's processes.
+import { pythonTraceback, wrappedExceptions } from "./python-tracebacks.js";
 
 /**
  * - `reported`: a shell, a supervisor or a sanitizer reports the failure of a process. The text is proof enough.
@@ -27,6 +28,8 @@ interface Pattern {
   readonly isException?: true;
   /** Reads from the matched text whether a `catchable` panic was caught. Default: that is unclear. */
   readonly handlingOf?: (text: string) => Handling;
+  /** Returns the lines of the exceptions that the matched one only wraps. A lost connection may be among them. */
+  readonly wrappedIn?: (match: RegExpExecArray) => readonly string[];
 }
 
 const alwaysUncaught = (): Handling => "uncaught";
@@ -41,26 +44,19 @@ function handlingOfTraceback(text: string): Handling {
   return ["<module>", "_run_module_as_main", "_bootstrap"].includes(firstFunction) ? "uncaught" : "caught";
 }
 
-/** The level with which a logger begins a line. A class may be called "Error" or "Warning", so these are no levels. */
-const logLevel = "TRACE|DEBUG|INFO|NOTICE|LOG|WARN(?:ING)?|ERROR|CRITICAL|FATAL|trace|debug|info|notice|warn(?:ing)?";
+/** Python prints the wrapped exceptions above the last traceback. */
+const wrappedInPython = (match: RegExpExecArray): readonly string[] =>
+  wrappedExceptions(match.input.slice(0, match.index + match[0].length));
 
-/** The line that ends a traceback of Python: the name of an exception, either alone or with a colon and a message. */
-const pythonException = String.raw`(?!(?:${logLevel}):)[\w.<>]+(?:: .*)?`;
+/** Java prints the wrapped exceptions below the stack trace, which follows the matched line. */
+function wrappedInJava(match: RegExpExecArray): readonly string[] {
+  const below = match.input.slice(match.index + match[0].length);
+  const stackTrace = /^(?:\n(?:[\t ]|Caused by: ).*)*/.exec(below)?.[0] ?? "";
+  return stackTrace.match(/^Caused by: .*/gm) ?? [];
+}
 
-/**
- * Matches a traceback of Python. Other threads and processes may log between its lines, so it goes on up to the first
- * line that has the form of an exception. A traceback that only leads to a further exception ("During handling…") does
- * not match, so that the last exception of a chain is quoted.
- */
-const pythonTraceback = new RegExp(
-  [
-    String.raw`^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n`,
-    String.raw`(?:(?!Traceback|${pythonException}$).*\n)+?`,
-    String.raw`(?: {4}\| )?(?<line>${pythonException})\n`,
-    String.raw`(?!\n(?:During handling|The above exception))`,
-  ].join(""),
-  "m",
-);
+/** Node.js prints a wrapped error as the property `cause`. */
+const wrappedInNode = (match: RegExpExecArray): readonly string[] => match[0].match(/^ +\[cause\]: .*/gm) ?? [];
 
 /** Matches the path of every executable. */
 const anyProgram = /^/;
@@ -94,11 +90,11 @@ const patterns: readonly Pattern[] = [
   // Panics of Go and Rust that may have been recovered. A supervisor may put its own prefix before each line.
   { kind: "catchable", text: /^(?:(?:.{0,60} )?(?:panic: .*|fatal error: .*|thread '.*'(?: \(\d+\))? panicked at .*?(?::\n.*)?)|Aborted)$/m },
   // An uncaught exception of Python.
-  { kind: "catchable", text: pythonTraceback, endOf: /python|pypy/, isException: true, handlingOf: handlingOfTraceback },
+  { kind: "catchable", text: pythonTraceback, endOf: /python|pypy/, isException: true, handlingOf: handlingOfTraceback, wrappedIn: wrappedInPython },
   // An uncaught exception of Java.
-  { kind: "catchable", text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
+  { kind: "catchable", text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true, wrappedIn: wrappedInJava },
   // An uncaught exception of Node.js: the error, which may follow a line of carets, and later the version of Node.js.
-  { kind: "catchable", text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true, handlingOf: alwaysUncaught },
+  { kind: "catchable", text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true, handlingOf: alwaysUncaught, wrappedIn: wrappedInNode },
   // The end of Erlang's virtual machine: the reason, and then a line about the dump, which is the same for all reasons.
   { kind: "catchable", text: /^(?<line>(?:Kernel pid terminated|(?:init|Runtime) terminating |Crash dump is being written to).*)(?:\n+Crash dump is being written to.*)?/m, endOf: /beam/, isException: true, handlingOf: alwaysUncaught },
   // A failed assertion in any other form, such as that of musl or of a program's own macro.
@@ -154,7 +150,7 @@ export function findPanics(lines: readonly string[]): readonly LoggedPanic[] {
 }
 
 function matchesOf({ text: pattern, ...traits }: Pattern, text: string): readonly LoggedPanic[] {
-  const { kind, endOf, isException, handlingOf } = traits;
+  const { kind, endOf, isException, handlingOf, wrappedIn } = traits;
   const panics: LoggedPanic[] = [];
   let start = 0;
   let countedUntil = 0;
@@ -163,7 +159,9 @@ function matchesOf({ text: pattern, ...traits }: Pattern, text: string): readonl
     countedUntil = match.index;
 
     const line = (match.groups?.["line"] ?? match[0]).replace("\n", " ");
-    if (isException && lostConnection.test(line)) continue;
+    const wrapped = wrappedIn?.(match) ?? [];
+    if (isException && [line, ...wrapped].some((exception) => lostConnection.test(exception))) continue;
+
     const end = start + lineCountOf(match[0].trimEnd());
     const programs = kind === "recovered" ? undefined : (endOf ?? anyProgram);
     const handling = handlingOf?.(match[0]) ?? "unclear";
