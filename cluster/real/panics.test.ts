@@ -120,6 +120,7 @@ describe("a chain of exceptions in Python", () => {
 
   test.for([
     ["wraps a lost connection", [lostConnection, during, wrapper]],
+    ["names one as its cause", [lostConnection, directCause, traceback("raise GaveUp from last", "GaveUp", "retry")]],
     ["wraps a lost connection twice", [lostConnection, directCause, wrapper, during, wrapper]],
   ] as const)("is no panic if it only %s", ([, parts]) => {
     expect(findPanics(parts.join("").split("\n"))).toEqual([]);
@@ -128,6 +129,7 @@ describe("a chain of exceptions in Python", () => {
   test.for([
     ["the handler of a lost connection fails", [lostConnection, during, traceback("del peers[id]", "KeyError: 3")]],
     ["that handler calls a function that raises", [lostConnection, during, traceback("raise Gap", "Gap", "replay")]],
+    ["that handler fails inside its raise", [lostConnection, during, traceback("raise Lost(ids[3])", "KeyError: 3")]],
     ["it wraps another error", [traceback("del peers[id]", "KeyError: 3"), during, wrapper]],
     ["the lost connection is no part of it", [lostConnection, "\n", wrapper]],
   ] as const)("is a panic if %s", ([, parts]) => {
@@ -136,13 +138,26 @@ describe("a chain of exceptions in Python", () => {
 });
 
 test.for([
-  ["Java", 'Exception in thread "main" app.StoreFailure: no result\n\tat App.main(App.java:3)\nCaused by: CAUSE'],
+  [
+    "Java",
+    'Exception in thread "main" app.StoreFailure: no result\n\nSorry.\n\tat App.main(App.java:3)\nCaused by: CAUSE',
+  ],
   ["Node.js", "Error: no result\n    at main (/app.js:3:9) {\n  [cause]: CAUSE\n}\n\nNode.js v20.19.0"],
 ] as const)("an exception of %s is no panic if its cause is a lost connection", ([, log]) => {
   const panicsWith = (cause: string) => findPanics(log.replace("CAUSE", cause).split("\n"));
 
   expect(panicsWith("IOError: Connection refused")).toEqual([]);
   expect(panicsWith("IOError: bad checksum")).toHaveLength(1);
+});
+
+test("a cause that sounds like a lost connection does not hide a null pointer below it", () => {
+  const log = [
+    'Exception in thread "main" java.lang.RuntimeException: apply failed',
+    "Caused by: app.ConnectException: task failed",
+    "Caused by: java.lang.NullPointerException",
+  ];
+
+  expect(findPanics(log)).toHaveLength(1);
 });
 
 test("a traceback of Patroni is no panic of the PostgreSQL that it stops", () => {

@@ -51,7 +51,8 @@ const wrappedInPython = (match: RegExpExecArray): readonly string[] =>
 /** Java prints the wrapped exceptions below the stack trace, which follows the matched line. */
 function wrappedInJava(match: RegExpExecArray): readonly string[] {
   const below = match.input.slice(match.index + match[0].length);
-  const stackTrace = /^(?:\n(?:[\t ]|Caused by: ).*)*/.exec(below)?.[0] ?? "";
+  // A message may go on for a few lines before its first frame.
+  const stackTrace = /^(?:\n(?![\t ]|.*Exception).*){0,5}(?:\n(?:[\t ]|Caused by: ).*)*/.exec(below)?.[0] ?? "";
   return stackTrace.match(/^Caused by: .*/gm) ?? [];
 }
 
@@ -119,6 +120,22 @@ const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "
 const lostConnection =
   /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|fetch failed|no route to host/i;
 
+/** Matches the exceptions with which Python, JavaScript and Java report a mistake in the program itself. */
+const programmingError =
+  /\b(?:(?:Assertion|Attribute|Index|Key|Name|Range|Reference|Type|UnboundLocal|ZeroDivision)Error|(?:NullPointer|ClassCast|\w*IndexOutOfBounds)Exception)\b/;
+
+/**
+ * Whether an exception, or one of those that it wraps, is about a lost connection. A wrapped one excuses nothing if
+ * another exception of the chain shows a mistake in the program.
+ */
+function isAboutLostConnection(line: string, wrapped: readonly string[]): boolean {
+  if (lostConnection.test(line)) return true;
+
+  const chain = [line, ...wrapped];
+  const others = chain.filter((exception) => !lostConnection.test(exception));
+  return others.length < chain.length && !others.some((exception) => programmingError.test(exception));
+}
+
 export interface LoggedPanic {
   readonly kind: PanicKind;
   /** What a verdict quotes. */
@@ -160,7 +177,7 @@ function matchesOf({ text: pattern, ...traits }: Pattern, text: string): readonl
 
     const line = (match.groups?.["line"] ?? match[0]).replace("\n", " ");
     const wrapped = wrappedIn?.(match) ?? [];
-    if (isException && [line, ...wrapped].some((exception) => lostConnection.test(exception))) continue;
+    if (isException && isAboutLostConnection(line, wrapped)) continue;
 
     const end = start + lineCountOf(match[0].trimEnd());
     const programs = kind === "recovered" ? undefined : (endOf ?? anyProgram);

@@ -39,8 +39,10 @@ export const pythonTraceback = new RegExp(
 
 const exceptionLine = new RegExp(`^${pythonException}$`, "m");
 
-/** Matches a traceback that the next one continues. */
-const continuedTraceback = /\n\n(?:During handling|The above exception).*\n\n$/;
+/** Matches a traceback whose exception was being handled when the next one was raised. */
+const handledTraceback = /\n\nDuring handling of the above.*\n\n$/;
+/** Matches a traceback whose exception the next one names as its cause, with `raise … from`. */
+const causingTraceback = /\n\nThe above exception was the direct cause.*\n\n$/;
 
 /** Matches a frame with its line of source code. */
 const framePattern = /^ {2}File "(?<file>.*)", line \d+, in (?<name>.*)\n(?: {4}(?<source>.*))?/gm;
@@ -61,12 +63,14 @@ export function wrappedExceptions(text: string): readonly string[] {
   return wrapped;
 }
 
-/** Whether the function that has caught the `inner` exception has itself raised the `outer` one. */
+/** Whether the `outer` exception names the `inner` one as its cause, or was raised by the function that caught it. */
 function wraps(outer: string, inner: string): boolean {
+  if (causingTraceback.test(inner)) return true;
+
   // A traceback begins at the frame that has caught its exception, and ends at the one that has raised it.
   const catcher = framesOf(inner)[0];
   const raiser = framesOf(outer).at(-1);
-  if (!continuedTraceback.test(inner) || catcher === undefined || raiser === undefined) return false;
+  if (!handledTraceback.test(inner) || catcher === undefined || raiser === undefined) return false;
 
   return raiser.place === catcher.place && raiser.source.startsWith("raise ");
 }
