@@ -121,8 +121,8 @@ test("a retried id may share its call with one that was accepted before the retr
   expect(checker.check(runWithRetry(secondNs, [{ ids: [second, first] }])).valid).toBe(true);
 });
 
-test("a retry does not explain an effect that came before it", () => {
-  const { violations } = checker.check(runWithRetry(10 * secondNs, [{ ids: [first] }, { ids: [second] }]));
+test("a retry does not explain an effect that came before it, and that effect is the only violation", () => {
+  const { violations } = checker.check(runWithRetry(10 * secondNs, [{ ids: [second] }, { ids: [first] }]));
 
   expect(violations).toMatchObject([{ class: "effect of a refused submit", operations: [0] }]);
 });

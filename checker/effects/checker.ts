@@ -1,7 +1,7 @@
 // Judges whether an application has caused the effects that it promised, such as one charge for each payment.
 //
 //   rule                                                              holds under
-//   An id has no effect while all its submits were refused.           every promise
+//   Each effect follows a submit of its id that was not refused.      every promise
 //   No id has two effects.                                            at most once, exactly once
 //   Each accepted id has an effect in the end.                        at least once, exactly once
 //   If one id was accepted before another was first submitted,        `ordered`, for two ids of one key
@@ -84,11 +84,12 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
       continue;
     }
     firstById.set(id, occurrence);
-    firstEffects.push({ submission, occurrence });
 
+    // The effect of a refused submit has no right place in the order, so the other ids are not compared with it.
     const seenNs = occurrence.call?.timeNs ?? sequence.listing?.returnNs ?? Infinity;
     if (isRefusedUntil(submission, seenNs))
       findings.addIfCertain("refused", id, [occurrence], () => explainer.refused(sequence, submission, occurrence));
+    else firstEffects.push({ submission, occurrence });
   }
 
   if (promise.ordered) judgeOrder(sequence, firstEffects, explainer, findings);

@@ -147,7 +147,7 @@ function* completions(history: History, fromNs: TimeNs): Generator<number> {
  * because a node may serve one of them while another has no leader.
  */
 interface SinceStart {
-  /** Whether the latest of these operations succeeded. */
+  /** Whether the node's latest operation on this group succeeded. */
   isServing: boolean;
   /** The numbers of the keys that it has read. */
   readonly readable: Set<number>;
