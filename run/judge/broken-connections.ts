@@ -57,7 +57,7 @@ function openWriteAt(connection: BrokenConnection, history: History): number | u
   const thread = history.thread(operation);
   for (let index = operation + 1; index < history.length; index++) {
     const next = history.thread(index) === thread ? history.at(index) : undefined;
-    if (next !== undefined && !onlyReads(next)) return next.outcome === "ok" ? undefined : index;
+    if (next !== undefined && !onlyReads(next)) return next.outcome === "fail" ? index : undefined;
   }
   return undefined;
 }
@@ -199,6 +199,9 @@ function describeBreak({ how, request, answered_late, arrived_during }: BrokenCo
   }[how];
 }
 
+const adviceOnLateRequests =
+  "a request must name the transaction to which it belongs; if the protocol cannot, start a new session after a request that got no answer";
+
 /** What the client did after the break, which completes the sentence "The client …", and what to change. */
 function describeReaction(suspect: Suspect): { readonly reaction: string; readonly advice: string } {
   const { outcome } = suspect.hit;
@@ -209,8 +212,7 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
     if (suspect.openWrite !== undefined) {
       return {
         reaction: `${repetition} and ${reported}, so the server may have taken the late copy for a part of the next write`,
-        advice:
-          "a request must name the transaction to which it belongs; if the protocol cannot, start a new session after a request that got no answer",
+        advice: adviceOnLateRequests,
       };
     }
     return {
@@ -233,6 +235,12 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
     return {
       reaction: `${reported}, although the server got the request`,
       advice: "make the client report this error as indeterminate, and not as a failure",
+    };
+  }
+  if (suspect.openWrite !== undefined) {
+    return {
+      reaction: `${reported}, and the server may have taken the late request for a part of the next write`,
+      advice: adviceOnLateRequests,
     };
   }
   if (outcome !== "ok") {

@@ -81,6 +81,11 @@ test.each<readonly [string, Partial<BrokenConnection>, RegExp]>([
   ],
   ["a reconnect", { how: "closed-after-answer" }, /after the answer.*went on over a new connection.*reconnects off/],
   ["a late request", { how: "request-held", sent_again: true, answered_late: true }, /next write, and answered.*twice/],
+  [
+    "a late request that was not repeated",
+    { how: "request-held", answered_late: true, later_requests: 0, arrived_during: 4 },
+    /taken the late request for a part of the next write/,
+  ],
   ["a request that never arrived", { how: "request-lost", sent_again: true }, /in place of its request 1(?!.*twice)/],
 ])("the hint names the operation whose connection broke, and tells %s from the other causes", (_, more, hint) => {
   const message = messageIfPutEndsAt(20, [breakAt(0, more)]);
