@@ -59,7 +59,7 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ],
 ];
 
-/** These folders need more than Minos. The tests of the package, of the compose examples and of the elections run them. */
+/** The examples that need more than Minos. Their tests are package, compose-examples and election-examples in test/. */
 const elsewhere = ["vitest", "compose", "workflows", "elections"];
 
 test("each folder of the examples has a test", () => {
