@@ -128,6 +128,7 @@ describe("a chain of exceptions in Python", () => {
 
   test.for([
     ["the handler of a lost connection fails", [lostConnection, during, traceback("del peers[id]", "KeyError: 3")]],
+    ["that handler fails without a raise", [lostConnection, during, traceback("int(term)", "ValueError: x")]],
     ["that handler calls a function that raises", [lostConnection, during, traceback("raise Gap", "Gap", "replay")]],
     ["that handler fails inside its raise", [lostConnection, during, traceback("raise Lost(ids[3])", "KeyError: 3")]],
     ["it wraps another error", [traceback("del peers[id]", "KeyError: 3"), during, wrapper]],
