@@ -161,6 +161,37 @@ test("a cause that sounds like a lost connection does not hide a null pointer be
   expect(findPanics(log)).toHaveLength(1);
 });
 
+describe("a stack trace of Java that another line interrupts", () => {
+  const panicsWith = (between: string) =>
+    findPanics([
+      'Exception in thread "main" app.StoreFailure: no result',
+      "\tat App.put(App.java:9)",
+      between,
+      "\tat App.main(App.java:3)",
+      "Caused by: java.net.ConnectException: Connection refused",
+    ]);
+
+  test("keeps its cause if another thread has only logged a line", () => {
+    expect(panicsWith("10:00:01 INFO served 3 requests")).toEqual([]);
+  });
+
+  test.for(["10:00:01 WARN java.io.IOException: no peer", "app.PeerFailure: no peer"])(
+    "is not excused by the cause of the stack trace that begins with %j",
+    (start) => {
+      expect(panicsWith(start)).toHaveLength(1);
+    },
+  );
+});
+
+test.for([
+  python.replace("KeyError: 3", "AttributeError: 'ConnectionRefusedError' object has no attribute 'code'"),
+  python.replace("KeyError: 3", 'TypeError: can only concatenate str (not "ConnectionRefusedError") to str'),
+  java.replace("IllegalStateException: bad", "ClassCastException: class java.net.ConnectException cannot be cast"),
+  "a.js:1\nf()\n^\n\nReferenceError: ECONNRESET is not defined\n    at f (a.js:1:1)\n\nNode.js v20.1.0",
+])("a mistake of the program is a panic, although its message names a lost connection: %j", (log) => {
+  expect(findPanics(log.split("\n"))).toHaveLength(1);
+});
+
 test("a traceback of Patroni is no panic of the PostgreSQL that it stops", () => {
   expect(panicIn(python, "/usr/lib/postgresql/15/bin/postgres")).toBeUndefined();
 });
@@ -176,6 +207,8 @@ test.for([
   python.replace("KeyError: 3", "socket.timeout: timed out"),
   java.replace("IllegalStateException: bad", "RuntimeException: java.net.ConnectException: Connection refused"),
   "a.js:1\nf()\n^\n\nError: Connection terminated unexpectedly\n    at f (a.js:1:1)\n\nNode.js v20.1.0",
+  "undici:1\nf()\n^\n\nTypeError: terminated\n    at f {\n  [cause]: SocketError: other side closed\n}\n\nNode.js v20.20.2",
+  "undici:1\nf()\n^\n\nTypeError: fetch failed\n    at f (a.js:1:1)\n\nNode.js v20.20.2",
   `${python}\n\nDuring handling of the above exception, another exception occurred:\n\n${python.replace("Key", "Connection")}`,
 ])("this is no panic even if a server ends: %j", (log) => {
   expect(panicIn(log, "python java node beam")).toBeUndefined();

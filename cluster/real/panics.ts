@@ -3,6 +3,7 @@
 // An exit code is not enough to find crashes, because a supervisor or a start script may hide the death of a server.
 // But text alone can mislead: a server may log a panic that it has caught. So each pattern has a kind, which says how
 // much its text proves. panic-reader.ts gets the rest of the proof from the node's processes.
+import { isAboutLostConnection } from "./lost-connections.js";
 import { pythonTraceback, wrappedExceptions } from "./python-tracebacks.js";
 
 /**
@@ -48,12 +49,29 @@ function handlingOfTraceback(text: string): Handling {
 const wrappedInPython = (match: RegExpExecArray): readonly string[] =>
   wrappedExceptions(match.input.slice(0, match.index + match[0].length));
 
+/** Matches a line of a stack trace in Java: a frame, or a wrapped exception. */
+const lineOfJavaTrace = /^(?:[\t ]|Caused by: )/;
+/** Matches a line that may begin another stack trace, because it names an exception or begins with a class. */
+const startOfJavaTrace = /Exception|^[\w$]+(?:\.[\w$]+)+(?:: |$)/;
+/** A stack trace goes on across this many other lines in a row, which are the rest of a message or of other threads. */
+const maxLinesInsideTrace = 5;
+/** Matches an exception that the one above it wraps. */
+const causeInJava = /^Caused by: /;
+
 /** Java prints the wrapped exceptions below the stack trace, which follows the matched line. */
 function wrappedInJava(match: RegExpExecArray): readonly string[] {
-  const below = match.input.slice(match.index + match[0].length);
-  // A message may go on for a few lines before its first frame.
-  const stackTrace = /^(?:\n(?![\t ]|.*Exception).*){0,5}(?:\n(?:[\t ]|Caused by: ).*)*/.exec(below)?.[0] ?? "";
-  return stackTrace.match(/^Caused by: .*/gm) ?? [];
+  const linesBelow = match.input.slice(match.index + match[0].length + 1).split("\n");
+  const causes: string[] = [];
+  let otherLinesInRow = 0;
+
+  for (const line of linesBelow) {
+    const isOfTrace = lineOfJavaTrace.test(line);
+    otherLinesInRow = isOfTrace ? 0 : otherLinesInRow + 1;
+    if (!isOfTrace && (startOfJavaTrace.test(line) || otherLinesInRow > maxLinesInsideTrace)) break;
+
+    if (causeInJava.test(line)) causes.push(line);
+  }
+  return causes;
 }
 
 /** Node.js prints a wrapped error as the property `cause`. */
@@ -111,30 +129,6 @@ export const suspiciousLine =
  * each line, so `findPanics` also searches a copy of the lines from which that many characters have been cut off.
  */
 const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
-
-/**
- * Matches the message of an exception about a lost or refused connection. Faults cause those on purpose, so a program
- * that exits with one has no bug. The pattern must not match the bare word "connection", which may just be the name of
- * a variable in another error.
- */
-const lostConnection =
-  /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|fetch failed|no route to host/i;
-
-/** Matches the exceptions with which Python, JavaScript and Java report a mistake in the program itself. */
-const programmingError =
-  /\b(?:(?:Assertion|Attribute|Index|Key|Name|Range|Reference|Type|UnboundLocal|ZeroDivision)Error|(?:NullPointer|ClassCast|\w*IndexOutOfBounds)Exception)\b/;
-
-/**
- * Whether an exception, or one of those that it wraps, is about a lost connection. A wrapped one excuses nothing if
- * another exception of the chain shows a mistake in the program.
- */
-function isAboutLostConnection(line: string, wrapped: readonly string[]): boolean {
-  if (lostConnection.test(line)) return true;
-
-  const chain = [line, ...wrapped];
-  const others = chain.filter((exception) => !lostConnection.test(exception));
-  return others.length < chain.length && !others.some((exception) => programmingError.test(exception));
-}
 
 export interface LoggedPanic {
   readonly kind: PanicKind;

@@ -1,0 +1,41 @@
+// Decides whether an uncaught exception is about a lost or refused connection, for panics.ts.
+//
+// Faults break connections on purpose, so a program that exits with such an exception has no bug. But the code that
+// handles a lost connection seldom runs, and often has a mistake. Its exception may then mention the first one:
+//
+//   ConnectionRefusedError: [Errno 111] Connection refused                     a lost connection
+//   AttributeError: 'ConnectionRefusedError' object has no attribute 'code'    a mistake in its handler
+//
+// So the name of a class or of an error code counts only if no exception for a mistake is named before it.
+
+/**
+ * Matches the words with which a message reports a lost connection. The bare word "connection" is not among them,
+ * because it may just be the name of a variable in another error. The function `fetch` of Node.js reports every failure
+ * of the network as a TypeError: with "fetch failed" before the answer begins, and with "terminated" in its body.
+ */
+const wordsOfLostConnection =
+  /connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|no route to host|fetch failed|TypeError: terminated$/i;
+
+/** Matches the names of the classes and the error codes that stand for a lost connection. */
+const nameOfLostConnection =
+  /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b/i;
+
+/** Matches the exceptions with which Python, JavaScript and Java report a mistake in the program itself. */
+const nameOfMistake =
+  /\b(?:(?:Assertion|Attribute|Index|Key|Name|Range|Reference|Type|UnboundLocal|ZeroDivision)Error|(?:NullPointer|ClassCast|\w*IndexOutOfBounds)Exception)\b/;
+
+function reportsLostConnection(line: string): boolean {
+  const [beforeMistake = ""] = line.split(nameOfMistake);
+  return wordsOfLostConnection.test(line) || nameOfLostConnection.test(beforeMistake);
+}
+
+/**
+ * Whether the exception in `line`, or one of those that it wraps, is about a lost connection. A wrapped one excuses
+ * nothing if another exception of the chain shows a mistake in the program.
+ */
+export function isAboutLostConnection(line: string, wrapped: readonly string[]): boolean {
+  if (reportsLostConnection(line)) return true;
+
+  const others = [line, ...wrapped].filter((exception) => !reportsLostConnection(exception));
+  return wrapped.some(reportsLostConnection) && !others.some((exception) => nameOfMistake.test(exception));
+}
