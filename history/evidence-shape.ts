@@ -220,6 +220,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     reused: optional(isTrue),
     answered_late: optional(isBoolean),
     arrived_during: optional(isInteger),
+    arrived_after: optional(isInteger),
   }),
   "resumed-session": object<RunnerDetails["resumed-session"]>({ operation: isInteger, moved_from: optional(isString) }),
   "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),

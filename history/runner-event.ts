@@ -41,6 +41,8 @@ export type BrokenConnection = {
   readonly answered_late?: boolean;
   /** Only in a later event about such a request: the `index` of the operation between whose requests it arrived. */
   readonly arrived_during?: number;
+  /** If such a request arrived between no two requests: the `index` of the write just after which it arrived. */
+  readonly arrived_after?: number;
 };
 
 /** A session has gone on over a new connection, because its client had handed out a session token. */

@@ -82,6 +82,7 @@ const runnerDetails: RunnerDetails = {
     reused: true,
     answered_late: true,
     arrived_during: 1,
+    arrived_after: 1,
   },
   "effects-promise": { delivery: "exactly-once", ordered: false, source: "service" },
   "service-call": {

@@ -129,11 +129,11 @@ test("an idle connection is closed, and the next operation reports that", async 
   });
 });
 
-test("a held request arrives after the client's next write", async () => {
+test("a held request arrives after the client's next write, which the evidence names", async () => {
   expect(await putsUnder("late-requests")).toMatchObject({
     outcomes: "ok info ok",
     heard: "begin 2;begin 3;commit 3;commit 2;",
-    evidence: { how: "request-held", request: 2, answered_late: true },
+    evidence: { how: "request-held", request: 2, answered_late: true, arrived_after: 3 },
   });
 });
 

@@ -83,7 +83,7 @@ type RecordBreak = (evidence: BrokenConnection) => void;
 interface LateRequest {
   readonly held: HeldRequest;
   /** Records more evidence about the break in which the request was held. */
-  readonly addEvidence: (more: Pick<BrokenConnection, "answered_late" | "arrived_during">) => void;
+  readonly addEvidence: (more: Pick<BrokenConnection, "answered_late" | "arrived_during" | "arrived_after">) => void;
 }
 
 /**
@@ -214,7 +214,10 @@ export class Breaker {
     if (requests.length === 0 && outcome !== "ok") counts.relayProblem ??= problem;
 
     watched.interruptedBy?.addEvidence({ arrived_during: index });
-    if (!isRead && requests.length > 0) this.#deliverHeldRequest(thread);
+    if (!isRead && requests.length > 0) {
+      const late = this.#held.get(thread);
+      this.#deliverHeldRequest(thread, () => late?.addEvidence({ arrived_after: index }));
+    }
     if (broken === null) {
       if (outcome === "ok") this.#learnLength(watched);
       return;

@@ -49,17 +49,12 @@ export function brokenConnections(history: History): readonly Suspect[] {
  *   server   BEGIN  put a                 COMMIT      BEGIN  put b                 COMMIT
  */
 function openWriteAt(connection: BrokenConnection, history: History): number | undefined {
-  const { operation, request, answered_late, arrived_during } = connection;
+  const { request, answered_late, arrived_during, arrived_after } = connection;
   if (arrived_during !== undefined) return arrived_during;
   // The first request of an operation continues nothing, so it cannot complete another write either.
-  if (answered_late !== true || request <= 1) return undefined;
+  if (arrived_after === undefined || answered_late !== true || request <= 1) return undefined;
 
-  const thread = history.thread(operation);
-  for (let index = operation + 1; index < history.length; index++) {
-    const next = history.thread(index) === thread ? history.at(index) : undefined;
-    if (next !== undefined && !onlyReads(next)) return next.outcome === "fail" ? index : undefined;
-  }
-  return undefined;
+  return history.at(arrived_after)?.outcome === "fail" ? arrived_after : undefined;
 }
 
 /**

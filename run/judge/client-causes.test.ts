@@ -99,11 +99,14 @@ test("a late request that arrived in the middle of an operation of the violation
   expect(message).toMatch(/In the put of process 2 .* in the middle of that client's next write.* a part of the next/);
 });
 
-/** A read shows a failed put of process 0. An earlier put of that process and one of process 1 had late requests. */
+/**
+ * A read shows a failed put of process 0. An earlier put of that process and one of process 1 had late requests.
+ * Operation 1 has failed before it sent anything, so the late request of process 0 arrived only after operation 3.
+ */
 function messageOfFailedPutSeen(heldRequest: number) {
   const operations = [
     { process: 0, function: "put", key: "k1", input: 1, type: "ok", output: null },
-    { process: 0, function: "get", key: "k1", input: null, type: "ok", output: 1 },
+    { process: 0, function: "put", key: "k1", input: 4, type: "fail", output: null },
     { process: 1, function: "put", key: "k0", input: 2, type: "ok", output: null },
     { process: 0, function: "put", key: "k0", input: 3, type: "fail", output: null },
     { process: 2, function: "get", key: "k0", input: null, type: "ok", output: 3 },
@@ -113,8 +116,8 @@ function messageOfFailedPutSeen(heldRequest: number) {
     { ...common, type, time: index * 10e6 + 1e6, output },
   ]);
   const late = { how: "request-held", request: heldRequest, sent_again: true, answered_late: true } as const;
-  for (const operation of [0, 2])
-    events.push({ type: "runner", time: 1e9, what: "broken-connection", detail: breakAt(operation, late) });
+  for (const detail of [breakAt(0, { ...late, arrived_after: 3 }), breakAt(2, late)])
+    events.push({ type: "runner", time: 1e9, what: "broken-connection", detail });
 
   const history = History.of(events);
   const verdict = judge({ mode: "history", events: history, checker: linearizable("cas-register"), initial: null });
