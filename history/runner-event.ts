@@ -41,7 +41,7 @@ export type BrokenConnection = {
   readonly answered_late?: boolean;
   /** Only in a later event about such a request: the `index` of the operation between whose requests it arrived. */
   readonly arrived_during?: number;
-  /** If such a request arrived between no two requests: the `index` of the write just after which it arrived. */
+  /** If such a request was kept until the end of a later write: the `index` of that write. */
   readonly arrived_after?: number;
 };
 

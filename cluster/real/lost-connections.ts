@@ -6,23 +6,29 @@
 //   ConnectionRefusedError: [Errno 111] Connection refused                     a lost connection
 //   AttributeError: 'ConnectionRefusedError' object has no attribute 'code'    a mistake in its handler
 //
-// So the name of a class or of an error code counts only if no exception for a mistake is named before it.
+// The runtime writes the message of such a mistake, and quotes in it the names that the code has used. So the name of a
+// class or of an error code proves nothing there.
 
 /**
  * Matches the words with which a message reports a lost connection. The bare word "connection" is not among them,
- * because it may just be the name of a variable in another error. The function `fetch` of Node.js reports every failure
- * of the network as a TypeError: with "fetch failed" before the answer begins, and with "terminated" in its body.
+ * because it may just be the name of a variable in another error.
  */
 const wordsOfLostConnection =
-  /connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|no route to host|fetch failed|TypeError: terminated$/i;
+  /connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|no route to host|fetch failed|server disconnected|failed to respond|while sending to the backend/i;
 
 /** Matches the names of the classes and the error codes that stand for a lost connection. */
 const nameOfLostConnection =
-  /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b/i;
+  /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected|IncompleteRead)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b/i;
 
-/** Matches the exceptions with which Python, JavaScript and Java report a mistake in the program itself. */
+/**
+ * Matches the exceptions with which the runtimes of Python, JavaScript and Java report a mistake in the program. The
+ * function `fetch` of Node.js also throws a TypeError, "terminated", if it cannot read a body. Its cause tells why.
+ */
 const nameOfMistake =
-  /\b(?:(?:Assertion|Attribute|Index|Key|Name|Range|Reference|Type|UnboundLocal|ZeroDivision)Error|(?:NullPointer|ClassCast|\w*IndexOutOfBounds)Exception)\b/;
+  /\b(?:(?:Attribute|Index|Key|Name|Range|Reference|Type|UnboundLocal|ZeroDivision)Error|(?:NullPointer|ClassCast|\w*IndexOutOfBounds)Exception)\b(?!: terminated$)/;
+
+/** A failed assertion is a mistake too. But the program writes its message, which may quote a lost connection. */
+const showsMistake = (line: string): boolean => nameOfMistake.test(line) || /\bAssertionError\b/.test(line);
 
 function reportsLostConnection(line: string): boolean {
   const [beforeMistake = ""] = line.split(nameOfMistake);
@@ -37,5 +43,5 @@ export function isAboutLostConnection(line: string, wrapped: readonly string[]):
   if (reportsLostConnection(line)) return true;
 
   const others = [line, ...wrapped].filter((exception) => !reportsLostConnection(exception));
-  return wrapped.some(reportsLostConnection) && !others.some((exception) => nameOfMistake.test(exception));
+  return wrapped.some(reportsLostConnection) && !others.some(showsMistake);
 }

@@ -144,6 +144,7 @@ test.for([
     'Exception in thread "main" app.StoreFailure: no result\n\nSorry.\n\tat App.main(App.java:3)\nCaused by: CAUSE',
   ],
   ["Node.js", "Error: no result\n    at main (/app.js:3:9) {\n  [cause]: CAUSE\n}\n\nNode.js v20.19.0"],
+  ["Node.js' fetch", "TypeError: terminated\n    at abort (undici:3:9) {\n  [cause]: CAUSE\n}\n\nNode.js v20.20.2"],
 ] as const)("an exception of %s is no panic if its cause is a lost connection", ([, log]) => {
   const panicsWith = (cause: string) => findPanics(log.replace("CAUSE", cause).split("\n"));
 
@@ -171,16 +172,21 @@ describe("a stack trace of Java that another line interrupts", () => {
       "Caused by: java.net.ConnectException: Connection refused",
     ]);
 
-  test("keeps its cause if another thread has only logged a line", () => {
-    expect(panicsWith("10:00:01 INFO served 3 requests")).toEqual([]);
-  });
-
-  test.for(["10:00:01 WARN java.io.IOException: no peer", "app.PeerFailure: no peer"])(
-    "is not excused by the cause of the stack trace that begins with %j",
-    (start) => {
-      expect(panicsWith(start)).toHaveLength(1);
+  test.for(["10:00:01 INFO served 3 requests", "10.0.0.2: down", "n2.cluster.local: down"])(
+    "keeps its cause below the line %j",
+    (line) => {
+      expect(panicsWith(line)).toEqual([]);
     },
   );
+
+  test.for([
+    "10:00:01 WARN java.io.IOException: no peer",
+    " java.io.IOException: no peer",
+    "ERROR failed: app.RpcError: no peer",
+    "app.PeerFailure: no peer",
+  ])("is not excused by the cause of the stack trace that begins with %j", (start) => {
+    expect(panicsWith(start)).toHaveLength(1);
+  });
 });
 
 test.for([
@@ -207,7 +213,15 @@ test.for([
   python.replace("KeyError: 3", "socket.timeout: timed out"),
   java.replace("IllegalStateException: bad", "RuntimeException: java.net.ConnectException: Connection refused"),
   "a.js:1\nf()\n^\n\nError: Connection terminated unexpectedly\n    at f (a.js:1:1)\n\nNode.js v20.1.0",
-  "undici:1\nf()\n^\n\nTypeError: terminated\n    at f {\n  [cause]: SocketError: other side closed\n}\n\nNode.js v20.20.2",
+  "a.js:1\nf()\n^\n\nError: aborted\n    at f (a.js:1:1) {\n  code: 'ECONNRESET'\n}\n\nNode.js v20.20.2",
+  java.replace("IllegalStateException: bad", "AssertionError: java.net.SocketException: Socket closed"),
+  python.replace("KeyError: 3", "httpx.RemoteProtocolError: Server disconnected without sending a response."),
+  python.replace("KeyError: 3", "http.client.IncompleteRead: IncompleteRead(1 bytes read, 98 more expected)"),
+  java.replace("java.lang.IllegalStateException: bad", "NoHttpResponseException: n2:80 failed to respond"),
+  java.replace(
+    "java.lang.IllegalStateException: bad",
+    "PSQLException: An I/O error occurred while sending to the backend.",
+  ),
   "undici:1\nf()\n^\n\nTypeError: fetch failed\n    at f (a.js:1:1)\n\nNode.js v20.20.2",
   `${python}\n\nDuring handling of the above exception, another exception occurred:\n\n${python.replace("Key", "Connection")}`,
 ])("this is no panic even if a server ends: %j", (log) => {

@@ -49,10 +49,10 @@ function handlingOfTraceback(text: string): Handling {
 const wrappedInPython = (match: RegExpExecArray): readonly string[] =>
   wrappedExceptions(match.input.slice(0, match.index + match[0].length));
 
-/** Matches a line of a stack trace in Java: a frame, or a wrapped exception. */
-const lineOfJavaTrace = /^(?:[\t ]|Caused by: )/;
+/** Matches a line of a stack trace in Java: a frame, the number of frames left out, or a further exception. */
+const lineOfJavaTrace = /^\s*(?:at \S+\(|\.\.\. \d+ |Caused by: |Suppressed: )/;
 /** Matches a line that may begin another stack trace, because it names an exception or begins with a class. */
-const startOfJavaTrace = /Exception|^[\w$]+(?:\.[\w$]+)+(?:: |$)/;
+const startOfJavaTrace = /Exception|Error\b|Throwable|^\s*(?:[a-z]\w*\.)+[A-Z][\w$]*(?:: |$)/;
 /** A stack trace goes on across this many other lines in a row, which are the rest of a message or of other threads. */
 const maxLinesInsideTrace = 5;
 /** Matches an exception that the one above it wraps. */
@@ -74,8 +74,9 @@ function wrappedInJava(match: RegExpExecArray): readonly string[] {
   return causes;
 }
 
-/** Node.js prints a wrapped error as the property `cause`. */
-const wrappedInNode = (match: RegExpExecArray): readonly string[] => match[0].match(/^ +\[cause\]: .*/gm) ?? [];
+/** Node.js prints a wrapped error as the property `cause`, and that of a system call as the property `code`. */
+const wrappedInNode = (match: RegExpExecArray): readonly string[] =>
+  match[0].match(/^ +(?:\[cause\]|code): .*/gm) ?? [];
 
 /** Matches the path of every executable. */
 const anyProgram = /^/;
