@@ -1,7 +1,7 @@
 // Tests what distinguishes the register workloads, against a map in virtual time.
 import { describe, expect, test } from "vitest";
 import type { JsonValue } from "../history/index.js";
-import { casContention, failover, mixed, registerSmall } from "./register.js";
+import { casContention, deletes, failover, mixed, registerSmall } from "./register.js";
 import { groupOfKey, testOptions } from "./testing/options.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";
 import type { Workload } from "./workload.js";
@@ -33,6 +33,17 @@ test("cas-contention is nearly all cas, many at once on one key, and some of the
   const lost = swaps.filter(({ output }) => (output as { status: string } | null)?.status === "mismatch");
   expect(lost.length / swaps.length).toBeGreaterThan(0.2);
   expect(lost.length / swaps.length).toBeLessThan(0.9);
+});
+
+test.for([
+  ["calls cas if the client has it", ["cas", "delete", "get", "put"]],
+  ["does without cas if the client lacks it", ["delete", "get", "put"]],
+] as const)("deletes %s", ([, functions]) => {
+  const { load } = deletes.create({ ...testOptions, functions }, 4);
+  const { operations } = simulate({ nodes: 6, concurrency: 18, seed: 4, latencyMs: 8 }, [load]);
+
+  expect(new Set(operations.map((operation) => operation.function))).toEqual(new Set(functions));
+  expect(functions).toEqual(expect.arrayContaining([...deletes.functions]));
 });
 
 describe("failover", () => {
