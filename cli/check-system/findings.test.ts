@@ -90,7 +90,7 @@ const calls: readonly Asked[] = [
 ];
 const faults = [...fault(0, "kill", n1, 5), ...fault(1, "terminate", n2, 10)];
 
-function tried(
+function findingsWith(
   given: Partial<DescriptionTrial> = {},
   more: readonly Asked[] = [],
   extra: readonly HistoryEvent[] = [],
@@ -106,8 +106,10 @@ function tried(
     samples: samplesOf((node, atS) => (isDown(node, atS) ? null : {})),
     verdict: { violations: [], unknown: [] },
     ...given,
-  }).map(({ kind, message }) => `${kind}: ${message}`);
+  });
 }
+const tried = (...changes: Parameters<typeof findingsWith>) =>
+  findingsWith(...changes).map(({ kind, message }) => `${kind}: ${message}`);
 const groups = (group: (atS: number) => Partial<GroupStatus>) =>
   samplesOf((node, atS) =>
     isDown(node, atS) ? null : { groups: [{ group: 0, members: nodes, leader: n1, ...group(atS) }] },
@@ -229,6 +231,19 @@ test("outcomes and functions that never occur", () => {
   const functions = ["get", "put", "cas", "append"];
   expect(tried({ system: { timing: { electionTimeoutMs: 500, bootTimeoutMs: 10_000 }, functions } })).toEqual([
     "unused: `append` was never asked for",
+  ]);
+});
+
+test("a function that the trial run has not called comes with a workload that calls it", () => {
+  const timing = { electionTimeoutMs: 500, bootTimeoutMs: 10_000 };
+  const system = { timing, functions: ["get", "put", "cas", "delete"] };
+
+  expect(findingsWith({ system })).toEqual([
+    {
+      kind: "unused",
+      message: "`delete` was never asked for",
+      advice: "to test this function, add --workload deletes",
+    },
   ]);
 });
 

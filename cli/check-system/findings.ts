@@ -30,7 +30,7 @@ import {
 } from "../../history/index.js";
 import type { SetupAdvice } from "../../plan/index.js";
 import { isConnectionFault } from "../../nemesis/index.js";
-import { onlyReads } from "../../workloads/index.js";
+import { builtInWorkloads, fittingWorkloads, formOf, onlyReads } from "../../workloads/index.js";
 import { brokenConnections, describeSuspect, isContinued, isRepeated } from "../../run/index.js";
 
 export interface Finding {
@@ -347,10 +347,7 @@ function* functionFindings(operations: readonly Operation[], { functions }: Obse
   for (const name of unanswered)
     yield operations.some((operation) => operation.function === name)
       ? wrong(`no \`${name}\` was ever answered`, "correct this function of the client, or remove it from `functions`")
-      : unused(
-          `\`${name}\` was never asked for`,
-          "to test this function, choose a --workload that calls it, or write your own (docs/library.md#write-a-workload)",
-        );
+      : unused(`\`${name}\` was never asked for`, adviceToCall(name, functions));
 
   const casStatuses = new Set(
     answered
@@ -364,6 +361,16 @@ function* functionFindings(operations: readonly Operation[], { functions }: Obse
       "no `cas` ever reported a mismatch",
       'when the key holds another value than expected, answer `{ status: "mismatch", observed }` with the outcome `ok`',
     );
+}
+
+/** Says how to test a function that the trial run has not called. `functions` are all that the client has. */
+function adviceToCall(name: string, functions: readonly string[]): string {
+  const caller = fittingWorkloads(Object.values(builtInWorkloads), { functions }).find((workload) =>
+    formOf(workload, { functions }).functions.includes(name),
+  );
+  return caller === undefined
+    ? "to test this function, choose a --workload that calls it, or write your own (docs/library.md#write-a-workload)"
+    : `to test this function, add --workload ${caller.name}`;
 }
 
 /** Checks that each fault began and ended as planned, and that no node exited without one. */
