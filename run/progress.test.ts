@@ -34,6 +34,13 @@ test("shows that a fault is over, and only its node is not back yet", () => {
   expect(progressLine({ ...progress, active })).toMatch(/ {2}healing kill n3$/);
 });
 
+test.for([
+  ["quiet", "41 s, recovering  "],
+  ["final-read", "41 s, final reads  "],
+] as const)("after the time limit, the line of the phase %s says what the run waits for", ([phase, start]) => {
+  expect(progressLine({ ...progress, phase, elapsedMs: 41_000 })).toContain(start);
+});
+
 test("no line is longer than 79 characters", () => {
   const lines = [1, 5, 40].map((count) =>
     progressLine({

@@ -4,8 +4,8 @@ import { plural } from "../common/index.js";
 import type { Plan } from "../cluster/index.js";
 
 export interface Progress {
-  /** `quiet` is all that follows the time limit of the load: the heal, the settling and the final reads. */
-  readonly phase: "boot" | "load" | "quiet" | "check" | "report";
+  /** `quiet` lasts from the time limit of the load until the final reads. It covers the heal and the settling. */
+  readonly phase: "boot" | "load" | "quiet" | "final-read" | "check" | "report";
   /** The time since the load began. */
   readonly elapsedMs: number;
   readonly timeLimitMs: number;
@@ -59,7 +59,11 @@ export function progressLine(progress: Progress): string {
   if (phase === "boot") return "starting the nodes";
 
   const seconds = (elapsedMs / 1000).toFixed(0);
-  const clock = phase === "load" ? `${seconds} of ${(timeLimitMs / 1000).toFixed(0)} s` : `${seconds} s, ending`;
+  const clock = {
+    load: `${seconds} of ${(timeLimitMs / 1000).toFixed(0)} s`,
+    quiet: `${seconds} s, recovering`,
+    "final-read": `${seconds} s, final reads`,
+  }[phase];
   const okCount = fail + info === 0 ? "" : ` (${countFormat.format(ok)} ok)`;
   const operations = `${countFormat.format(ok + fail + info)} operations${okCount}`;
   const faults =

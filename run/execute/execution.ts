@@ -422,14 +422,17 @@ export class Execution {
   #reportProgress(recorder: Recorder, driver: Driver, loop: RunLoop, nemesis: Executor): () => void {
     const { plan, observer } = this.input;
     let confirmed = 0;
+    let isReadingFinally = false;
     const unsubscribe = recorder.subscribe((event) => {
       if (event.type === "fault" && event.stage === "confirmed-on") confirmed += 1;
+      if (event.type === "phase") isReadingFinally = event.phase === "final-read";
     });
 
     const timer = setInterval(() => {
       const elapsedMs = driver.now() / 1e6;
+      const phaseOfLoad = elapsedMs < plan.time_limit_ms ? "load" : "quiet";
       observer.progress({
-        ...noProgress(plan, elapsedMs < plan.time_limit_ms ? "load" : "quiet"),
+        ...noProgress(plan, isReadingFinally ? "final-read" : phaseOfLoad),
         ...loop.counts,
         elapsedMs,
         active: nemesis.active(),
