@@ -121,6 +121,17 @@ test("the table names each service once, with its role and the reason", () => {
   ]);
 });
 
+test("a service that answers the client but gets no clients is named as a possible server", () => {
+  const answering: ObservedService = { hasEnded: false, ports: ["1"], dials: [], volumes: [], answersClient: true };
+
+  const roles = rolesIn(shop, {}, { db1: answering, db2: answering, db3: answering, zk: answering });
+
+  expect(describeRoles(roles).slice(0, 2)).toEqual([
+    "faults and clients  db1, db2, db3 (in front of the coordinators)",
+    "faults only         zk (named like a coordinator, but answered the client too, so you can list it under serve)",
+  ]);
+});
+
 test("a boot overrules the names, and the written file gives the same roles without it", () => {
   const quiet: ObservedService = { hasEnded: false, ports: [], dials: [], volumes: [], answersClient: false };
   const zk = { ...quiet, answersClient: true, ports: ["1"], dials: ["db1"], volumes: ["/data"] };

@@ -194,6 +194,11 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   prefer(isPeerOfFirst, "first by name", "another program than the servers'");
 
   for (const { name } of candidates) reasons.set(name, winningReason);
+  // The user may want the clients at these instead, for example at each replica and not at their load balancer.
+  const otherAnswering = services.filter((facts) => facts.observed?.answersClient && !candidates.includes(facts));
+  for (const { name } of otherAnswering)
+    reasons.set(name, `${reasons.get(name)}, but answered the client too, so you can list it under serve`);
+
   return candidates;
 }
 
