@@ -3,10 +3,12 @@
 import type { Command } from "commander";
 import { trialRunOf, judgeDescription } from "../check-system/trial-run.js";
 import type { Finding } from "../check-system/findings.js";
+import { linesOnViolation } from "../check-system/violation-text.js";
 import { UsageError, plural } from "../../common/index.js";
 import { exitCodeOf, type ExitCode } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
+import { labelled } from "../labelled.js";
 import { flagOf, requestFrom, clusterSettingsFrom, type RunFlags } from "../run-options.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
@@ -78,7 +80,8 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   const { valid, findings, subject } = judgeDescription(prepared, result);
   for (const finding of findings) printFinding(finding, terminal);
   terminal.out(`\n${conclusionOf(subject, findings, valid, result.verdict.summary)}`);
-  terminal.out(`report   ${result.directory.reportFile}`);
+  if (valid === false) for (const line of linesOnViolation(result)) terminal.out(line);
+  terminal.out(labelled("report", result.directory.reportFile));
   terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
   return exitCodeOf({ ...result.verdict, valid });
 }
