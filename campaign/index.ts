@@ -35,7 +35,7 @@ export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integ
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { assertRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, argsOfLoad } from "./hunt/hunt.js";
 export { reachOf, reachSoFar } from "./record/reach.js";
-export { realHuntOf, type RealHunt } from "./real-hunt/choices.js";
+export { realHuntOf, workloadsSupportedBy, type RealHunt } from "./real-hunt/choices.js";
 export { realHuntRunner } from "./real-hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
 export {

@@ -1,6 +1,7 @@
 // Tests what distinguishes the register workloads, against a map in virtual time.
 import { describe, expect, test } from "vitest";
 import type { JsonValue } from "../history/index.js";
+import { formOf } from "./native/form.js";
 import { casContention, deletes, failover, mixed, registerSmall } from "./register.js";
 import { groupOfKey, testOptions } from "./testing/options.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";
@@ -39,11 +40,11 @@ test.for([
   ["calls cas if the client has it", ["cas", "delete", "get", "put"]],
   ["does without cas if the client lacks it", ["delete", "get", "put"]],
 ] as const)("deletes %s", ([, functions]) => {
-  const { load } = deletes.create({ ...testOptions, functions }, 4);
-  const { operations } = simulate({ nodes: 6, concurrency: 18, seed: 4, latencyMs: 8 }, [load]);
+  const form = formOf(deletes, { functions });
+  const { operations } = play(form);
 
   expect(new Set(operations.map((operation) => operation.function))).toEqual(new Set(functions));
-  expect(functions).toEqual(expect.arrayContaining([...deletes.functions]));
+  expect(form.functions.toSorted()).toEqual(functions);
 });
 
 describe("failover", () => {

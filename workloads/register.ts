@@ -17,7 +17,7 @@ import { generatedWorkload, withoutStaleReads, type NumberOption } from "./gener
 import { burstOption, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber, type OptionDeclaration } from "./options.js";
 import { RegisterLoad, type RegisterShape } from "./register-load.js";
-import type { Workload, WorkloadOptions } from "./workload.js";
+import type { Workload } from "./workload.js";
 
 /** The values of a small-domain key, in the order in which cas cycles through them. */
 export const smallDomain = ["A", "B", "C"] as const;
@@ -31,19 +31,13 @@ interface RegisterSpecification extends RegisterShape, Pick<Workload, "descripti
   readonly smallDomainShare: number;
 }
 
-/** What differs in a register workload that also deletes its keys. It calls `cas` only if the client has that. */
-const traitsWithDeletes = {
+/** What differs in a register workload that calls these functions, and also deletes its keys. */
+const traitsWithDeletes = (functions: readonly string[]) => ({
   checker: linearizable("kv"),
-  functions: ["get", "put", "delete"],
+  functions: [...functions, "delete"],
   overwrites: ["put", "delete"],
   requirementsBeyond: withoutStaleReads(),
-};
-
-/** The generator always asks for the option `cas_share`. A load without cas gives that share to its other writes. */
-const withoutCas =
-  (numberOption: NumberOption): NumberOption =>
-  (option) =>
-    option === "cas_share" ? 0 : numberOption(option);
+});
 
 function registerWorkload(specification: RegisterSpecification): Workload {
   const { name, description, prefers, roam, retire, casShare } = specification;
@@ -64,36 +58,37 @@ function registerWorkload(specification: RegisterSpecification): Workload {
     burstOption,
   ];
 
-  const traits = {
-    name,
-    description,
-    checker: linearizable("cas-register"),
-    functions: casShare === null ? ["get", "put"] : ["get", "put", "cas"],
-    ...(specification.deleteShare === undefined ? {} : traitsWithDeletes),
-    ...(retire === undefined ? {} : { createsKeys: true }),
-    ...(prefers === undefined ? {} : { prefers }),
-    ...(specification.smallDomainShare === 1 ? { repeatsValues: true } : {}),
-  } as const;
+  // A workload without cas lacks the option `cas_share`, but the generator asks for it.
+  const withCasShare = (numberOption: NumberOption): NumberOption => {
+    if (casShare !== null) return numberOption;
+    return (option) => (option === "cas_share" ? 0 : numberOption(option));
+  };
 
-  /** A workload that knows cas, but does not require it, calls it only if the client has it. */
-  const callsCas = ({ functions = [] }: WorkloadOptions): boolean =>
-    casShare !== null && [...traits.functions, ...functions].includes("cas");
-
+  const functions = casShare === null ? ["get", "put"] : ["get", "put", "cas"];
   return generatedWorkload(
-    traits,
+    {
+      name,
+      description,
+      checker: linearizable("cas-register"),
+      functions,
+      ...(specification.deleteShare === undefined ? {} : traitsWithDeletes(functions)),
+      ...(retire === undefined ? {} : { createsKeys: true }),
+      ...(prefers === undefined ? {} : { prefers }),
+      ...(specification.smallDomainShare === 1 ? { repeatsValues: true } : {}),
+    },
     table,
     (loadContext) => {
       // Under a consistency model that ignores real time, the checker compares the reads of a process with its own
       // writes. So each thread must both read and write, and none is kept for reads only.
       const allThreadsWrite = allowsStaleReads(loadContext.options.consistency);
       const options = allThreadsWrite ? { ...loadContext.options, allThreadsWrite } : loadContext.options;
-      const numberOption = callsCas(options) ? loadContext.numberOption : withoutCas(loadContext.numberOption);
+      const numberOption = withCasShare(loadContext.numberOption);
 
       const load = new RegisterLoad({ ...loadContext, options, numberOption }, specification);
       return retire === undefined ? { load } : { load, keys: () => load.keys };
     },
     (numberOption) =>
-      casShare !== null && numberOption("read_share") + numberOption("cas_share") > 1
+      numberOption("read_share") + withCasShare(numberOption)("cas_share") > 1
         ? ["workload options read_share and cas_share are more than 1 together"]
         : [],
   );
@@ -175,15 +170,20 @@ export const mixed = registerWorkload({
   retire: wholeNumber("retire_after", 150, [1, 1_000_000], "number of operations after which a new key replaces a key"),
 });
 
-export const deletes = registerWorkload({
+const deletesSpecification: RegisterSpecification = {
   name: "deletes",
   description:
     "This is `register` with clients that also delete keys, and create them again. No value is written twice, " +
     "so a read reveals a deleted value that has come back, for example after a restart or a catch-up.\n\n" +
-    "A `delete` has no input. It answers `null`, whether or not the key existed. If the client has " +
-    "`cas`, the workload calls that too.",
+    "A `delete` has no input. It answers `null`, whether or not the key existed. If the client has no " +
+    "`cas`, the workload does without it, and has no option `cas_share`.",
   ...standardMix,
   casShare: 0.15,
   smallDomainShare: 0,
   deleteShare: 0.4,
-});
+};
+
+export const deletes: Workload = {
+  ...registerWorkload(deletesSpecification),
+  withoutCas: registerWorkload({ ...deletesSpecification, casShare: null }),
+};

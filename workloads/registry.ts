@@ -80,21 +80,14 @@ export const registerMixes: readonly Workload[] = [register, registerSmall, casC
 /** The workloads to try first for a system, beginning with the most general one. */
 const preferred = [register, readWrite, listAppend, queue, log, bank];
 
-/** The candidates that call only functions of the system, and bring no faults of their own. */
-export function fittingWorkloads(
-  candidates: readonly Workload[],
-  system: Pick<System, "functions">,
-): readonly Workload[] {
-  const fits = (workload: Workload): boolean =>
-    workload.ownFaults === null && formOf(workload, system).functions.every((name) => system.functions.includes(name));
-  return candidates.filter(fits);
-}
-
-/** The most general of the `fittingWorkloads`, or undefined if none fits. */
+/** Finds a candidate that calls only functions of the system, and brings no faults of its own. */
 export function fittingWorkload(
   candidates: readonly Workload[],
   system: Pick<System, "functions">,
 ): Workload | undefined {
-  const fitting = fittingWorkloads(candidates, system);
-  return preferred.find((workload) => fitting.includes(workload)) ?? fitting[0];
+  const fits = (workload: Workload): boolean =>
+    workload.ownFaults === null && formOf(workload, system).functions.every((name) => system.functions.includes(name));
+
+  const preferredCandidates = preferred.filter((workload) => candidates.includes(workload));
+  return preferredCandidates.find(fits) ?? candidates.find(fits);
 }

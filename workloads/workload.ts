@@ -92,6 +92,8 @@ export interface Workload {
    * A variant that calls a system's own functions, such as `set-add`, in place of cas. `formOf` chooses between both.
    */
   readonly native?: Workload;
+  /** A variant that never calls cas. `formOf` chooses it for a client that lacks this function. */
+  readonly withoutCas?: Workload;
   /** Only in the result of `combineWorkloads`: the workloads that run at the same time. */
   readonly parts?: readonly Workload[];
   /**

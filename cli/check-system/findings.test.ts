@@ -237,8 +237,12 @@ test("outcomes and functions that never occur", () => {
 test("a function that the trial run has not called comes with a workload that calls it", () => {
   const timing = { electionTimeoutMs: 500, bootTimeoutMs: 10_000 };
   const system = { timing, functions: ["get", "put", "cas", "delete"] };
+  const otherWorkloads = [
+    { name: "set", functions: ["get", "put", "cas"] },
+    { name: "deletes", functions: ["get", "put", "delete"] },
+  ];
 
-  expect(findingsWith({ system })).toEqual([
+  expect(findingsWith({ system, otherWorkloads })).toEqual([
     {
       kind: "unused",
       message: "`delete` was never asked for",

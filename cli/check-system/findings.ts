@@ -30,7 +30,7 @@ import {
 } from "../../history/index.js";
 import type { SetupAdvice } from "../../plan/index.js";
 import { isConnectionFault } from "../../nemesis/index.js";
-import { builtInWorkloads, fittingWorkloads, formOf, onlyReads } from "../../workloads/index.js";
+import { onlyReads, type Workload } from "../../workloads/index.js";
 import { brokenConnections, describeSuspect, isContinued, isRepeated } from "../../run/index.js";
 
 export interface Finding {
@@ -53,6 +53,8 @@ export interface DescriptionTrial {
   readonly system: Pick<System, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
   /** The functions that change nothing, if the workload declares them. */
   readonly reads?: readonly string[] | undefined;
+  /** The workloads that a hunt would run besides that of the trial run. */
+  readonly otherWorkloads?: readonly Pick<Workload, "name" | "functions">[];
   readonly nodes: readonly string[];
   readonly operationTimeoutMs: number;
   /** How long the cluster took to boot. */
@@ -269,7 +271,7 @@ function* clientFindings(observed: Observed): Generator<Finding> {
   }
 
   yield* outcomeFindings(observed);
-  yield* functionFindings(operations, system);
+  yield* functionFindings(observed);
 }
 
 /** Errors after which a request may well have been carried out. */
@@ -341,13 +343,13 @@ function mayHaveHappenedDespiteFail(write: Operation, timeoutMs: number): boolea
 }
 
 /** Checks that each function of the system was asked for and answered, and that `cas` shows both of its results. */
-function* functionFindings(operations: readonly Operation[], { functions }: Observed["system"]): Generator<Finding> {
+function* functionFindings({ operations, system: { functions }, otherWorkloads }: Observed): Generator<Finding> {
   const answered = operations.filter(({ outcome }) => outcome === "ok");
   const unanswered = functions.filter((name) => !answered.some((operation) => operation.function === name));
   for (const name of unanswered)
     yield operations.some((operation) => operation.function === name)
       ? wrong(`no \`${name}\` was ever answered`, "correct this function of the client, or remove it from `functions`")
-      : unused(`\`${name}\` was never asked for`, adviceToCall(name, functions));
+      : unused(`\`${name}\` was never asked for`, adviceToCall(name, otherWorkloads));
 
   const casStatuses = new Set(
     answered
@@ -363,11 +365,9 @@ function* functionFindings(operations: readonly Operation[], { functions }: Obse
     );
 }
 
-/** Says how to test a function that the trial run has not called. `functions` are all that the client has. */
-function adviceToCall(name: string, functions: readonly string[]): string {
-  const caller = fittingWorkloads(Object.values(builtInWorkloads), { functions }).find((workload) =>
-    formOf(workload, { functions }).functions.includes(name),
-  );
+/** Says how to test a function that the trial run has not called. */
+function adviceToCall(name: string, otherWorkloads: Observed["otherWorkloads"] = []): string {
+  const caller = otherWorkloads.find(({ functions }) => functions.includes(name));
   return caller === undefined
     ? "to test this function, choose a --workload that calls it, or write your own (docs/library.md#write-a-workload)"
     : `to test this function, add --workload ${caller.name}`;

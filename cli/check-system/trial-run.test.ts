@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import { prepare, simulation, workloads } from "../../library/index.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { systemNamed } from "../../plan/systems.js";
-import { trialRunOf } from "./trial-run.js";
+import { otherWorkloadsOf, trialRunOf } from "./trial-run.js";
 
 async function planOf(flags: Parameters<typeof trialRunOf>[1]) {
   const request = trialRunOf(await systemNamed("store"), { system: "store", on: "simulation", ...flags });
@@ -30,4 +31,14 @@ test("only a client that routes gets a time in which all nodes are paused", asyn
 
 test("a violation does not end the trial run before its faults are tried", async () => {
   expect(await planOf({})).toMatchObject({ on_violation: "continue" });
+});
+
+test.for([
+  ["deletes is recommended for a linearizable store without cas", "linearizable", ["deletes"]],
+  ["no workload is recommended that a weaker model cannot judge", "eventual", []],
+] as const)("%s", async ([, consistency, expected]) => {
+  const system = { ...(await systemNamed("store")), functions: ["get", "put", "delete"] };
+  const prepared = await prepare({ system, on: simulation(), workload: workloads.readWrite, consistency });
+
+  expect(otherWorkloadsOf(prepared).map(({ name }) => name)).toEqual(expected);
 });

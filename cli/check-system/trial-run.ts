@@ -9,12 +9,12 @@ import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
 import type { PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { noRequirements, readStoredHistory } from "../../run/index.js";
+import { noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
 import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
-import { builtInWorkloads, fittingWorkload } from "../../workloads/index.js";
+import { builtInWorkloads, fittingWorkload, partsOf, type Workload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";
 import type { Validity } from "../../checker/index.js";
-import { readStatuses } from "../../campaign/index.js";
+import { readStatuses, workloadsSupportedBy } from "../../campaign/index.js";
 import { findingsOf } from "./findings.js";
 
 /** The time without faults at the beginning. */
@@ -147,10 +147,19 @@ function workloadFor(system: System): string {
   );
 }
 
+/** The workloads that a hunt would add to that of this test. They fit the client's functions and the system's promise. */
+export function otherWorkloadsOf({ system, workload, plan: { consistency } }: PreparedTest): readonly Workload[] {
+  const promise = consistency === undefined ? {} : { consistency };
+  const supported = workloadsSupportedBy(system, workload, promise);
+  const ofHunt = workloadSets(supported, { system, ...promise }).flatMap(partsOf);
+  return ofHunt.filter(({ name }) => name !== workload.name);
+}
+
 /**
  * Judges the description by its trial run. If the description is wrong, the result is unknown, even with a violation.
  */
-export function judgeDescription({ system, on, workload, plan }: PreparedTest, result: Run) {
+export function judgeDescription(test: PreparedTest, result: Run) {
+  const { system, on, workload, plan } = test;
   const { directory, verdict, bootMs } = result;
   const nodes = nodesOn(on, plan.nodes);
   const advice = { ...moduleAdvice, ...sourceOf(plan).advice };
@@ -158,6 +167,7 @@ export function judgeDescription({ system, on, workload, plan }: PreparedTest, r
   const findings = findingsOf({
     advice,
     reads: workload.reads,
+    otherWorkloads: otherWorkloadsOf(test),
     system: { ...system, onlyLeaderServes: servingOf(system, nodes).onlyLeaderServes },
     nodes,
     operationTimeoutMs: plan.operation_timeout_ms,

@@ -33,16 +33,8 @@ test("a wrong answer comes with its story, a node that has not recovered, and th
   expect(linesOnViolation({ verdict: { ...verdict, unknown }, story: ["Minos cut n1 off."] })).toEqual([
     "story        Minos cut n1 off.",
     "also         n1 had not recovered",
-    "advice       Minos has required the model linearizable. If the system promises",
-    "             less, name its model with --consistency (docs/models.md). The",
-    "             report explains the violation, and minos hunt looks for others.",
-  ]);
-});
-
-test("a crash gets no advice about models, because no model allows one", () => {
-  const violations = [{ ...staleRead, class: "crash", operations: [] }];
-
-  expect(linesOnViolation({ verdict: { ...verdict, violations }, story: [] })).toEqual([
-    "advice       The report explains the violation, and minos hunt looks for others.",
+    "advice       If the system promises less than Minos has required, say so, for",
+    "             example with --consistency (docs/own-system.md). Otherwise the",
+    "             report shows a likely bug, and minos hunt looks for others.",
   ]);
 });

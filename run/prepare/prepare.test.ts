@@ -83,14 +83,6 @@ test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would s
   await expect(store(options as object)).rejects.toThrow("store() takes only { settings }");
 });
 
-test("a workload that needs a missing function is refused with the names of workloads that fit", async () => {
-  const system = { ...baseTest.system, functions: ["get", "put", "delete"] };
-
-  await expect(prepare({ ...baseTest, system })).rejects.toMatchObject({
-    hint: expect.stringMatching(/calls only get, put, delete, such as read-write or deletes$/) as unknown,
-  });
-});
-
 test("a pair of nodes with a leader gets faults by default", async () => {
   const { plan } = await prepare({ ...baseTest, on: local(), nodes: 2, replication: 2 });
 

@@ -42,9 +42,7 @@ import {
   type ScheduleLimits,
 } from "../../nemesis/index.js";
 import {
-  builtInWorkloads,
   defaultThreadsPerNode,
-  fittingWorkloads,
   formOf,
   partsOf,
   withDefaultOptions,
@@ -526,20 +524,15 @@ export function workloadOptionsOf(test: SizedTest, groups: readonly GroupLayout[
   };
 }
 
-const maxSuggestedWorkloads = 3;
-
 /** Throws UsageError if the system cannot run the workload. */
 export function assertFunctionsSupported(workload: Workload, system: System): void {
   for (const part of workload.parts ?? []) assertFunctionsSupported(part, system);
 
   const lacking = workload.functions.filter((name) => !system.functions.includes(name));
   if (lacking.length === 0) return;
-
-  const fitting = fittingWorkloads(Object.values(builtInWorkloads), system).map(({ name }) => name);
-  const examples = fitting.length === 0 ? "" : `, such as ${fitting.slice(0, maxSuggestedWorkloads).join(" or ")}`;
   const lacks = system.clientCommand === undefined ? `${system.name} lacks` : "the client's answer to describe lacks";
   throw new UsageError(
     `the workload ${workload.name} calls ${lacking.join(", ")}, which ${lacks}`,
-    `add the missing functions to the client, or choose a --workload that calls only ${system.functions.join(", ")}${examples}`,
+    `add the missing functions to the client, or choose a --workload that calls only ${system.functions.join(", ")} (docs/workloads.md)`,
   );
 }

@@ -1,6 +1,6 @@
 // Some workloads have two forms. The cas form builds its objects, such as sets, out of get, put and cas. The native
 // form calls a system's own functions for them, such as `set-add`. The option `form` chooses, and by default the
-// functions of the client decide.
+// functions of the client decide. A workload to which cas is only an addition has a form without it instead.
 import { composeResults, resultOf, resultsOf, type Checker } from "../../checker/index.js";
 import { combineWorkloads, ownOptionsOf } from "../combined.js";
 import { oneOf } from "../options.js";
@@ -21,9 +21,11 @@ export function formOf(
   { functions }: { readonly functions: readonly string[] },
   options: WorkloadOptions["own"] = {},
 ): Workload {
-  const { native, parts } = workload;
+  const { native, withoutCas, parts } = workload;
   if (parts !== undefined)
     return combineWorkloads(parts.map((part) => formOf(part, { functions }, ownOptionsOf(part, options))));
+
+  if (withoutCas !== undefined && !functions.includes("cas")) return withoutCas;
 
   const { form = "auto" } = options;
   if (native === undefined || form === "cas") return workload;

@@ -121,15 +121,20 @@ test("the table names each service once, with its role and the reason", () => {
   ]);
 });
 
-test("a service that answers the client but gets no clients is named as a possible server", () => {
+test("the replicas behind a load balancer are named as possible servers if they answer the client too", () => {
+  const services = {
+    lb: { image: "nginx", ...published, ...after("app1", "app2", "app3") },
+    ...three("app", after("db")),
+    db: { image: "postgres", ...data },
+  };
   const answering: ObservedService = { hasEnded: false, ports: ["1"], dials: [], volumes: [], answersClient: true };
 
-  const roles = rolesIn(shop, {}, { db1: answering, db2: answering, db3: answering, zk: answering });
+  const roles = rolesIn(services, {}, { lb: answering, app1: answering, app2: answering, app3: answering });
 
-  expect(describeRoles(roles).slice(0, 2)).toEqual([
-    "faults and clients  db1, db2, db3 (in front of the coordinators)",
-    "faults only         zk (named like a coordinator, but answered the client too, so you can list it under serve)",
-  ]);
+  expect(roles.servers).toEqual(["lb"]);
+  expect(describeRoles(roles)).toContain(
+    "faults only         app1, app2, app3 (uses a database or a queue; it also answered the client, so list it under serve if it promises the same)",
+  );
 });
 
 test("a boot overrules the names, and the written file gives the same roles without it", () => {

@@ -69,6 +69,15 @@ export function guessRoles(
       reasons.set(facts.name, "uses a database or a queue");
   }
 
+  // The user may want clients at these too, for example at each replica behind a load balancer. But a follower may
+  // answer as well, and serve stale reads by design. So Minos only tells the user.
+  const otherAnswering = remaining.filter((facts) => facts.observed?.answersClient && !servers.includes(facts));
+  for (const { name } of statedServers ? [] : otherAnswering)
+    reasons.set(
+      name,
+      `${reasons.get(name)}; it also answered the client, so list it under serve if it promises the same`,
+    );
+
   // A load balancer gets no faults. Clients reach the system through it, so it must reach both sides of a partition.
   const eligible = remaining.filter((facts) => system.has(facts) && names.includes(facts.name));
   const withoutBalancers = eligible.filter((facts) => !facts.isNamedLike("balancer"));
@@ -194,11 +203,6 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   prefer(isPeerOfFirst, "first by name", "another program than the servers'");
 
   for (const { name } of candidates) reasons.set(name, winningReason);
-  // The user may want the clients at these instead, for example at each replica and not at their load balancer.
-  const otherAnswering = services.filter((facts) => facts.observed?.answersClient && !candidates.includes(facts));
-  for (const { name } of otherAnswering)
-    reasons.set(name, `${reasons.get(name)}, but answered the client too, so you can list it under serve`);
-
   return candidates;
 }
 
