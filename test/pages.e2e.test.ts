@@ -63,8 +63,12 @@ const due = promises.filter(
 /**
  * A valid run of the store lasts until its time limit, so it gets 10 s in place of 30.
  * The first run that a reader makes keeps its length. A hunt in etcd would last ten minutes, so it gets one run.
+ * Debian's etcd has published bugs in its watches and leases, and in its reads after a pause. A free hunt finds one of
+ * them now and then, so that hunt also gets a workload and a family of faults that reach none of them.
  */
 function shortened({ page, command, code }: Promised): string {
+  if (command.endsWith(" hunt --system etcd"))
+    return `${command} --runs 1 --workload register --nemesis explore,partitions`;
   if (/ hunt --system etcd\b/.test(command)) return `${command} --runs 1`;
 
   const isPlain =
