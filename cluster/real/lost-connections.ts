@@ -22,7 +22,8 @@ const nameOfLostConnection =
 
 /**
  * Matches the exceptions with which the runtimes of Python, JavaScript and Java report a mistake in the program. The
- * function `fetch` of Node.js also throws a TypeError, "terminated", if it cannot read a body. Its cause tells why.
+ * function `fetch` of Node.js also throws a TypeError, "terminated", if it cannot read a body. That error is no
+ * mistake and does not match, so the error that it wraps decides whether a connection was lost.
  */
 const nameOfMistake =
   /\b(?:(?:Attribute|Index|Key|Name|Range|Reference|Type|UnboundLocal|ZeroDivision)Error|(?:NullPointer|ClassCast|\w*IndexOutOfBounds)Exception)\b(?!: terminated$)/;

@@ -74,7 +74,7 @@ function wrappedInJava(match: RegExpExecArray): readonly string[] {
   return causes;
 }
 
-/** Node.js prints a wrapped error as the property `cause`, and that of a system call as the property `code`. */
+/** Node.js prints a wrapped error as the property `cause`, and a code such as ECONNRESET as the property `code`. */
 const wrappedInNode = (match: RegExpExecArray): readonly string[] =>
   match[0].match(/^ +(?:\[cause\]|code): .*/gm) ?? [];
 

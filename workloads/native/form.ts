@@ -1,6 +1,9 @@
 // Some workloads have two forms. The cas form builds its objects, such as sets, out of get, put and cas. The native
 // form calls a system's own functions for them, such as `set-add`. The option `form` chooses, and by default the
-// functions of the client decide. A workload to which cas is only an addition has a form without it instead.
+// functions of the client decide.
+//
+// Other workloads call cas, but can do without it, as `deletes` can. Such a workload has a form `withoutCas`, which runs
+// if the client lacks that function.
 import { composeResults, resultOf, resultsOf, type Checker } from "../../checker/index.js";
 import { combineWorkloads, ownOptionsOf } from "../combined.js";
 import { oneOf } from "../options.js";

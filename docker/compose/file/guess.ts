@@ -69,8 +69,9 @@ export function guessRoles(
       reasons.set(facts.name, "uses a database or a queue");
   }
 
-  // The user may want clients at these too, for example at each replica behind a load balancer. But a follower may
-  // answer as well, and serve stale reads by design. So Minos only tells the user.
+  // Other services than the servers may have answered the client, such as the replicas behind a load balancer. The user
+  // may want clients at those. But a follower also answers, and may serve stale reads by design. So Minos keeps its
+  // choice, and only tells the user.
   const otherAnswering = remaining.filter((facts) => facts.observed?.answersClient && !servers.includes(facts));
   for (const { name } of statedServers ? [] : otherAnswering)
     reasons.set(
