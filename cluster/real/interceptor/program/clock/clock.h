@@ -173,6 +173,7 @@ static void make_clock(const char *details) {
   double gain = parse_number(&details) - 1;
   shared_clock->setting = (Setting){0, gain == 0 ? 0 : machine_now(CLOCK_MONOTONIC), lead, gain, gain};
   shared_clock->speed_gain = gain;
+  has_speed = gain > 0;
   shared_clock->origin = parse_number(&details) * 1000;
   shared_clock->stage = WANTED;
 }

@@ -77,6 +77,8 @@ static const TimedCall timed_calls[] = {
 
 // Whether the monotonic clock may get another rate. Otherwise only calls that may carry a time of day are stopped.
 static bool has_rate;
+// Whether the clocks of all nodes run fast for the whole run.
+static bool has_speed;
 
 // Finds the entry for the number of a system call. Returns null if there is none.
 static const TimedCall *timed_call(int number) {
@@ -115,6 +117,13 @@ static struct sock_filter *add_conditions(struct sock_filter *next, const TimedC
       SKIP_IF(BPF_JEQ, operation, count - index + 1, 0);
     }
     ONLY_IF(BPF_JEQ, FUTEX_LOCK_PI);
+  }
+
+  // Go's runtime makes this call thousands of times a second, for some microseconds, and never asks for the time that
+  // is left. Its timers do not use it. Under a fast clock, a sleep that passes only ends late, which any sleep may do.
+  if (call->number == __NR_nanosleep && has_speed) {
+    LOAD_ARGUMENT(call->left);
+    NOT_IF(BPF_JEQ, 0);
   }
 
   if (call->use == SLEEP && !has_rate) {
