@@ -1,5 +1,7 @@
 // Reads the pages of a server's monitoring port, and translates between the names of servers and of nodes.
-import { textOf, type Address, type NodeContext, type NodeName } from "../../cluster/index.js";
+import { Agent, get, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
+import type { Address, NodeContext, NodeName } from "../../cluster/index.js";
 
 /**
  * The server's name, such as `n2`, or `n2_1` after it has rejoined once. A removed server must not return under its old
@@ -35,9 +37,19 @@ interface JetStreamPage {
   }[];
 }
 
+const agent = new Agent({ keepAlive: true });
+
+/** Each status reads two pages, and `fetch` would take several times the processor time. NATS sends them in chunks. */
+async function getPage({ host, port }: Address, path: string, signal: AbortSignal) {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get({ host, port, path, signal, agent }, resolve).on("error", reject);
+  });
+  return { ok: response.statusCode === 200, body: await text(response) };
+}
+
 /** The meta group and the streams, as one server sees them. */
 export async function jetStreamAt(admin: Address, signal: AbortSignal) {
-  const page = (await (await fetch(`http://${textOf(admin)}/jsz?streams=true`, { signal })).json()) as JetStreamPage;
+  const page = JSON.parse((await getPage(admin, "/jsz?streams=true", signal)).body) as JetStreamPage;
   return {
     meta: page.meta_cluster,
     streams: page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [],
@@ -49,15 +61,15 @@ export async function jetStreamAt(admin: Address, signal: AbortSignal) {
  * internal queue for the stream's missing messages during exactly that time.
  */
 export async function streamsInCatchUp(admin: Address, signal: AbortSignal): Promise<readonly string[]> {
-  const page = await fetch(`http://${textOf(admin)}/ipqueuesz?all=1&queues=snapshot`, { signal });
-  const queues = page.ok ? Object.keys((await page.json()) as object) : [];
+  const page = await getPage(admin, "/ipqueuesz?all=1&queues=snapshot", signal);
+  const queues = page.ok ? Object.keys(JSON.parse(page.body) as object) : [];
   return queues.flatMap((queue) => /stream '(.+)' snapshot$/.exec(queue)?.[1] ?? []);
 }
 
 export const isHealthy = async (admin: Address, signal: AbortSignal): Promise<boolean> =>
-  (await fetch(`http://${textOf(admin)}/healthz`, { method: "HEAD", signal })).ok;
+  (await getPage(admin, "/healthz", signal)).ok;
 
 export async function runningVersion(admin: Address, signal: AbortSignal): Promise<string> {
-  const page = await fetch(`http://${textOf(admin)}/varz`, { signal });
-  return ((await page.json()) as { readonly version: string }).version;
+  const page = await getPage(admin, "/varz", signal);
+  return (JSON.parse(page.body) as { readonly version: string }).version;
 }
