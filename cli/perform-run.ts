@@ -18,6 +18,8 @@ import {
   type Plan,
   type Run,
   type RunDirectory,
+  batchVariable,
+  bootedMessage,
   type RunObserver,
   type RunOptions,
 } from "../run/index.js";
@@ -44,11 +46,19 @@ import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
 /** Time between progress lines when the output is not a terminal. */
 const progressEveryMs = 5000;
 
+/** Other parents, such as a test runner, use the channel to their child for messages of their own. */
+const isChildOfBatch = process.env[batchVariable] === String(process.ppid);
+
 function observerFor(terminal: Terminal): RunObserver {
   let lastLineMs = performance.now();
+  let hasBooted = false;
   return {
     note: (text) => terminal.err(terminal.colors.dim(text)),
     progress: (progress) => {
+      // Without a callback, sending to a parent that is gone would raise an unhandled error.
+      if (!hasBooted && progress.phase !== "boot" && isChildOfBatch) process.send?.(bootedMessage, () => undefined);
+      hasBooted = progress.phase !== "boot";
+
       const line = progressLine(progress);
       if (terminal.live) terminal.status(line);
       else if (performance.now() - lastLineMs >= progressEveryMs && progress.elapsedMs > 0) {

@@ -6,13 +6,18 @@ import type { NodeName } from "./names.js";
 import type { StatusSample } from "./real/status-sampler.js";
 import type { Decision, GroupLayout, NodeStatus } from "./status.js";
 
+/** How soon a run needs to learn of a change in the nodes' statuses. */
+export type StatusUrgency = "resting" | "normal" | "urgent";
+
 export interface Runtime {
   /** A steady clock. Only differences are meaningful. */
   readonly nowMs: () => number;
   /** Resolves after `ms`, or when `signal` aborts. */
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** From now on, keeps asking every node for its status. May ask more often while `isUrgent` returns true. */
-  sample(onSamples: (samples: readonly StatusSample[]) => void, isUrgent?: () => boolean): void;
+  /** From now on, keeps asking every node for its status. `urgencyOf` says how often that is wanted now. */
+  sample(onSamples: (samples: readonly StatusSample[]) => void, urgencyOf?: () => StatusUrgency): void;
+  /** Whether Minos has lately had to wait for a processor. A simulation never has to. */
+  readonly isCongested?: () => boolean;
   /** Lets a little time pass. The run calls this while it waits for the cluster before the load begins. */
   idle(): Promise<void>;
   /** Starts the history's clock, and returns the driver for the load. */

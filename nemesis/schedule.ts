@@ -106,3 +106,6 @@ export function parseSchedule(written: WrittenSchedule, kinds: FaultKinds | null
     );
   return { name, type, options, trials: parseTrials(trials ?? faults, kinds) };
 }
+
+/** Whether the load rests between bursts in some trial. */
+export const hasBursts = (schedule: Schedule): boolean => trialsIn(schedule).some(({ load }) => load === "bursts");

@@ -13,7 +13,7 @@
 // out. The fields are declared as schemas, from which their types, their parser and their JSON Schema follow.
 import * as v from "valibot";
 import { transitionKinds } from "../history/index.js";
-import { flag, name, number, oneOf, optional, type Frozen } from "./faults/fields.js";
+import { flag, name, number, oneOf, optional, whole, type Frozen } from "./faults/fields.js";
 import { builtInKinds, type Fault } from "./faults/index.js";
 
 /** The type of an object with these fields. */
@@ -33,9 +33,14 @@ export const stepFields = {
   ),
   wait_ms: optional(number(0), "The step begins this long after the event of `when`, or when the transition is over."),
   until: optional(
-    oneOf(["new-leader", "last-step"]),
-    "The step ends early, as soon as its group has a new leader, or when the other steps have ended.",
+    oneOf(["new-leader", "first-write", "writes", "last-step"]),
+    "The step ends early: as soon as its group has a new leader, as soon as a write is acknowledged under a new leader, after `write_count` writes, or when the other steps have ended.",
   ),
+  write_count: optional(
+    whole(1),
+    "With `until: writes`, the step ends when its group has acknowledged this many. Default: 1.",
+  ),
+  linger_ms: optional(number(0), "The step goes on for this long after the event of `until`."),
 };
 
 /** A fault with its times within a sequence. */
@@ -65,6 +70,10 @@ export const sequenceFields = {
 /** Faults that the system has to recover from together. The steps are in the order of their starts. */
 export type Sequence = Parsed<typeof sequenceFields> & { readonly steps: readonly Step[] };
 
+const trialLoads = ["steady", "bursts", "heavy"] as const;
+/** When the clients of a trial send their operations (run/execute/load/bursts.ts). */
+export type TrialLoad = (typeof trialLoads)[number];
+
 /** The fields that a trial has besides its faults. */
 export const trialFields = {
   family: v.pipe(name, v.description("The name by which the record and the verdict call the trial.")),
@@ -73,6 +82,10 @@ export const trialFields = {
     "The trial begins this long after the start of the load, even if that cuts the checks of the previous trial short. Without this, it begins when those checks are done.",
   ),
   gap_ms: optional(number(0), "The trial begins no earlier than this after the faults of the previous one have ended."),
+  load: optional(
+    oneOf(trialLoads),
+    "When the clients send their operations: at the rate of the plan (`steady`, the default), only in [bursts](#the-load-of-a-trial) around each step (`bursts`), or at that rate and in bursts all the time (`heavy`).",
+  ),
   required: optional(flag, "The trial takes place in full even if the time limit has passed."),
   may_miss: optional(
     flag,

@@ -43,6 +43,8 @@ export const listedFields = {
   when: stepFields.when,
   wait_ms: stepFields.wait_ms,
   until: stepFields.until,
+  write_count: stepFields.write_count,
+  linger_ms: stepFields.linger_ms,
   election_ms: sequenceFields.election_ms,
 };
 

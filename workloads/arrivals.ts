@@ -24,6 +24,9 @@ export interface ArrivalSource {
    */
   advance(nowMs: number, keepGoing: boolean): void;
 
+  /** Lets nothing arrive until the next `advance`. Only a source with a backlog needs to know of that. */
+  rest?(): void;
+
   /** Takes the earliest due arrival that one of these threads can serve, or null. */
   take(freeThreads: readonly number[]): Arrival | null;
 
@@ -66,6 +69,7 @@ function afterGap(fromMs: number, gapMs: number, rate: RateAt | null): number {
 export class OpenLoop implements ArrivalSource {
   /** The times of the arrivals that wait for a free thread, oldest first. */
   readonly #backlog: number[] = [];
+  #isResting = false;
   nextMs: number;
   dropped = 0;
 
@@ -88,7 +92,15 @@ export class OpenLoop implements ArrivalSource {
     return afterGap(fromMs, this.random.exponential(this.meanGapMs * this.burst), this.rate);
   }
 
+  rest(): void {
+    this.#isResting = true;
+    this.#backlog.length = 0;
+  }
+
   advance(nowMs: number, keepGoing = false): void {
+    if (this.#isResting) this.nextMs = this.#drawArrivalAfter(nowMs);
+    this.#isResting = false;
+
     const endMs = keepGoing ? Number.POSITIVE_INFINITY : this.endMs;
     while (this.nextMs <= nowMs && this.nextMs < endMs) {
       for (let count = 0; count < this.burst; count += 1) {

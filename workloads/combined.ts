@@ -45,7 +45,8 @@ export const partsOf = (workload: Workload): readonly Workload[] => workload.par
 
 export const keyPrefixOf = (partIndex: number): string => `k${firstPrefixNumber + partIndex}`;
 
-function weightsOf(parts: readonly Workload[]): readonly number[] {
+/** The share of the load that each of these workloads gets, relative to the others. */
+export function weightsOf(parts: readonly Workload[]): readonly number[] {
   return parts.map((part, index) => {
     if (index === 0) return weights.first;
     if (hasWatchers(part)) return weights.withWatchers;

@@ -108,16 +108,22 @@ export const withoutStaleReads = (reason = "Minos can test the detection of stal
 export function nextStep(
   arrivals: ArrivalSource,
   endMs: number,
-  { nowMs, freeThreads, keepGoing = false }: GeneratorContext,
+  { nowMs, freeThreads, keepGoing = false, rests = false, extra }: GeneratorContext,
   choose: (arrival: Arrival) => PlannedOperation,
   continueTask: () => PlannedOperation | null = () => null,
 ): GeneratorStep {
-  arrivals.advance(nowMs, keepGoing);
+  if (rests) arrivals.rest?.();
+  else arrivals.advance(nowMs, keepGoing);
+
   const timeIsUp = nowMs >= endMs;
   if (timeIsUp && !keepGoing) return { type: "done" };
 
   const continuation = continueTask();
   if (continuation !== null) return { type: "operation", operation: continuation };
+
+  if (extra !== undefined && freeThreads.length > 0)
+    return { type: "operation", operation: choose({ intendedMs: nowMs, threads: freeThreads }) };
+  if (rests) return { type: "wait", untilMs: null };
 
   const arrival = arrivals.take(freeThreads);
   if (arrival !== null) return { type: "operation", operation: choose(arrival) };

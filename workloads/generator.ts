@@ -14,6 +14,13 @@ export interface GeneratorContext {
    * continues until this is false, so that no fault hits an idle system.
    */
   readonly keepGoing?: boolean;
+  /** True while the run sends only bursts. No operation becomes due at the load's rate then. */
+  readonly rests?: boolean;
+  /**
+   * Asks for one operation now, in addition to those of the load's rate. The run does that for each operation of a
+   * burst. With `write`, a load should choose an operation that changes something.
+   */
+  readonly extra?: "write" | "any";
   /** True while a fault pauses the writes. A load should choose reads then, because the run holds each write back. */
   readonly writesRest?: boolean;
   /**

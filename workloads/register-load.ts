@@ -181,8 +181,9 @@ export class RegisterLoad implements Generator {
 
     // One random number from 0 to 1 decides the function. Below `read_share` it gives a get, within the next
     // `cas_share` a cas, and above that a put.
-    const draw = random.unit();
     const readShare = this.#numberOption("read_share");
+    const lowestDraw = context.extra === "write" && readShare < 1 ? readShare : 0;
+    const draw = lowestDraw + (1 - lowestDraw) * random.unit();
     const writers = freeThreads.filter((thread) => !isReadOnlyThread(thread, this.#options));
     const unwritten = this.#isAllWritten ? undefined : this.#activeKeys.find((state) => !state.written);
     this.#isAllWritten = unwritten === undefined;

@@ -45,6 +45,9 @@ const maxFollowUps = 32;
 const followUpShare = 0.5;
 /** A task gives up after this many steps. */
 const maxSteps = 20;
+/** For this long after a task was due, a resting load looks for the next one every `lookForDueTaskMs`. */
+const dueTasksLastMs = 3_000;
+const lookForDueTaskMs = 250;
 
 interface RunningTask {
   readonly task: Task;
@@ -62,6 +65,8 @@ export class TaskLoad implements Generator {
   /** The acknowledged operations that wait for a follow-up, each with the index of the node that took it. */
   readonly #followUps: { readonly key: JsonValue; readonly node: number }[] = [];
   readonly #options: WorkloadOptions;
+  /** When the source last had a task that was due. */
+  #dueTaskMs = -Infinity;
 
   /** `label` names the stream of random numbers. `readShare` is the share of tasks that only read. */
   constructor(
@@ -81,13 +86,17 @@ export class TaskLoad implements Generator {
   next(context: GeneratorContext): GeneratorStep {
     const { freeThreads } = context;
     const threadsWithoutTask = freeThreads.filter((thread) => !this.#taskByThread.has(thread));
-    return nextStep(
+    const step = nextStep(
       this.#arrivals,
       this.#options.timeLimitMs,
       { ...context, freeThreads: threadsWithoutTask },
       ({ threads, intendedMs }) => this.#chooseTask(threads, intendedMs, context),
       () => this.#continueTask(freeThreads) ?? this.#startDueTask(threadsWithoutTask, context),
     );
+
+    // A resting load is not asked again by itself, and a task that was due, such as a renewal, is soon due again.
+    const mayBeDueSoon = context.rests === true && context.nowMs < this.#dueTaskMs + dueTasksLastMs;
+    return step.type === "wait" && mayBeDueSoon ? { type: "wait", untilMs: context.nowMs + lookForDueTaskMs } : step;
   }
 
   /** The next step of a task whose thread is free again. */
@@ -108,13 +117,15 @@ export class TaskLoad implements Generator {
 
     const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
     const task = writers.length === 0 ? null : this.#source.due(nowMs);
+    if (task !== null) this.#dueTaskMs = nowMs;
     return task === null ? null : this.#start(this.#random.pick(writers), task, nowMs);
   }
 
   #chooseTask(threads: readonly number[], intendedMs: number, context: GeneratorContext): PlannedOperation {
     const random = this.#random;
     const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
-    const wantsRead = random.chance(this.readShare) || (context.writesRest === true && this.readShare > 0);
+    const hasDrawnRead = random.chance(this.readShare) && context.extra !== "write";
+    const wantsRead = hasDrawnRead || (context.writesRest === true && this.readShare > 0);
 
     // If only read-only threads are free, the task becomes a read even if a write was drawn. The other threads probably
     // hang in writes then, which is just when a stale read is most likely.

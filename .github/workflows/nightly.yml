@@ -37,3 +37,5 @@ jobs:
         working-directory: cluster/real/interceptor/program
       - run: sha256sum boot-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
         working-directory: cluster/real/boot/program
+      - run: sha256sum sockets-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
+        working-directory: cluster/real/os/program

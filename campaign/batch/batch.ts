@@ -34,7 +34,7 @@ export interface BatchOptions<O> {
 }
 
 /** How often a waiting batch asks again whether the machine has the resources for another run. */
-const pollEveryMs = 1_000;
+const pollEveryMs = 250;
 
 /**
  * Yields each request with its summary when its run ends. A run that fails has a summary too.
@@ -56,16 +56,19 @@ export async function* batch<O extends RunRequest>(
   setMaxListeners(0, signal);
   const threads = new Threads(signal, hangMs);
 
+  const booting = new Set<O>();
   const start = (request: O): Promise<RunSummary | null> => {
     if ("plan" in request) {
       onStart?.(request, null);
       return threads.run(request);
     }
+    booting.add(request);
     const hooks = {
+      onBooted: () => void booting.delete(request),
       onStart: (pid: number) => onStart?.(request, pid),
       onLine: (line: string) => onLine?.(request, line),
     };
-    return runInProcess(request, { executable, signal, ...hooks });
+    return runInProcess(request, { executable, signal, ...hooks }).finally(hooks.onBooted);
   };
 
   const pending = requests[Symbol.iterator]();
@@ -87,7 +90,7 @@ export async function* batch<O extends RunRequest>(
         if (run === null) continue;
         parallel.ended(run);
         yield [request, run];
-      } else if (hasMore && parallel.allows(underWay.size)) {
+      } else if (hasMore && parallel.allows(underWay.size, booting.size)) {
         const isOver = signal.aborted || performance.now() >= untilMs;
         const next = isOver ? null : pending.next();
         if (next === null || next.done === true) hasMore = false;

@@ -10,8 +10,8 @@ import type { RunSummary } from "./run-summary.js";
 
 /** A limit on concurrent runs. */
 export interface Parallel {
-  /** Whether another run may start. Always true if none is under way. */
-  allows(underWay: number): boolean;
+  /** Whether another run may start. Always true if none is under way. `booting` of them have not begun their load. */
+  allows(underWay: number, booting?: number): boolean;
   /** Reports a run that has ended, so that the limit can adapt to its lag. */
   ended(run: Partial<RunSummary>): void;
   /** The current limit. */
@@ -57,10 +57,7 @@ export interface RunResources {
 const gibibyte = 2 ** 30;
 /** At its default rate, a cluster with its proxy and its runner needs less than one core. */
 export const resourcesOfCluster: RunResources = { cores: 1, bytes: gibibyte };
-/**
- * A run of a hunt has several workloads with their clients, and restarts nodes all the time. A run at a higher speed has
- * more heartbeats, and its shorter time-outs make each wait for a processor weigh more.
- */
+/** A run at a higher speed has more heartbeats, and its shorter time-outs make each wait for a processor weigh more. */
 export const resourcesOfBusyCluster: RunResources = { cores: 2, bytes: gibibyte };
 /** A run with `--rate max` takes all the processors that it can get. */
 export const resourcesAtMaxRate: RunResources = { cores: 4, bytes: 2 * gibibyte };
@@ -119,7 +116,7 @@ export class AdaptiveParallel implements Parallel {
     this.#lowLagCount = 0;
   }
 
-  /** Little lag is not enough, because a hunt raises the rate of its runs until they use most of the machine. */
+  /** Little lag is not enough, because a few runs may use most of the machine and still be punctual. */
   #hasRoomForAnother({ machine }: Partial<RunSummary>): boolean {
     const busySharePerRun = (machine?.busy_share ?? 0) / this.limit;
     return busySharePerRun * (this.limit + 1) <= maxBusyShare;

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { packageInfo } from "../../common/index.js";
-import { exitCodeOf, exitCodes, parsedJson, type ExitCode } from "../../run/index.js";
+import { batchVariable, bootedMessage, exitCodeOf, exitCodes, parsedJson, type ExitCode } from "../../run/index.js";
 import { withLogTail, type RunSummary } from "./run-summary.js";
 
 export interface ProcessRequest {
@@ -20,6 +20,8 @@ export interface ProcessOptions {
   readonly signal?: AbortSignal;
   /** Called with the id of the process when it has started. */
   onStart?(pid: number): void;
+  /** Called when the cluster of a run has booted, and its load begins. */
+  onBooted?(): void;
   /** Receives each line that the command prints on standard error, such as its progress. */
   onLine?(line: string): void;
 }
@@ -46,7 +48,7 @@ export function runMinosCommand(
   options: ProcessOptions,
   cwd?: string,
 ): Promise<CommandResult> {
-  const { executable, signal, onStart, onLine } = options;
+  const { executable, signal, onStart, onBooted, onLine } = options;
   // The child gets the flags of this Node.js, except for the debugger's, whose port is already in use.
   const nodeArgs =
     executable === undefined
@@ -60,7 +62,12 @@ export function runMinosCommand(
       detached: true,
       cwd,
       // Only the command that the user started should write annotations for GitHub, so hide GitHub from the child.
-      env: { ...process.env, GITHUB_ACTIONS: undefined, GITHUB_STEP_SUMMARY: undefined },
+      env: {
+        ...process.env,
+        [batchVariable]: String(process.pid),
+        GITHUB_ACTIONS: undefined,
+        GITHUB_STEP_SUMMARY: undefined,
+      },
     });
 
     let stdout = "";
@@ -72,6 +79,10 @@ export function runMinosCommand(
       stderrTail = (stderrTail + text).slice(-tailLength);
     });
     if (child.stderr !== null && onLine !== undefined) createInterface({ input: child.stderr }).on("line", onLine);
+
+    child.on("message", (message) => {
+      if (message === bootedMessage) onBooted?.();
+    });
 
     const onAbort = (): void => void child.kill("SIGINT");
     signal?.addEventListener("abort", onAbort, { once: true });

@@ -21,7 +21,7 @@ import {
   type PreparedTest,
   type Test,
 } from "../../run/index.js";
-import { formOf, partsOf, type Workload } from "../../workloads/index.js";
+import { formOf, partsOf, weightsOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/reach.js";
 import type { Choice, Family } from "./rotation.js";
 
@@ -53,8 +53,10 @@ export interface RealHunt {
   readonly isSpeedPromised: boolean;
   /** The lengths of a run's load. All are equal if the hunt may not change it. */
   readonly timeLimits: Readonly<Record<"minMs" | "defaultMs" | "maxMs" | "singleNodeMs", number>>;
-  /** The system's own rate of operations, of which each run gets a share. Null if the hunt may not change the rate. */
+  /** The system's own rate of operations, which no run exceeds. Null if the hunt may not change the rate. */
   readonly fullRatePerS: number | null;
+  /** The system's own number of keys. Null if the hunt may not change it. */
+  readonly fullKeys: number | null;
   /** Identifies the system's code or version, so that a resume can tell whether it has changed. */
   readonly build: string | null;
 }
@@ -64,11 +66,11 @@ export interface RealHunt {
  * and a valid verdict would mean less.
  */
 const minTimeLimitMs = 20_000;
-/** A fast system gets through a trial of each family in this time, and has some left for the most valuable ones. */
-const usualTimeLimitMs = 60_000;
+/** In this time, a fast system gets through several trials of each of its run's families. */
+const usualTimeLimitMs = 100_000;
 const maxTimeLimitMs = 180_000;
 /** A run lasts at least this many election timeouts, so that a slow system gets through some trials too. */
-const electionTimeoutsPerRun = 12;
+const electionTimeoutsPerRun = 24;
 
 /** Each of the user's `options` holds for all runs. Throws what `minos run` would throw with them. */
 export async function realHuntOf(options: OptionValues, cluster: ClusterSettings = {}): Promise<RealHunt> {
@@ -81,7 +83,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
     isBackToBack(plan.nemesis) && trialsIn(plan.nemesis).every(({ may_miss: mayMiss }) => mayMiss === true);
   const { factor: maxSpeed, isPromised: isSpeedPromised } = await highestSpeed(prepared);
   const speed = options.speed ?? (isSearch ? maxSpeed : 1);
-  const timeLimits = timeLimitsFor(prepared, options, speed);
+  const timeLimits = timeLimitsFor(prepared, options, options.speed ?? 1);
   const context = { test: { ...test, speed }, prepared, options, timeLimitMs: timeLimits.minMs };
 
   const outcomes = await Promise.allSettled(
@@ -104,6 +106,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
     isSpeedPromised,
     timeLimits,
     fullRatePerS: options.rate_per_s === undefined && plan.rate_per_s !== "max" ? plan.rate_per_s : null,
+    fullKeys: options.keys === undefined ? plan.keys : null,
     build: plan.build ?? plan.system_version ?? null,
   };
 }
@@ -120,7 +123,7 @@ function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: num
   const neededMs = Math.min(maxTimeLimitMs, Math.round(electionTimeoutsPerRun * electionTimeoutMs));
   const forLeasesMs = timeForElectionMs(workload.leaseMsOf?.(plan.workload.options));
   return {
-    minMs: Math.max(minTimeLimitMs, Math.round(neededMs / 2), Math.round(forLeasesMs / 2)),
+    minMs: Math.max(minTimeLimitMs, Math.round(neededMs / 4), Math.round(forLeasesMs / 2)),
     defaultMs: Math.max(usualTimeLimitMs, neededMs, forLeasesMs),
     maxMs: Math.max(maxTimeLimitMs, forLeasesMs),
     // A single node has no elections to wait for, and few families.
@@ -167,7 +170,9 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
     const isOfSet = ({ name }: Family): boolean => ofSet.some((family) => family.name === name);
     const pairsOf = ({ name }: Workload): readonly Pair[] =>
       (familiesByWorkload.get(name) ?? []).filter(isOfSet).map((family) => ({ workload: name, family: family.name }));
-    return { size, nodes, weight, pairs: partsOf(workload).flatMap(pairsOf), families: ofSet };
+    const weights = weightsOf(partsOf(workload));
+    const workloadWeights = new Map(partsOf(workload).map(({ name }, index) => [name, weights[index] ?? 1]));
+    return { size, nodes, weight, workloadWeights, pairs: partsOf(workload).flatMap(pairsOf), families: ofSet };
   };
   const alone = (workload: Workload) => choiceOf(workload, familiesByWorkload.get(workload.name) ?? []);
 
@@ -220,12 +225,12 @@ export function workloadsSupportedBy(
  * split in half. Systems often handle a single node with special code, and such a run is short.
  */
 const weightsBySize: ReadonlyMap<number, number> = new Map([
-  [5, 2.5],
+  [5, 2],
   [1, 1.25],
-  [4, 1],
+  [4, 0.5],
 ]);
 /** The system's default size gets this weight, on top of any that it has above. */
-const weightOfDefaultSize = 3;
+const weightOfDefaultSize = 7;
 
 /** The sizes with their weights, beginning with the system's default. */
 function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (readonly [Size, weight: number])[] {

@@ -115,8 +115,9 @@ const findAtSpeed =
   };
 
 /** Opens a session. `begin` returns what a run has got, and `make` also ends the run. */
-function sessionOf(hunt = smallHunt, record: BatchRecord = newRecord(newResultsFolder(), work)) {
-  const runner = realHuntRunner(hunt, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
+function sessionOf(hunt = smallHunt, record: BatchRecord = newRecord(newResultsFolder(), work), workers = 1) {
+  const campaignRunner = { requestOf: () => ({ args: [] }), isFinal: () => true };
+  const runner = realHuntRunner(hunt, record, { runner: campaignRunner, workers });
   let nextRun = record.tally.runs;
 
   const begin = (leftMs = Infinity): Cell | null => {
@@ -164,23 +165,28 @@ describe("a run", () => {
     expect(familiesOf(second)[0]).toBe(familiesOf(first)[2]);
   });
 
-  test("never has both the family and the workload of the violation before it", () => {
+  /** A stale read of the workload `set` under the family `churn`. */
+  const staleReadInChurn = (cell: Cell): RunSummary => staleRead({ ...cell, nemesis: "recovery,churn,stale-leaders" });
+
+  test("never has both the family and the workload that have just failed for the second time", () => {
     const { make } = sessionOf();
-    const blamedFamily = familiesOf(make(staleRead))[1] ?? "";
+    make(staleReadInChurn);
+    const second = make(staleReadInChurn);
 
     const later = [make(validAfter(3)), make(validAfter(3))];
 
-    const contents = later.map((cell) => `${cell.workload} ${familiesOf(cell).includes(blamedFamily)}`);
-    expect(contents.toSorted()).toEqual(["register true", "register,set false"]);
+    const hasBoth = (cell: Cell) => cell.workload === "register,set" && familiesOf(cell).includes("churn");
+    expect([second, ...later].map(hasBoth)).toEqual([true, false, false]);
   });
 
-  test("lacks the family of a violation if the user has pinned the workloads", () => {
+  test("lacks the family of two violations if the user has pinned the workloads", () => {
     const { make } = sessionOf({ ...smallHunt, pinned: { ...smallHunt.pinned, workload: true } });
-    const blamedFamily = familiesOf(make(staleRead))[1];
+    make(staleReadInChurn);
+    make(staleReadInChurn);
 
     const later = [make(validAfter(3)), make(validAfter(3))];
 
-    expect(later.flatMap(familiesOf)).not.toContain(blamedFamily);
+    expect(later.flatMap(familiesOf)).not.toContain("churn");
   });
 
   test("leaves the options that the user has pinned to the user", () => {
@@ -207,7 +213,7 @@ describe("a run", () => {
     const { begin, make } = sessionOf();
     const overheadMs = 10_000;
     const first = sessionOf().begin(1_000);
-    for (let run = 0; run < 2; run += 1) make(validAfter(3, { duration_ms: 60_000 + overheadMs }));
+    for (let run = 0; run < 2; run += 1) make(validAfter(3, { duration_ms: 100_000 + overheadMs }));
 
     const cells = [first, begin(overheadMs + 25_000), begin(overheadMs + 19_000)];
 
@@ -216,50 +222,38 @@ describe("a run", () => {
 
   test("is longer after slow boots, and longer again after a run that was too small", () => {
     const { make } = sessionOf();
-    const slowBoot = (cell: Cell) => validAfter(3, { duration_ms: (cell.time_limit_ms ?? 0) + 30_000 })(cell);
+    const slowBoot = (cell: Cell) => validAfter(3, { duration_ms: (cell.time_limit_ms ?? 0) + 35_000 })(cell);
 
     const cells = [slowBoot, slowBoot, () => unknownFor("vacuous"), slowBoot].map((resultFor) => make(resultFor));
 
-    expect(cells.map((cell) => cell.time_limit_ms)).toEqual([60_000, 60_000, 90_000, 135_000]);
+    expect(cells.map((cell) => cell.time_limit_ms)).toEqual([100_000, 100_000, 105_000, 157_000]);
   });
 });
 
 describe("on a slow machine", () => {
   const machineAt = (busyShare: number) => ({ name: "a", processors: 2, busy_share: busyShare, load_average: 1 });
 
-  const ratesAfter = (hunt: RealHunt, busyShares: readonly number[]) => {
-    const { make } = sessionOf({ ...hunt, fullRatePerS: 480 });
-    return busyShares.map((share) => make(validAfter(3, { machine: machineAt(share) })).rate_per_s);
-  };
+  test.each([
+    [1_000, 1],
+    [2_500, 2],
+    [9_000, 4],
+  ])(
+    "beside many other clusters, one with an election timeout of %i ms gets the speed %i",
+    (electionTimeoutMs, speed) => {
+      const { prepared } = smallHunt;
+      const system = { ...prepared.system, timing: { ...prepared.system.timing, electionTimeoutMs } };
 
-  test("the rate begins at an eighth, and follows the processors' load up to the system's own rate", () => {
-    expect(ratesAfter(smallHunt, [0.35, 0.7, 0.1, 0.1, 0.1])).toEqual([60, 120, 120, 300, 480]);
-  });
+      const { begin } = sessionOf({ ...smallHunt, prepared: { ...prepared, system } }, undefined, 8);
 
-  test("at normal speed, the rate begins at a half", () => {
-    expect(ratesAfter({ ...smallHunt, speed: 1 }, [0.7])).toEqual([240]);
-  });
+      expect(begin()?.speed).toBe(speed);
+    },
+  );
 
-  test("the rate falls no lower than the requirements need", () => {
-    expect(ratesAfter(smallHunt, [1, 1, 1])).toEqual([60, 42, 40]);
-  });
+  test("a run of several workloads gets a low rate and few keys, unless the user has chosen them", () => {
+    const free = sessionOf({ ...smallHunt, fullRatePerS: 480, fullKeys: 32 }).begin();
+    const pinned = sessionOf({ ...smallHunt, fullRatePerS: null, fullKeys: null }).begin();
 
-  test("a cluster of twice the default size gets half the rate", () => {
-    const doubled = { ...smallHunt, choices: [choiceOf(2 * smallHunt.prepared.plan.nodes)] };
-
-    expect(ratesAfter(doubled, [0.1, 0.1, 0.1])).toEqual([40, 100, 240]);
-  });
-
-  test("a large cluster keeps the normal speed until the machine can afford its lowest rate", () => {
-    const { make } = sessionOf({
-      ...smallHunt,
-      choices: [choiceOf(2 * smallHunt.prepared.plan.nodes)],
-      fullRatePerS: 480,
-    });
-
-    const cells = [0.9, 0.3, 0.3].map((share) => make(validAfter(3, { machine: machineAt(share) })));
-
-    expect(cells.map(({ speed }) => speed)).toEqual([1, 1, 4]);
+    expect([free?.rate_per_s, free?.keys, pinned?.rate_per_s, pinned?.keys]).toEqual([40, 4, undefined, undefined]);
   });
 
   test("the speed falls after each run that has not kept up, and rises when the processors have time to spare", () => {
@@ -440,7 +434,7 @@ describe("the summary", () => {
     const cell = make(staleRead);
 
     expect(summary().results[0]?.again).toBe(
-      `minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --rate 40 --time-limit 60s --seed 10 --on local`,
+      `minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --keys 4 --rate 40 --time-limit 100s --seed 10 --on local`,
     );
   });
 

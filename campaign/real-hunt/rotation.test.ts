@@ -25,7 +25,14 @@ interface Hunt {
 /** A run that gets through its first `trials` families, and tries all their pairs. */
 function after(turn: Turn, trials = Infinity): EndedTurn {
   const begunFamilies = turn.families.slice(0, trials);
-  return { ...turn, begunFamilies, triedPairs: pairsOf(turn.workloads, begunFamilies), blamed: null };
+  const spentMs = new Map(begunFamilies.map((family) => [family, 10_000]));
+  return {
+    ...turn,
+    begunFamilies,
+    ...(trials > 0 && { spentMs }),
+    triedPairs: pairsOf(turn.workloads, begunFamilies),
+    blamed: null,
+  };
 }
 
 function hunt({ runs, parallel = 1, end = after, ...given }: Hunt): EndedTurn[] {
@@ -80,9 +87,10 @@ test("a family whose faults are never confirmed gets a second chance, and then w
     return turn.families[0] === "c" ? { ...run, triedPairs: [] } : run;
   };
 
-  const firsts = hunt({ runs: 13, end }).map((run) => run.families[0]);
+  const firsts = hunt({ runs: 12, end }).map((run) => run.families[0]);
 
-  expect(families.map((family) => firsts.filter((first) => first === family).length)).toEqual([2, 2, 3, 2, 2, 2]);
+  expect(families.map((family) => firsts.filter((first) => first === family).length)).toEqual([2, 2, 2, 2, 2, 2]);
+  expect(firsts[families.length]).toBe("c");
 });
 
 test("a set of workloads whose runs never begin a trial does not take the hunt over", () => {
@@ -90,35 +98,41 @@ test("a set of workloads whose runs never begin a trial does not take the hunt o
 
   const runs = hunt({ runs: 21, choices: twoSets, end });
 
-  expect(runs.filter(({ workloads }) => workloads.includes("log"))).toHaveLength(11);
+  expect(runs.filter(({ workloads }) => workloads.includes("log"))).toHaveLength(10);
 });
 
-test("a family that slows its run down is tried at once, and then in every third run", () => {
-  const runs = hunt({ runs: 7, families: [{ name: "c", weight: 1, slowsRun: true }] });
+test.each(["slowsRun", "interceptsFiles"])("the families with %s share runs that no other family pays for", (cost) => {
+  const costly = ["c", "e"].map((name) => ({ name, weight: 1, [cost]: true }));
 
-  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, false, false, true, false, false, true]);
+  const runs = hunt({ runs: 6, families: costly });
+
+  expect(new Set(runs.map((run) => run.families.toSorted().join("")))).toEqual(new Set(["abdf", "ce"]));
 });
 
-test("once all pairs are tried, a run has eight families, and nearly each has the one with a high weight", () => {
-  const many = Array.from({ length: 24 }, (_, index) => `f${index}`);
-  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, many) }];
+const manyFamilies = Array.from({ length: 24 }, (_, index) => `f${index}`);
+const withManyFamilies = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, manyFamilies) }];
 
-  const [first, ...later] = hunt({ runs: 13, choices, families: [{ name: "f5", weight: 8 }] });
+test("a run has nine families, and nearly each has the one with a high weight", () => {
+  const runs = hunt({ runs: 13, choices: withManyFamilies, families: [{ name: "f5", weight: 8 }] });
 
-  expect([first?.families.length, ...new Set(later.map((run) => run.families.length))]).toEqual([24, 8]);
-  expect(later.filter((run) => run.families.includes("f5")).length).toBeGreaterThanOrEqual(9);
-  expect(new Set(later.flatMap((run) => run.families)).size).toBe(24);
+  expect(new Set(runs.map((run) => run.families.length))).toEqual(new Set([9]));
+  expect(runs.filter((run) => run.families.includes("f5")).length).toBeGreaterThanOrEqual(10);
+  expect(new Set(runs.slice(0, 3).flatMap((run) => run.families)).size).toBe(24);
 });
 
 test("a run with few untried families left also gets the valuable tried ones, after those", () => {
-  const many = Array.from({ length: 24 }, (_, index) => `f${index}`);
-  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, many) }];
-  const end = (turn: Turn): EndedTurn => after(turn, 14);
+  const runs = hunt({ runs: 3, choices: withManyFamilies, families: [{ name: "f5", weight: 100 }] });
 
-  const [first, second] = hunt({ runs: 2, choices, families: [{ name: "f5", weight: 100 }], end });
+  expect(runs[2]?.families.indexOf("f5")).toBe(6);
+});
 
-  expect(second?.families.slice(0, 10)).toEqual(first?.families.slice(14));
-  expect(second?.families.slice(10)).toContain("f5");
+test("a run has four workloads, and the others meet its families in the next runs", () => {
+  const workloads = [...keyValue, "counter", "mutex", "bank", "queue"];
+
+  const runs = hunt({ runs: 2, choices: [{ nodes: 3, weight: 1, pairs: pairsOf(workloads, families) }] });
+
+  expect(runs.map((run) => run.workloads.length)).toEqual([4, 4]);
+  expect(new Set(triedIn(runs)).size).toBe(workloads.length * families.length);
 });
 
 test("the sizes get their shares, and a single node gets only the families that it can take", () => {
@@ -141,22 +155,22 @@ const withBug = (blamed: EndedTurn["blamed"]) => (turn: Turn) => {
   return position >= 0 && turn.workloads.includes("watch") ? { ...after(turn, position + 1), blamed } : after(turn);
 };
 
-test("after a failure, its workload and its family both go on, but seldom in one run", () => {
+test("after repeated failures, their workload and their family both go on, but seldom in one run", () => {
   const runs = hunt({ runs: 30, end: withBug({ workload: "watch", family: "c" }) });
 
   const triesOf = (key: string): number => triedIn(runs).filter((tried) => tried === key).length;
-  expect(triesOf("watch c")).toBe(4);
+  expect(triesOf("watch c")).toBe(6);
   expect(Math.min(triesOf("register c"), triesOf("watch a"), triesOf("watch f"))).toBeGreaterThan(12);
 });
 
-test("the run after a failure lacks its workload, and so can have its family", () => {
-  const [, second] = hunt({ runs: 2, end: withBug({ workload: "watch", family: "c" }) });
+test("the run after a second failure lacks its workload, and so can have its family", () => {
+  const third = hunt({ runs: 3, end: withBug({ workload: "watch", family: "c" }) }).at(-1);
 
-  expect([second?.workloads, second?.families.toSorted()]).toEqual([["register", "set"], families]);
+  expect([third?.workloads, third?.families.toSorted()]).toEqual([["register", "set"], families]);
 });
 
 test("the first run mostly begins with the family that has a high weight", () => {
-  const rotation = { choices: oneSet, shard: null, ended: [], underWay: [], families: [{ name: "e", weight: 45 }] };
+  const rotation = { choices: oneSet, shard: null, ended: [], underWay: [], families: [{ name: "e", weight: 2.6 }] };
 
   const firsts = Array.from({ length: 100 }, (_, firstSeed) => nextTurn({ ...rotation, firstSeed }, 1).families[0]);
 
@@ -164,27 +178,17 @@ test("the first run mostly begins with the family that has a high weight", () =>
   expect(new Set(firsts).size).toBeGreaterThan(1);
 });
 
-test("slow families share a later run, so that they do not slow down a run that never comes to them", () => {
-  const many = Array.from({ length: 14 }, (_, index) => `f${index}`);
-  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, many) }];
-  const slow = ["f3", "f7"].map((name) => ({ name, weight: 1, slowsRun: true }) as const);
-
-  const runs = hunt({ runs: 2, choices, families: slow, end: (turn) => after(turn, 7) });
-
-  expect(runs.map((run) => slow.filter(({ name }) => run.families.includes(name)).length)).toEqual([0, 2]);
-});
-
-test("a failure that points to no workload leaves its family out for three runs, and no longer", () => {
+test("a second failure that points to no workload leaves its family out for two runs, and no longer", () => {
   const runs = hunt({ runs: 5, end: withBug({ workload: null, family: "c" }) });
 
-  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, false, false, false, true]);
+  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, true, false, false, true]);
   expect(runs.map(({ workloads }) => workloads)).toEqual(runs.map(() => keyValue));
 });
 
-test("a failure that points to no family leaves only its workload out", () => {
-  const [, second] = hunt({ runs: 2, end: withBug({ workload: "watch", family: null }) });
+test("a second failure that points to no family leaves only its workload out", () => {
+  const third = hunt({ runs: 3, end: withBug({ workload: "watch", family: null }) }).at(-1);
 
-  expect([second?.workloads, second?.families.toSorted()]).toEqual([["register", "set"], families]);
+  expect([third?.workloads, third?.families.toSorted()]).toEqual([["register", "set"], families]);
 });
 
 test("a hunt whose only pair fails goes on with it", () => {

@@ -1,21 +1,20 @@
 // Decides which workloads and which families of faults the next run of a hunt gets, and on how many nodes.
 //
-// Most bugs need one kind of fault to meet one kind of request, so a hunt goes through all *pairs* of a workload and a
-// family, and tries each before it repeats any. A run has many workloads at once, and changes its family with each
-// trial. But it may end before its last family, and some workloads cannot share a cluster. So the pairs stand in a
-// queue, those that were tried least at its head, and each run is built around the first:
+// Most bugs need one kind of fault to meet one kind of request, which is a *pair* of a family and a workload. A run has
+// several workloads at once, and changes its family with each trial. The pairs stand in a queue, with the untried
+// families at its head, and then those that have had the least time for their weights. Each run is built around the
+// first pair:
 //
-//   queue      set+churn  register+churn  set+clocks  register+clocks  log+churn  …
-//   next run   the workloads set and register; first churn, then clocks, and so on
-//
-// Once every pair has been tried, a run has fewer families, and those with a high weight return sooner.
+//   queue      set+churn  register+churn  set+restarts  register+restarts  log+churn  …
+//   next run   first churn, then restarts, and so on, with the workloads that have met these families least
 //
 // Pairs that were tried equally often keep the order of a circle, which is the same in all shards of a job. Each shard
 // enters the circle at its own point, so the shards begin with different pairs although they share no results.
 //
-// A run ends at its first violation, so a frequent bug would hide all others. The pair that has led to a failure is
-// therefore left out for some runs. Its workload and its family both go on, but in different runs. The very next run
-// does without the workload, because a bug that only watchers see, for example, often shows under many families.
+// A run ends at its first violation, so a frequent bug would hide all others. But where one bug is, there are often
+// more. So a pair is left out only when it has led to a second failure, and then for some runs. Its workload and its
+// family both go on, but in different runs. The very next run does without a workload that has failed again, because a
+// bug that only watchers see, for example, often shows under many families.
 import { createRandom } from "../../common/index.js";
 import { minLargeGroup, type FaultFamily } from "../../nemesis/index.js";
 import { keyOfPair, type Pair } from "../record/reach.js";
@@ -28,6 +27,8 @@ export interface Choice {
   readonly weight: number;
   /** The workloads of the set, each with every family that works with it on this many nodes. */
   readonly pairs: readonly Pair[];
+  /** How valuable each workload is, relative to the others. Default: 1. */
+  readonly workloadWeights?: ReadonlyMap<string, number>;
 }
 
 /** What the rotation gives a run. The families are in the order of their first trials. */
@@ -35,18 +36,22 @@ export interface Turn {
   readonly nodes: number;
   readonly workloads: readonly string[];
   readonly families: readonly string[];
+  /** The planned length of the run's load. Default: `usualLengthMs`. */
+  readonly lengthMs?: number | undefined;
 }
 
 export interface EndedTurn extends Turn {
   /** The families of which a trial has begun. */
   readonly begunFamilies: readonly string[];
+  /** How long the trials of each family have taken. Default: their shares of the planned length. */
+  readonly spentMs?: ReadonlyMap<string, number> | undefined;
   /** The pairs whose faults were confirmed and whose workload was judged. */
   readonly triedPairs: readonly Pair[];
   /** What led to the run's failure, or null if it had none. A part is null if the failure does not point to one. */
   readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
 }
 
-export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "overlapsOutages">;
+export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "interceptsFiles" | "overlapsOutages">;
 
 export interface Rotation<C extends Choice> {
   readonly choices: readonly C[];
@@ -60,18 +65,20 @@ export interface Rotation<C extends Choice> {
   readonly families: readonly Family[];
 }
 
-/** A pair is left out for this many runs after its first failure, and for as many more after each further one. */
-const runsLeftOutPerFailure = 3;
+/** A pair is left out for this many runs after its second failure, and for as many more after each further one. */
+const runsLeftOutPerFailure = 2;
 /** The limit of that number. The blame may have hit an innocent pair, or the pair may show another bug too. */
 const maxRunsLeftOut = 12;
 
-/** Once it has been tried, a slow family comes only in one of this many rounds through the pairs. */
-const roundsPerSlowFamily = 3;
 /**
- * A run gets at most this many tried families. The run gives each family one trial before it goes by their
- * weights, so with all families it would end before a valuable one had its second trial.
+ * A run gets at most this many families. It gives each one trial before it goes by their weights, so with more of them
+ * it would end before a valuable one had its second trial.
  */
-const usualFamiliesPerRun = 8;
+const familiesPerRun = 9;
+/** A burst has only a few operations. With more workloads than this, most would have none at the steps of a trial. */
+const workloadsPerRun = 4;
+
+const usualLengthMs = 60_000;
 
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 const workloadsIn = (pairs: readonly Pair[]): string[] => distinct(pairs.map(({ workload }) => workload));
@@ -84,12 +91,18 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const circle = circleOf(rotation);
   const allowed = circle.filter((pair) => !isLeftOut(pair, rotation.ended));
   const lastBlamed = rotation.ended.at(-1)?.blamed?.workload;
-  const ofOtherWorkloads = allowed.filter(({ workload }) => workload !== lastBlamed);
+  const hasFailedAgain = rotation.ended.filter(({ blamed }) => blamed?.workload === lastBlamed).length > 1;
+  const ofOtherWorkloads = allowed.filter(({ workload }) => workload !== lastBlamed || !hasFailedAgain);
   // If every pair has led to a failure, nothing is left to hide.
   const candidates = [ofOtherWorkloads, allowed].find(({ length }) => length > 0) ?? circle;
   const queue = queueOf(candidates, rotation);
 
-  const [head] = queue;
+  // The family and the workload of a pair that is left out take turns, or the family could keep the workload out for good.
+  const previous = rotation.underWay.at(-1) ?? rotation.ended.at(-1);
+  const contested = familiesIn(circle.filter((pair) => !allowed.includes(pair)));
+  const hasHadTurn = ({ family }: Pair): boolean =>
+    contested.includes(family) && previous?.families.includes(family) === true;
+  const head = queue.find((pair) => !hasHadTurn(pair)) ?? queue[0];
   if (head === undefined)
     throw new Error(
       "the hunt cannot choose its next run, because no workload can be combined with any family of faults",
@@ -107,14 +120,37 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
 
   const isOfRun = (pair: Pair): boolean => workloads.includes(pair.workload) && includesPair(choice.pairs, pair);
   const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
-  const due = queue
-    .filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family))
-    .filter(({ family, place }) => !isSlow(family, rotation) || place < head.place + 1);
+  const due = queue.filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family));
   // If all clusters are large, as with a compose file of many services, every run has room for these families.
   const isRareSize = choice.nodes >= minLargeGroup && rotation.choices.some(({ nodes }) => nodes < minLargeGroup);
   const forLargeGroup = isRareSize ? untriedInLargeGroup(familiesIn(due), rotation) : [];
   const families = distinct([...forLargeGroup, ...familiesOfRun(due, rotation)]);
-  return { choice, nodes: choice.nodes, workloads, families };
+  return { choice, nodes: choice.nodes, workloads: fewOf(workloads, families, choice, rotation), families };
+}
+
+/**
+ * Chooses the workloads of a run among those that could share it. The first one always comes, and so does one without
+ * which a family would have no pair. The other places go to those that have met these families least, for their weights.
+ */
+function fewOf(
+  workloads: readonly string[],
+  families: readonly string[],
+  choice: Choice,
+  rotation: Rotation<Choice>,
+): readonly string[] {
+  const earlier = [...rotation.ended, ...rotation.underWay];
+  const rankOf = (workload: string): number => {
+    const metFamilies = earlier.filter((turn) => turn.workloads.includes(workload)).flatMap((turn) => turn.families);
+    const meetings = metFamilies.filter((family) => families.includes(family)).length;
+    return (meetings + 1) / (choice.workloadWeights?.get(workload) ?? 1) ** 2;
+  };
+
+  const needed = families.flatMap(
+    (family) => workloads.find((workload) => includesPair(choice.pairs, { workload, family })) ?? [],
+  );
+  const byRank = workloads.toSorted((first, second) => rankOf(first) - rankOf(second));
+  const chosen = distinct([...needed, ...workloads.slice(0, 1), ...byRank]).slice(0, workloadsPerRun);
+  return workloads.filter((workload) => chosen.includes(workload));
 }
 
 /**
@@ -145,17 +181,20 @@ function queueOf(pairs: readonly Pair[], rotation: Rotation<Choice>): readonly Q
 }
 
 /**
- * All untried families of the queue, and then the first tried ones, which get the time that is left. A slow family
- * would slow the run down even if its trial never came. So the slow ones come only if one is near the head of the queue.
+ * The first families of the queue. A costly family would make the run slower even if its trial never came. So such a
+ * family joins only a run whose first family has that cost anyway.
  */
 function familiesOfRun(due: readonly QueuedPair[], rotation: Rotation<Choice>): string[] {
-  const all = familiesIn(due);
-  const isRunSlow = all.slice(0, usualFamiliesPerRun).some((name) => isSlow(name, rotation));
-  const possible = all.filter((name) => isRunSlow || !isSlow(name, rotation));
+  const all = familiesIn(due).map((name) => familyNamed(name, rotation));
+  const [first] = all;
+  const hasSameCosts = (family: Family): boolean =>
+    family.slowsRun === first?.slowsRun &&
+    (first?.slowsRun === true || family.interceptsFiles === first?.interceptsFiles);
 
-  const isUntried = (name: string): boolean => due.some(({ family, place }) => family === name && place < 1);
-  const tried = possible.filter((name) => !isUntried(name));
-  return [...possible.filter(isUntried), ...tried.slice(0, usualFamiliesPerRun)];
+  return all
+    .filter(hasSameCosts)
+    .slice(0, familiesPerRun)
+    .map(({ name }) => name);
 }
 
 /** All pairs of some choices, each once. */
@@ -183,15 +222,16 @@ function circleOf(rotation: Rotation<Choice>): readonly Pair[] {
 }
 
 /**
- * Draws the families one after the other, each with a chance in proportion to its weight. So a short hunt has mostly
- * tried the valuable ones. Sorting by exponentially distributed times gives such an order (Efraimidis and Spirakis,
- * "Weighted random sampling with a reservoir", 2006). The slow families stand together at the end, so they share a run.
+ * Draws the families one after the other, each with a chance in proportion to the fourth power of its weight. So a
+ * short hunt has mostly tried the valuable ones. Sorting by exponentially distributed times gives such an order
+ * (Efraimidis and Spirakis, "Weighted random sampling with a reservoir", 2006). The slow families stand together at the
+ * end, so they share a run.
  */
 function familiesInDrawnOrder(rotation: Rotation<Choice>): readonly string[] {
   const random = createRandom(rotation.firstSeed, "families");
   const drawn = familiesIn(pairsOf(rotation.choices))
     .toSorted()
-    .map((name) => ({ name, time: random.exponential(1 / familyNamed(name, rotation).weight) }))
+    .map((name) => ({ name, time: random.exponential(1 / familyNamed(name, rotation).weight ** 4) }))
     .toSorted((first, second) => first.time - second.time)
     .map(({ name }) => name);
   return [...drawn.filter((name) => !isSlow(name, rotation)), ...drawn.filter((name) => isSlow(name, rotation))];
@@ -199,12 +239,12 @@ function familiesInDrawnOrder(rotation: Rotation<Choice>): readonly string[] {
 
 const isSlow = (name: string, rotation: Rotation<Choice>): boolean => familyNamed(name, rotation).slowsRun === true;
 
-const familyNamed = (name: string, { families }: Rotation<Choice>): Family =>
+const familyNamed = (name: string, { families }: Pick<Rotation<Choice>, "families">): Family =>
   families.find((family) => family.name === name) ?? { name, weight: 1 };
 
 /**
- * The place of a pair in the queue, which follows from how many runs have tried it, or probably will. It is below 1 for
- * an untried pair. Otherwise the tries are divided by the family's weight, and those of a slow family count several times.
+ * The place of a pair in the queue. It is below 1 if its family is untried with its set of workloads. Otherwise it grows
+ * with the time that the family has had, divided by its weight. A run divides its time by the weights of its families.
  */
 function placeOf(pair: Pair, rotation: Rotation<Choice>): number {
   // A single node has no peers, so its trial reaches little of what the same family reaches in a group.
@@ -213,25 +253,39 @@ function placeOf(pair: Pair, rotation: Rotation<Choice>): number {
   const ended = rotation.ended.filter(counts);
   const underWay = rotation.underWay.filter(counts);
 
-  const { weight, slowsRun = false } = familyNamed(pair.family, rotation);
+  // A run has only some workloads of its set, so a try with any of them counts for all.
+  const set = rotation.choices.find(({ pairs }) => includesPair(pairs, pair))?.pairs ?? [];
+  const ofSet = workloadsIn(set);
+  const isAlike = ({ workload, family }: Pair): boolean => family === pair.family && ofSet.includes(workload);
   const hasPair = ({ workloads, families }: Turn): boolean =>
-    workloads.includes(pair.workload) && families.includes(pair.family);
+    workloads.some((workload) => ofSet.includes(workload)) && families.includes(pair.family);
 
   // A pair that did not work, for example because its faults found no target, gets one more chance after the untried
   // pairs. Then it waits for its turn, or it would stay at the head for ever. A run without any trial has attempted all
   // of its pairs.
   const hasAttempted = ({ families, begunFamilies }: EndedTurn): boolean =>
     begunFamilies.length === 0 || begunFamilies.includes(pair.family) || families[0] === pair.family;
-  const successes = ended.filter(({ triedPairs }) => includesPair(triedPairs, pair)).length;
+  const successes = ended.filter(({ triedPairs }) => triedPairs.some(isAlike)).length;
   const attempts = ended.filter((turn) => hasPair(turn) && hasAttempted(turn)).length;
-  const pastTries = Math.max(successes, attempts - 0.5) * (slowsRun ? roundsPerSlowFamily : 1);
+  const tries = Math.max(successes, attempts - 0.5) + underWay.filter(hasPair).length;
+  if (tries < 1) return tries;
 
-  // Nobody knows how far a run under way will get, but the earlier a family stands in its list, the likelier it comes.
-  // So a second run on the same workloads begins with the families that the first has last.
+  // Nobody knows how far a run under way will get, but the later a family stands in its list, the less likely it comes.
+  // So among equal families, a second run begins with those that the first has last.
   const chances = underWay.filter(hasPair).map(({ families }) => 1 / (1 + families.indexOf(pair.family)));
-  const tries = chances.reduce((sum, chance) => sum + chance, pastTries);
-  return tries < 1 ? tries : 1 + tries / weight;
+  const firstPlace = chances.reduce((sum, chance) => sum + chance, 1);
+
+  const { weight } = familyNamed(pair.family, rotation);
+  const timeMsIn = ({ families, lengthMs = usualLengthMs, spentMs }: Turn & Pick<EndedTurn, "spentMs">): number =>
+    spentMs === undefined
+      ? (lengthMs * weight) / totalWeightOf(families, rotation.families)
+      : (spentMs.get(pair.family) ?? 0);
+  return [...ended, ...underWay].filter(hasPair).reduce((place, turn) => place + timeMsIn(turn) / weight, firstPlace);
 }
+
+/** The sum of the weights of the families with these names. */
+export const totalWeightOf = (names: readonly string[], families: readonly Family[]): number =>
+  names.reduce((sum, name) => sum + familyNamed(name, { families }).weight, 0);
 
 /** Whether a pair has led to a failure so recently that runs should do without it. */
 function isLeftOut(pair: Pair, ended: readonly EndedTurn[]): boolean {
@@ -242,7 +296,7 @@ function isLeftOut(pair: Pair, ended: readonly EndedTurn[]): boolean {
 
   const failures = ended.filter(blamesPair).length;
   const runsSince = ended.length - 1 - ended.findLastIndex(blamesPair);
-  return runsSince < Math.min(maxRunsLeftOut, failures * runsLeftOutPerFailure);
+  return runsSince < Math.min(maxRunsLeftOut, (failures - 1) * runsLeftOutPerFailure);
 }
 
 /**

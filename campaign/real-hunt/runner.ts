@@ -1,23 +1,23 @@
 // Makes the runs of a hunt on real nodes. Starting a run is left to a campaign's runner; this one says what it gets.
 //
 // A find that counts only at normal speed is followed up first (`../record/finds-at-speed.ts`). Any other run gets the
-// next turn of the rotation (`rotation.ts`), at the speed and the rate that the machine allows (`machine-fit.ts`). Both
+// next turn of the rotation (`rotation.ts`), at the speed that suits the machine (`machine-fit.ts`). Both
 // decisions read only the hunt's record, so a resumed hunt goes on where it has stopped.
 import { unknownReason } from "../../checker/index.js";
 import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
-import { exitCodes, trimData } from "../../run/index.js";
+import { exitCodes, minBackToBackRatePerS, trimData } from "../../run/index.js";
 import { isOnlySmall, type RunSummary } from "../batch/run-summary.js";
 import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
 import type { Cell } from "../record/header.js";
 import { findAtSpeedOf, originOf } from "../record/origin.js";
 import { triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
-import type { Runner } from "../record/session.js";
+import type { Runner, Session } from "../record/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
 import { MachineFit } from "./machine-fit.js";
-import { nextTurn, pairsOf, type EndedTurn, type Turn } from "./rotation.js";
+import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
 
 /**
  * The nodes' data can take hundreds of megabytes. So only the first this many runs of each distinct failure keep it.
@@ -26,11 +26,21 @@ import { nextTurn, pairsOf, type EndedTurn, type Turn } from "./rotation.js";
 const maxRunsKeepingData = 2;
 /** The load lasts at least this many times as long as the boot and the end of a run, so that little time is wasted. */
 const loadPerOverhead = 3;
+/** A run whose families have less than this share of all weights is shorter in proportion, down to `minShareOfLength`. */
+const shareForFullLength = 0.25;
+const minShareOfLength = 0.4;
+/** Each key is read after each restart, so a run with several workloads gives each of them only this many. */
+const keysPerWorkload = 4;
 
-/** Extends `campaignRunner`, which starts the runs, by the choice of each run. `record` logs choices and results. */
-export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunner: Runner): Runner {
+/** Extends the session's runner, which starts the runs, by the choice of each run. `record` logs choices and results. */
+export function realHuntRunner(
+  hunt: RealHunt,
+  record: BatchRecord,
+  session: Pick<Session, "runner" | "workers">,
+): Runner {
+  const { runner: campaignRunner, workers } = session;
   const { tally } = record;
-  const machine = new MachineFit(hunt);
+  const machine = new MachineFit(hunt, () => (typeof workers === "number" ? workers : workers.limit));
   /** The runs that this process has begun and that have not ended. */
   const underWay = new Map<number, Cell>();
   /** True until the first run of this process has been requested. */
@@ -50,9 +60,9 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunn
       const chosen =
         followUpCell(hunt, tally, others) ?? rotatedCell(hunt, record, { seed, underWay: others, machine });
       const wantedMs = wantedLengthMs(hunt, tally, chosen, machine.overheadMs);
-      const timeLimitMs = Math.min(wantedMs, Math.max(hunt.timeLimits.minMs, wholeSecondsOf(loadLeftMs)));
+      const timeLimitMs = fittedLengthMs(hunt, wantedMs, loadLeftMs, machine.overheadMs);
 
-      const cell = { ...chosen, ...machine.rateFor(chosen), seed, time_limit_ms: timeLimitMs };
+      const cell = { ...chosen, ...loadOf(hunt, chosen), seed, time_limit_ms: timeLimitMs };
       record.drew(run, cell);
       const request = campaignRunner.requestOf(run, leftMs);
       underWay.set(run, cell);
@@ -97,16 +107,45 @@ function withoutBlameForUsage({ error: _error, ...result }: RunSummary): RunSumm
 
 const wholeSecondsOf = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
+/** A run ends with the hunt if it would be too long, or if the time after it would be too short for another run. */
+function fittedLengthMs({ timeLimits }: RealHunt, wantedMs: number, leftMs: number, overheadMs: number): number {
+  const { minMs, maxMs } = timeLimits;
+  const hasSuccessor = leftMs - wantedMs >= minMs + overheadMs;
+  return hasSuccessor ? wantedMs : Math.min(maxMs, Math.max(minMs, wholeSecondsOf(leftMs)));
+}
+
 /** How long the load of a run should last, if the hunt has time enough. */
-function wantedLengthMs({ timeLimits }: RealHunt, tally: Tally, { nodes }: Cell, overheadMs: number): number {
-  const usualMs =
-    nodes === 1
-      ? timeLimits.singleNodeMs
-      : Math.max(timeLimits.defaultMs, wholeSecondsOf(loadPerOverhead * overheadMs));
+function wantedLengthMs(
+  { timeLimits, families }: RealHunt,
+  tally: Tally,
+  { nodes, nemesis }: Cell,
+  overheadMs: number,
+): number {
+  const allWeights = totalWeightOf(
+    families.map(({ name }) => name),
+    families,
+  );
+  const shareOfWeights = nemesis === null ? 1 : totalWeightOf(nemesis.split(","), families) / allWeights;
+  const shareOfLength = Math.min(1, Math.max(minShareOfLength, shareOfWeights / shareForFullLength));
+  const ownMs = Math.max(timeLimits.minMs, wholeSecondsOf(shareOfLength * timeLimits.defaultMs));
+
+  const usualMs = nodes === 1 ? timeLimits.singleNodeMs : Math.max(ownMs, wholeSecondsOf(loadPerOverhead * overheadMs));
   // The more runs had too few operations or faults for a verdict, the longer the next one is: up to three times.
   const tooSmall = tally.listed().filter((run) => isOnlySmall(tally.state(run).last ?? {})).length;
   const longerMs = usualMs * (1 + (2 * tooSmall) / Math.max(4, tally.runs));
   return Math.min(timeLimits.maxMs, Math.max(usualMs, wholeSecondsOf(longerMs)));
+}
+
+/** The fields of a cell that make its load cheap, unless the user has chosen them. */
+function loadOf({ fullRatePerS, fullKeys, prepared }: RealHunt, { workload }: Cell): Pick<Cell, "rate_per_s" | "keys"> {
+  const workloadCount = (workload ?? prepared.workload.name).split(",").length;
+  // Trials with a steady load get the lowest rate at which a run keeps its requirements of strength.
+  const steadyRatePerS = minBackToBackRatePerS(workloadCount);
+
+  return {
+    ...(fullRatePerS !== null && { rate_per_s: Math.min(fullRatePerS, steadyRatePerS) }),
+    ...(fullKeys !== null && workloadCount > 1 && { keys: Math.min(fullKeys, keysPerWorkload) }),
+  };
 }
 
 /** The options of `minos run` for a turn. What the user has pinned is left to the user's own options. */
@@ -124,10 +163,12 @@ function cellOfTurn({ pinned }: RealHunt, { size }: HuntChoice, { workloads, fam
 }
 
 /** Reads a turn back from its cell. A pinned option stands for all that the hunt has. */
-function turnOfCell({ choices, prepared }: RealHunt, { nodes = prepared.plan.nodes, workload, nemesis }: Cell): Turn {
+function turnOfCell({ choices, prepared }: RealHunt, cell: Cell): Turn {
+  const { nodes = prepared.plan.nodes, workload, nemesis } = cell;
   const pairs = pairsOf(choices.filter((choice) => choice.nodes === nodes));
   return {
     nodes,
+    lengthMs: cell.time_limit_ms,
     workloads: workload?.split(",") ?? [...new Set(pairs.map((pair) => pair.workload))],
     families: nemesis?.split(",") ?? [...new Set(pairs.map((pair) => pair.family))],
   };
@@ -145,8 +186,20 @@ function endedTurnOf(hunt: RealHunt, { cell, result }: DrawnRun): EndedTurn {
     ...turnOfCell(hunt, cell),
     begunFamilies: result.reached?.trials.flatMap(familiesOf) ?? [],
     triedPairs: triedPairsOf(result.reached),
+    spentMs: spentMsIn(result),
     blamed,
   };
+}
+
+/** The end of a run counts for its last trial, so a family pays for the runs that it ends. Undefined without trials. */
+function spentMsIn({ reached, duration_ms: durationMs }: RunSummary): EndedTurn["spentMs"] {
+  const spentMs = new Map<string, number>();
+  for (const [index, trial] of (reached?.trials ?? []).entries()) {
+    const endNs = reached?.trials[index + 1]?.begin_ns ?? Math.max(trial.begin_ns, durationMs * 1e6);
+    for (const family of familiesOf(trial))
+      spentMs.set(family, (spentMs.get(family) ?? 0) + (endNs - trial.begin_ns) / 1e6);
+  }
+  return spentMs.size === 0 ? undefined : spentMs;
 }
 
 interface NextRun {
@@ -162,7 +215,7 @@ function rotatedCell(
   { seed, underWay, machine }: NextRun,
 ): Cell {
   const rotation = {
-    choices: hunt.choices.map((choice) => machine.weighed(choice)),
+    choices: hunt.choices,
     firstSeed: header.work.kind === "hunt" ? header.work.first_seed : seed,
     shard,
     ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run)),

@@ -25,7 +25,7 @@ export const shardSchema = v.pipe(
 /**
  * The options for the size of the cluster, its speed and the load, which a hunt on real nodes may draw for each run.
  */
-const sizeOptions = ["nodes", "replication", "speed", "concurrency", "rate_per_s", "time_limit_ms"] as const;
+const sizeOptions = ["nodes", "replication", "speed", "concurrency", "keys", "rate_per_s", "time_limit_ms"] as const;
 
 /** The stored form of a `Cell`. A field that is null or absent is taken from the plan. */
 export const cellSchema = v.object({

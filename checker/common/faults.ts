@@ -186,15 +186,18 @@ const minConfirmationsOfKind = 10;
  */
 export function toleratedMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const backgrounds = faults.filter(({ isBackground }) => isBackground);
-  const steps = faults.filter(({ isStep, isInapplicable }) => isStep && !isInapplicable);
-  const singleFaults = faults.filter(({ isStep, isBackground }) => !isStep && !isBackground);
-  const unasked = singleFaults.filter(({ mayMiss }) => mayMiss);
-  const others = singleFaults.filter(({ mayMiss }) => !mayMiss);
+  const unasked = faults.filter(({ mayMiss, isBackground }) => mayMiss && !isBackground);
+  const steps = faults.filter(({ isStep, isInapplicable, mayMiss }) => isStep && !isInapplicable && !mayMiss);
+  const others = faults.filter(({ isStep, isBackground, mayMiss }) => !isStep && !isBackground && !mayMiss);
+
+  // A hunt draws from every kind of fault, and nobody has asked for a particular one. A trial whose faults cannot show
+  // on this system counts as untried (run/judge/reached.ts), and must not void what the other trials have tested.
+  const hasTriedAnything = faults.some(({ confirmedOn, isBackground }) => confirmedOn !== null && !isBackground);
 
   return [
     ...missesUpTo(1, backgrounds),
     ...missesUpTo(toleratedShareOfSteps, steps),
-    ...missesUpTo(toleratedShareOfUnasked, unasked),
+    ...missesUpTo(hasTriedAnything ? 1 : 0, unasked),
     ...toleratedSingleMisses(others),
   ];
 }
@@ -204,11 +207,6 @@ const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean =>
 
 /** One step often takes away the target or the traffic that the next step needs, so most of them may miss. */
 const toleratedShareOfSteps = 2 / 3;
-/**
- * A hunt draws from every kind of fault, and nobody has asked for a particular one. A kind that cannot show on this
- * system, such as a narrow link that carries few bytes, must not void what the other trials have tested.
- */
-const toleratedShareOfUnasked = 1 / 2;
 
 /** The misses among these faults that are certainly over. None if more than this share of the faults has missed. */
 function missesUpTo(share: number, faults: readonly FaultSpan[]): readonly FaultSpan[] {

@@ -125,8 +125,7 @@ test.each<[string, Partial<FaultSpan>, number, number]>([
 });
 
 test.each([
-  ["half of the faults may miss if they have may_miss", { may_miss: true }, 2, true],
-  ["no more than half of the faults may miss", { may_miss: true }, 3, "unknown"],
+  ["the faults that were confirmed keep their verdict if the others have may_miss", { may_miss: true }, 5, true],
   ["no fault may miss without may_miss", {}, 1, "unknown"],
 ])("in the trials of a short run, %s", (_, fields, missCount, valid) => {
   const { input } = wholeRun({ operations: 600 });
@@ -146,4 +145,12 @@ test.each([
   const requirements = { confirmed_faults: expectedFaults };
 
   expect(judge({ ...input, events, expectedFaults, requirements, corruptions: { count: 0 } }).valid).toBe(valid);
+});
+
+test("may_miss excuses nothing if no fault of the run was confirmed, and never a fault that may still be on", () => {
+  const missed = { mayMiss: true, requested: null, confirmedOn: null, confirmedOff: null } as FaultSpan;
+  const confirmed = { ...missed, requested: 1, confirmedOn: 2, confirmedOff: 3 };
+
+  expect(toleratedMisses([missed, missed])).toEqual([]);
+  expect(toleratedMisses([confirmed, missed, { ...missed, requested: 4 }])).toEqual([missed]);
 });

@@ -49,6 +49,9 @@ export interface PlannedTest {
   readonly isVirtual: boolean;
   readonly electsLeaders: boolean;
   readonly electionTimeoutMs: number;
+  readonly operationTimeoutMs: number;
+  /** Whether the load rests between bursts in some trial. */
+  readonly hasBursts: boolean;
   /** Whether elections are so slow that only a few fit into the run. */
   readonly fitsFewElections: boolean;
   /** Whether every node gets clients. */
@@ -399,7 +402,11 @@ export const optionalRequirements = {
     // The nodes and the runner share the processors, so the runner's lag is often as large as an operation's latency.
     // The lag only has to stay well below an election timeout, so the limit is half of one. The limit is never below
     // 250 ms, which is the value for the key-value store that comes with Minos.
-    default: (test) => (test.hasPresetRequirements ? Math.max(250, test.electionTimeoutMs / 2) : undefined),
+    // A run with bursts shares its machine with others, whose work must not make its operations time out either.
+    default({ hasPresetRequirements, hasBursts, electionTimeoutMs, operationTimeoutMs }) {
+      if (hasBursts) return Math.max(250, Math.min(electionTimeoutMs, operationTimeoutMs) / 2);
+      return hasPresetRequirements ? Math.max(250, electionTimeoutMs / 2) : undefined;
+    },
     cause: "runner-starved",
   },
   exposing_read_share: {

@@ -28,6 +28,7 @@ import {
   requestsOf,
   resourcesAtMaxRate,
   resourcesOfBusyCluster,
+  roomOfMachine,
   resourcesOfCluster,
   resourcesOfSimulation,
   slowFirst,
@@ -404,16 +405,20 @@ export async function sessionOf(
   const fixedParallel = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
   const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   // Without a fixed number, Minos starts a run whenever the machine has the resources that such a run needs.
-  const isBusy = record.header.work.kind === "hunt" || (prepared.plan.speed ?? 1) > 1;
+  const isBusy = (prepared.plan.speed ?? 1) > 1;
   const resourcesAtUsualRate = isBusy ? resourcesOfBusyCluster : resourcesOfCluster;
   const resourcesOfRealRun = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesAtUsualRate;
+  const automatic =
+    record.header.work.kind === "hunt"
+      ? roomOfMachine(record.folder.directory)
+      : new AdaptiveParallel(isSimulated ? resourcesOfSimulation : resourcesOfRealRun);
   const executable = process.argv[1] ?? "";
 
   return {
     record,
     executable,
     runner: campaignRunner(work, { record, executable, note }),
-    workers: fixedParallel ?? new AdaptiveParallel(isSimulated ? resourcesOfSimulation : resourcesOfRealRun),
+    workers: fixedParallel ?? automatic,
     eventsTo: options.events,
     file: sourceOf(prepared.plan).file ?? null,
     untilMs: performance.now() + leftMs,

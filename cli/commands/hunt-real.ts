@@ -78,7 +78,7 @@ export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: 
     const firstRun = { plans: [{}], words, cells: [cellOf(record.header, 0)] };
     const runs = { work: firstRun, prepared: hunt.prepared, leftMs };
     const session = await sessionOf(options, record, runs, terminal);
-    return { ...session, runner: realHuntRunner(hunt, record, session.runner), after: shrinkFinds };
+    return { ...session, runner: realHuntRunner(hunt, record, session), after: shrinkFinds };
   }, terminal);
 }
 

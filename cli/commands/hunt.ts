@@ -114,7 +114,11 @@ export function registerHunt(command: Command, session: Session): void {
       ),
     )
     .addOption(
-      numberOption("--parallel <n>", "The number of runs at a time. (default: up to one per processor)", [1, 256]),
+      numberOption(
+        "--parallel <n>",
+        "The number of runs at a time. (default: as many as the machine can take)",
+        [1, 256],
+      ),
     )
     .option(
       "--system <name>",

@@ -2,7 +2,7 @@
 // came of that: the failure is still there, it is gone with a stated confidence, or nothing is known yet.
 import {
   fixedConfidence,
-  inProcess,
+  inProcesses,
   readFind,
   replayFind,
   type Find,
@@ -37,7 +37,7 @@ export async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFla
 
   const { budget: budgetMs, results: resultsFolder } = flags;
   const replayed = await interruptible(terminal, "ending this run, and keeping the earlier ones", (signal) => {
-    const run = inProcess({ executable: process.argv[1], signal, args: ["--results", resultsFolder] });
+    const run = inProcesses(find, { executable: process.argv[1], signal, args: ["--results", resultsFolder] });
     return showRepeats(terminal, (observer) => replayFind(find, { ...observer, budgetMs, resultsFolder, signal, run }));
   });
 

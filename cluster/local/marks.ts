@@ -81,8 +81,11 @@ const unmarkedCacheMs = 5_000;
  */
 const cache = new WeakMap<ProcessTable, ReadonlyMap<number, CachedProcess>>();
 
-/** Lists all processes. To save time, it rereads unmarked ones only every few seconds. */
-export function takeCensus(table: ProcessTable): Census {
+/**
+ * Lists all processes. To save time, it rereads unmarked ones only every few seconds. If the caller cares only for one
+ * `run`, the same holds for the processes of all other runs.
+ */
+export function takeCensus(table: ProcessTable, run?: Mark["run"]): Census {
   const nowMs = performance.now();
   const newCache = new Map<number, CachedProcess>();
   let hasMissed = false;
@@ -91,7 +94,9 @@ export function takeCensus(table: ProcessTable): Census {
     const earlier = cache.get(table)?.get(pid);
     // A process without a mark stays unrelated, unless it is a child of Minos. Such a child may get its mark later,
     // because it has Minos' environment until it executes its program.
-    const isUnrelated = earlier?.process.mark === null && earlier.process.parent !== process.pid;
+    const knownRun = earlier?.process.mark?.run;
+    const isForeign = knownRun === undefined || knownRun !== (run ?? knownRun);
+    const isUnrelated = earlier !== undefined && isForeign && earlier.process.parent !== process.pid;
     if (isUnrelated && nowMs - earlier.readAtMs < unmarkedCacheMs) {
       newCache.set(pid, earlier);
       continue;

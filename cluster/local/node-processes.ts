@@ -120,7 +120,7 @@ export class NodeProcesses {
     let previousSummary: string | null = null;
     for (let scans = 1; ; scans += 1) {
       const table = await this.options.os.processes();
-      const { processes, hasMissed } = takeCensus(table);
+      const { processes, hasMissed } = takeCensus(table, this.options.mark.run);
       const summary = this.#add(processes).map(summaryOf).join();
       this.#update(table);
 

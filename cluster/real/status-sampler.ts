@@ -51,6 +51,7 @@ export interface StatusSamplerOptions {
 
 /** A node that does not answer within this time is recorded as silent, and asked again. */
 const answerTimeoutMs = 1_000;
+const longestSleepMs = 150;
 
 /** Resolves when sampling has ended and all lines are written. Never rejects. */
 export async function sampleStatus(options: StatusSamplerOptions): Promise<void> {
@@ -72,8 +73,15 @@ function createRoundTimer({ everyMs, signal }: StatusSamplerOptions): () => Prom
 
   return () => {
     next ??= new Promise((resolve) => {
-      const waitMs = Math.max(0, Math.ceil(beganMs + everyMs() - performance.now()));
-      const timer = setTimeout(() => beginRound(), waitMs);
+      // The interval may become shorter during the wait, so a long wait is taken in pieces.
+      const leftMs = (): number => Math.max(0, Math.ceil(beganMs + everyMs() - performance.now()));
+      let timer: NodeJS.Timeout | undefined;
+      const wait = (): void => {
+        const isLastPiece = leftMs() <= longestSleepMs;
+        timer = isLastPiece ? setTimeout(() => beginRound(), leftMs()) : setTimeout(wait, longestSleepMs);
+      };
+
+      wait();
       beginRound = () => {
         clearTimeout(timer);
         next = null;

@@ -23,6 +23,8 @@ import { estimatedMsOf, shortestMsOf } from "./estimates.js";
 import type { ChosenFamily } from "../families/common/family.js";
 import { drawGapMs, spacedTrialCount } from "../families/common/spacing.js";
 import { requiredFaults, TrialDrawer, type Drawn } from "./trial-drawer.js";
+import { drawTrialLoad } from "./trial-load.js";
+import { sparingInterceptor } from "./interceptor.js";
 
 /** A plan keeps this much room for the faults of its last trials. */
 const reservedFaults = 200;
@@ -43,7 +45,7 @@ export function drawTrials(
   limits: ScheduleLimits,
   random: Random,
 ): readonly Trial[] {
-  const drawer = new TrialDrawer(limits, random);
+  const drawer = new TrialDrawer(sparingInterceptor(families, limits, random.fork("interceptor")), random);
   for (const family of families.filter(({ isSearch }) => isSearch !== true)) drawer.reserveKindsOf(family);
 
   const isAllSpaced = families.every(({ isSpaced }) => isSpaced);
@@ -208,7 +210,15 @@ function withOwnSeries(parts: Parts, index: number): Parts {
 
 function trialOf(parts: Parts, isFirst: boolean, limits: ScheduleLimits, random: Random): Trial {
   const { family, background = [], sequences } = itemAt(parts, 0);
-  if (family.isSpaced !== true) return { family: family.name, ...(background.length > 0 && { background }), sequences };
+  if (family.isSpaced !== true) {
+    const load = drawTrialLoad(itemAt(parts, 0), limits, random);
+    return {
+      family: family.name,
+      ...(load !== "steady" && { load }),
+      ...(background.length > 0 && { background }),
+      sequences,
+    };
+  }
 
   const names = new Set(parts.map((part) => part.family.name));
   return {

@@ -69,16 +69,20 @@ test("a system with slow elections gets fewer repetitions of a sequence in one t
     return new Set(steps.map(({ series }) => series)).size;
   };
 
-  expect([100, 10_000].map(sequencesInFirstTrial)).toEqual([12, 1]);
+  expect([100, 10_000].map(sequencesInFirstTrial)).toEqual([3, 1]);
 });
 
-test.each([1, 2, 3])("with seed %i, a trial of compactions begins with a catch-up from a snapshot", (seed) => {
-  const faults = drawn({ ...takingAll, seed, nemesis: "compactions" });
+test.each([1, 2, 3])(
+  "with seed %i, the trials of compactions alternate between a catch-up and several kills",
+  (seed) => {
+    const faults = drawn({ ...takingAll, seed, nemesis: "compactions" });
 
-  const kinds = faults.filter(({ trial, background }) => trial === 1 && background !== true).map(({ kind }) => kind);
+    const kindsOf = (wanted: number) =>
+      faults.filter(({ trial, background }) => trial === wanted && background !== true).map(({ kind }) => kind);
 
-  expect(kinds).toEqual(["left-behind", "kill-after", "kill-after"]);
-});
+    expect([kindsOf(1), kindsOf(2)]).toEqual([["left-behind"], Array.from({ length: 6 }, () => "kill-after")]);
+  },
+);
 
 test("a restart across which the load rests gets no pause of the load, whose end could not be seen", () => {
   const faults = drawn({ ...takingAll, seed: 1, nemesis: "restarts" });

@@ -237,6 +237,7 @@ class ConfirmingExecutor implements Executor {
       leaderOf: this.#options.leaderOf,
       membersOf: (group) => this.#options.groups().find((layout) => layout.group === group)?.members ?? [],
       transitions: this.#options.transitions,
+      writesThrough: (nodes) => this.#options.clients?.writesThrough(nodes) ?? 0,
       patienceMs: this.#limits.catchUpMs,
       request: (spec, index, how) => {
         pending.delete(index);
@@ -372,6 +373,7 @@ class ConfirmingExecutor implements Executor {
 
     // A fault exposes more bugs if it meets an operation in flight, so it waits briefly for one. A step of an exact
     // sequence must keep to its time, and does not wait.
+    if (spec.background !== true) await this.#options.hooks.beforeChange?.();
     if (!overlapsOthers(spec)) await this.#waitForLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
 
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
@@ -386,6 +388,7 @@ class ConfirmingExecutor implements Executor {
     const { spec, action, before } = open;
     const begin = () => action.begin(this.#cluster, this.#control);
     const callError = await this.#callAndCatch("the fault", begin, action.hasSteps);
+    this.#options.hooks.requestBurst?.();
     if (action.chosen !== undefined) open.spec = { ...spec, ...action.chosen() };
 
     const confirmation = this.#skippingUnusedLinks(open, false, action.confirmOn(this.#baselineOf(before)));
@@ -575,12 +578,14 @@ class ConfirmingExecutor implements Executor {
   /** Heals a fault. Returns the function that confirms this, which a sequence calls only after all its steps. */
   async #end(open: OpenFault, signal: AbortSignal): Promise<() => Promise<string | null>> {
     const beforeHeal = await this.#observer.poll(probesBefore(open.action));
+    if (open.spec.background !== true) await this.#options.hooks.beforeChange?.();
     open.stage = "heal-requested";
     this.#record(open, "heal-requested", {});
 
     const { action } = open;
     const end = () => action.end(this.#cluster, this.#control);
     const callError = await this.#callAndCatch("the heal", end, action.hasSteps);
+    this.#options.hooks.requestBurst?.();
 
     // A step gives up its claim at once, because the next step of its sequence may need the same targets before this
     // end is confirmed.

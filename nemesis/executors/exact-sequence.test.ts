@@ -5,6 +5,7 @@ import type { TransitionKind } from "../../history/index.js";
 import { n1, n2, never, setUp, type Setup } from "../testing/fake-executor.js";
 import type { ListedFault } from "../written-list.js";
 import { warmUpMs } from "./trials.js";
+import type { ClientControl } from "../faults/client-control.js";
 
 const step = (start_ms: number, for_ms: number, series = "a") => ({ at_ms: 0, paced: true, series, start_ms, for_ms });
 const named = (node: string) => ({ by: "name", nodes: [node] }) as const;
@@ -96,6 +97,32 @@ test("a step waits for a new leader and targets it, and later steps keep their d
 test("a step that lasts until a new leader ends with the election", async () => {
   const pause: ListedFault = { kind: "pause", target: leader, ...step(0, 3_000), until: "new-leader" };
   expect((await perform([pause], { leaderOf: electedAt(700) })).msOf(0, "heal-requested")).toBe(700);
+});
+
+/** When each of these steps ends, if n2 is elected at 700 ms and acknowledges writes at `writesAtMs`. */
+async function endsMsOf(faults: readonly ListedFault[], writesAtMs: readonly number[]): Promise<number[]> {
+  const writesThrough = (): number => writesAtMs.filter((atMs) => warmUpMs + atMs <= time.nowMs()).length;
+  const clients = { writesThrough } as unknown as ClientControl;
+  const { time, nemesis, records } = setUp(faults, { clients, leaderOf: electedAt(700) });
+
+  await time.drive(nemesis.run(never));
+  return records.filter(({ stage }) => stage === "heal-requested").map(({ atMs }) => atMs - warmUpMs);
+}
+
+test("steps that last until a new leader's first write end one by one after it, and not at an earlier write", async () => {
+  const untilWrite = { ...step(0, 3_000), until: "first-write" } as const;
+  const faults = [
+    { ...cut("n1>n2"), ...untilWrite },
+    { ...cut("n1>n3"), ...untilWrite, linger_ms: 40 },
+  ];
+
+  expect(await endsMsOf(faults, [100, 900])).toEqual([900, 940]);
+});
+
+test("a step that lasts until some writes ends with the last of them, or else after its length", async () => {
+  const faults: ListedFault[] = [{ ...cut("n1>n3"), ...step(0, 3_000), until: "writes", write_count: 2 }];
+
+  expect([await endsMsOf(faults, [100, 400, 500]), await endsMsOf(faults, [100])]).toEqual([[400], [3_000]]);
 });
 
 /** A transition of n2, with n1 as its peer, that begins at this time of the sequence. */

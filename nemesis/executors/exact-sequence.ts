@@ -50,6 +50,8 @@ export interface ExactSequenceOptions extends TransitionWaitOptions {
   /** The leader that a group's members agree on, or null. */
   readonly leaderOf: (group: number) => NodeName | null;
   readonly membersOf: (group: number) => readonly NodeName[];
+  /** How many writes these nodes have acknowledged so far. */
+  readonly writesThrough: (nodes: readonly NodeName[]) => number;
   /** Resolves the targets of a step. Returns null if it has none. */
   readonly request: (spec: RecordedFault, index: number, how: StepRequest) => Promise<RequestedStep | null>;
   /** The length of the load. No time of a step is scaled beyond it. */
@@ -62,6 +64,9 @@ const minScale = 0.25;
 const maxScale = 4;
 /** The fields of a step that scale with the length of an election. */
 const scaledFields = ["start_ms", "for_ms", "wait_ms", "latency_ms"];
+
+/** While a step waits for the first write of a new leader, the clients try one this often. */
+const askForWriteEveryMs = 150;
 
 /** Returns the leader of a sequence's group as it is known now, or null. */
 type CurrentLeader = () => NodeName | null;
@@ -87,6 +92,8 @@ interface Progress {
   /** How many transitions had been sighted when a step last began or ended. A step waits for a later one. */
   firstSighting: number;
   readonly begun: BegunStep[];
+  /** The latest test of `#watchForFirstWrite`. */
+  firstWrite?: { readonly oldLeader: NodeName | null; readonly hasCome: () => boolean };
   /** Aborts when only steps with `until: "last-step"` are left. */
   readonly lastStepEnded: AbortController;
 }
@@ -217,17 +224,60 @@ export class ExactSequences {
     begun.push(own);
   }
 
-  /** Resolves after the step's `for_ms`, or earlier at the event that its `until` names. */
-  #last(
-    { for_ms: forMs, until }: RecordedFault,
-    { lastLeader, currentLeader, lastStepEnded }: Progress,
-  ): Promise<unknown> {
+  /** Resolves after the step's `for_ms`, or earlier at the event that its `until` names, and then after `linger_ms`. */
+  async #last(spec: RecordedFault, progress: Progress): Promise<void> {
     const { control, delay, stopped } = this.options;
+    const { for_ms: forMs, until, linger_ms: lingerMs } = spec;
     if (until === undefined) return delay(forMs, stopped);
-    if (until === "last-step") return delay(forMs, AbortSignal.any([stopped, lastStepEnded.signal]));
 
-    const hasNewLeader = watchForNewLeader(lastLeader, currentLeader);
-    return control.pollUntil(() => stopped.aborted || hasNewLeader(), forMs);
+    if (until === "last-step") {
+      await delay(forMs, AbortSignal.any([stopped, progress.lastStepEnded.signal]));
+    } else {
+      const hasCome = this.#watchForEnd(spec, progress);
+      await control.pollUntil(() => stopped.aborted || hasCome(), forMs);
+    }
+    if (lingerMs !== undefined) await delay(lingerMs, stopped);
+  }
+
+  #watchForEnd({ until, write_count: writeCount = 1 }: RecordedFault, progress: Progress): () => boolean {
+    const { control, writesThrough } = this.options;
+    if (until === "new-leader") return watchForNewLeader(progress.lastLeader, progress.currentLeader);
+    if (until === "first-write") return this.#watchForFirstWrite(progress);
+
+    const wantedWrites = writesThrough(progress.members) + writeCount;
+    return () => {
+      control.requestBurst("workload");
+      return writesThrough(progress.members) >= wantedWrites;
+    };
+  }
+
+  /**
+   * Returns a test of whether another member has acknowledged a write since the present leader was replaced. Steps that
+   * wait for the end of the same leader share one test, so they end in the order of their `linger_ms`.
+   */
+  #watchForFirstWrite(progress: Progress): () => boolean {
+    const { nowMs, writesThrough, control } = this.options;
+    const { lastLeader: oldLeader, currentLeader, members, firstWrite } = progress;
+    if (firstWrite?.oldLeader === oldLeader) return firstWrite.hasCome;
+
+    const hasNewLeader = watchForNewLeader(oldLeader, currentLeader);
+    const others = members.filter((member) => member !== oldLeader);
+    let writesAtElection: number | null = null;
+    let burstDueMs = 0;
+
+    const hasCome = (): boolean => {
+      if (writesAtElection === null && !hasNewLeader()) return false;
+      writesAtElection ??= writesThrough(others);
+      if (writesThrough(others) > writesAtElection) return true;
+
+      if (nowMs() >= burstDueMs) {
+        control.requestBurst("workload");
+        burstDueMs = nowMs() + askForWriteEveryMs;
+      }
+      return false;
+    };
+    progress.firstWrite = { oldLeader, hasCome };
+    return hasCome;
   }
 
   /**

@@ -9,7 +9,7 @@
 // then drops the trials that are not `required`. A trial with a fixed time does not wait. It cuts the checks before it
 // short, and the verdict lists those as not tested.
 import type { TrialMark } from "../../history/index.js";
-import { beginsAtOnce, plannedMsOf, spanMsOf, stepsOf, type Sequence, type Trial } from "../trial.js";
+import { beginsAtOnce, plannedMsOf, spanMsOf, stepsOf, type Sequence, type Trial, type TrialLoad } from "../trial.js";
 import type { Backgrounds } from "./background.js";
 import { runConfirmedSequence, shareGroup, type ConfirmedSequenceOptions } from "./confirmed-sequence.js";
 import type { ExactSequences } from "./exact-sequence.js";
@@ -26,6 +26,9 @@ export interface TimeForChecks {
   readonly stopped: AbortSignal;
 }
 
+/** Who sends a burst: all clients, which is the default, or only the workload's, if just its writes are needed. */
+export type BurstOf = "all" | "workload";
+
 /** What the loop asks of the run (run/execute/between-trials/). */
 export interface TrialHooks {
   /**
@@ -39,8 +42,14 @@ export interface TrialHooks {
   beforeIdleSequence?(sequence: Sequence, signal: AbortSignal): Promise<void>;
   /** Calls `inject`, which begins or ends an error of a disk. The run may choose the writes that follow. */
   aroundDiskError?<T>(inject: () => Promise<T>): Promise<T>;
+  /** Called before each trial that has no fixed time. A run that shares its machine may let the others go first. */
+  untilMachineHasTime?(signal: AbortSignal): Promise<void>;
   /** Called before the first fault of a trial. */
-  beginTrial?(trial: TrialMark): void;
+  beginTrial?(trial: TrialMark, load: TrialLoad): void;
+  /** Called before a fault is injected or healed, which waits for the result. The run may send operations first. */
+  beforeChange?(): Promise<void>;
+  /** Called when a fault has just been injected or healed, and when a step waits for a write. */
+  requestBurst?(of?: BurstOf): void;
   /** Checks the system after a trial. Returns false if no further fault shall begin. */
   endTrial?(trial: TrialMark, time: TimeForChecks): Promise<boolean>;
 }
@@ -96,11 +105,16 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
     if (isDroppable(trial) && Math.max(nowMs(), dueMs) >= timeLimitMs) continue;
 
     await sleepUntil(dueMs);
+    if (trial.at_ms === undefined && hooks.untilMachineHasTime !== undefined) {
+      await hooks.untilMachineHasTime(stopped);
+      if (isDroppable(trial) && nowMs() >= timeLimitMs) continue;
+    }
+
     const waitsForFirstService = previous === null && trial.at_ms === undefined;
     if (waitsForFirstService && !(await hooks.untilServed(stopped))) return;
     if (stopped.aborted) return;
 
-    hooks.beginTrial?.(mark);
+    hooks.beginTrial?.(mark, trial.load ?? "steady");
     try {
       if (!(await injectFaults(current, options))) return;
     } finally {

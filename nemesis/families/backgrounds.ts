@@ -7,5 +7,5 @@ import { slowNode } from "./slow-node.js";
 
 export const backgrounds: readonly Background[] = [
   ...loadBackgrounds,
-  { name: "slow-node", chance: 0.3, draw: slowNode },
+  { name: "slow-node", chance: 0.2, draw: slowNode },
 ];

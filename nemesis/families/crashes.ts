@@ -118,28 +118,35 @@ const turnsPerSnapshot = 16;
  * faults are kills after a compaction, because a bug there may show only if the compaction happens to end at one
  * particular write.
  */
-export function crashUnderWatchers(context: TrialContext): readonly Sequence[] {
+export function crashUnderWatchers(context: TrialContext, missedWrites = 300): readonly Sequence[] {
   const { workload, adminActions = [] } = context.limits;
   if (workload === undefined || !hasWatchers(workload)) return [];
 
   const target = followerOf(context);
-  if (context.turn % turnsPerSnapshot === 0) return [single({ kind: "left-behind", ...instant, target, writes: 300 })];
+  if (context.turn % turnsPerSnapshot === 0)
+    return [single({ kind: "left-behind", ...instant, target, writes: missedWrites })];
 
   const canCompact = adminActions.some(({ name }) => name === "compact");
   return canCompact ? [single({ kind: "kill-after", ...instant, target, operation: "compact" })] : [];
 }
 
 /** Watchers that share a run with other workloads need about this long to read what a fault has left. */
-const timeToRereadMs = 1_500;
+const timeToRereadMs = 400;
+
+/** A trial of `crashesUnderWatchers` has this many kills after a compaction. */
+const compactionsPerTrial = 6;
 
 /**
- * The first three faults of `crashUnderWatchers`, so that even a single trial has the catch-up from a snapshot. Each
+ * The faults of `crashUnderWatchers`: a catch-up from a snapshot in one trial, and several compactions in the next. Each
  * compaction would hide what the fault before it has damaged, so the watchers first get their time.
  */
-export const crashesUnderWatchers = (context: TrialContext): readonly Sequence[] =>
-  [0, 1, 2]
-    .flatMap((turn) => crashUnderWatchers({ ...context, turn }))
+export function crashesUnderWatchers(context: TrialContext): readonly Sequence[] {
+  if (context.turn % 2 === 0) return crashUnderWatchers({ ...context, turn: 0 }, context.random.pick([70, 70, 250]));
+
+  return Array.from({ length: compactionsPerTrial })
+    .flatMap(() => crashUnderWatchers({ ...context, turn: 1 }))
     .map((sequence, index) => (index === 0 ? sequence : { ...sequence, quiet_before_ms: timeToRereadMs }));
+}
 
 /**
  * Pauses or isolates the leader for long enough that another one is elected, or lets it get its followers' answers only

@@ -9,7 +9,7 @@ import { needsLeader } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import { isConnectionFault } from "../faults/client-control.js";
-import { largestValueBytes, minBytesPerS } from "../faults/load.js";
+import { largestValueBytes, minBytesPerS, needsLoad } from "../faults/load.js";
 import { stepsOf, type FaultsOfTrial, type Sequence, type Step } from "../trial.js";
 import { logUniform } from "./common/distributions.js";
 import { hasMinority, newSequence, single, type Background, type TrialContext } from "./common/family.js";
@@ -42,29 +42,6 @@ const slowClientsOf = (bytesPerS: number): Step => ({
   bytes_per_s: Math.max(minBytesPerS, Math.round(bytesPerS)),
 });
 
-/**
- * The kinds that take effect, and are confirmed, without any operation. The others wait for a write, for a call that a
- * write causes, or for the traffic that it makes, so a pause of the load would only void them.
- */
-const kindsWithoutLoad: readonly string[] = [
-  "partition",
-  "link-latency",
-  "pause",
-  "pause-program",
-  "kill",
-  "kill-again",
-  "terminate",
-  "restart",
-  "operation",
-  "member-add",
-  "member-remove",
-  "member-replace",
-  "clock-jump",
-  "clock-drift",
-  "clock-strobe",
-  "clock-rate",
-];
-
 /** A longer trial repeats its faults in order to win a race with the clients, which a pause of the load would spoil. */
 const maxSequencesInPause = 2;
 
@@ -76,9 +53,9 @@ const breaksConnections = (trial: FaultsOfTrial): boolean => stepsOf(trial).some
 export const loadBackgrounds: readonly Background[] = [
   {
     name: "pause of the load",
-    chance: 0.15,
+    chance: 0.07,
     draw(trial, { random }) {
-      if (!stepsOf(trial).every(({ kind }) => kindsWithoutLoad.includes(kind))) return [];
+      if (stepsOf(trial).some(({ kind }) => needsLoad(kind))) return [];
       if (trial.sequences.length > maxSequencesInPause) return [];
       // The load rests across such a restart anyway, and for longer than a background lasts (restarts.ts).
       if (trial.sequences.some((sequence) => sequence.idle_ms !== undefined && nodesRestartedBy(sequence).length > 0))
@@ -91,12 +68,12 @@ export const loadBackgrounds: readonly Background[] = [
   },
   {
     name: "large values",
-    chance: 0.2,
+    chance: 0.12,
     draw: (trial, context) => (has(trial, "load-pause", "large-values") ? [] : largeValuesOf(context, 256)),
   },
   {
     name: "slow clients",
-    chance: 0.15,
+    chance: 0.07,
     draw(trial, { random }) {
       if (has(trial, "load-pause", "slow-clients") || breaksConnections(trial)) return [];
       // At the low end, a transaction of a few short answers lasts for seconds. At the high end, only streams lag.
@@ -105,7 +82,7 @@ export const loadBackgrounds: readonly Background[] = [
   },
   {
     name: "clients that hang up",
-    chance: 0.1,
+    chance: 0.05,
     draw(trial, { random, group }) {
       // The clients of a node can have only one fault that kills them, breaks their connections or repeats requests.
       const isTaken = has(trial, "client-death", "duplicate-requests") || breaksConnections(trial);

@@ -23,6 +23,7 @@ import {
   cutStep,
   type OutageKind,
   type SequenceBuilder,
+  type UntimedStep,
   type WeightedOutages,
 } from "./common/sequence-builder.js";
 
@@ -63,14 +64,50 @@ export const withMinority =
   (context) =>
     hasMinority(context) ? drawSteps(newSequence(context)) : [];
 
+/** A step that waits for the first write of a new leader gives up at this time of its sequence. */
+const replacedBy = 2.5;
+
+/** Adds a step that lasts until a new leader has acknowledged a write, and then for `lingerMs`. */
+function addUntilReplaced(sequence: SequenceBuilder, startAt: number, step: UntimedStep, lingerMs: number): void {
+  sequence.add(startAt, replacedBy - startAt, { ...step, until: "first-write", linger_ms: lingerMs });
+}
+
+/** A time in which a node can act on what it has just received. */
+const drawLingerMs = ({ random }: SequenceBuilder): number => Math.ceil(logUniform(random, 40, 150));
+
+interface Hold extends Pick<PlannedPause, "node" | "peers"> {
+  readonly startAt: number;
+  /** The first link is released this long after the first write of the new leader. */
+  readonly lingerMs: number;
+}
+
+/**
+ * Holds back all that a leader receives until it has been replaced. Its links are then released one by one in a drawn
+ * order, so it acts on the old messages of one peer before it hears from the next. Returns the last link's `linger_ms`.
+ */
+function holdInboundLinks(sequence: SequenceBuilder, { node, peers, startAt, lingerMs }: Hold): number {
+  const gapMs = drawLingerMs(sequence);
+  for (const [index, peer] of sequence.random.shuffle(peers).entries())
+    addUntilReplaced(sequence, startAt, cutStep([`${peer}>${node}`], "stall"), lingerMs + index * gapMs);
+  return lingerMs + (peers.length - 1) * gapMs;
+}
+
 /**
  * Cuts the leader off from its peers until it has been replaced, while its clients still reach it. A leader that does
  * not make sure of its majority then answers from its old state, or acknowledges writes that no other node has.
  */
 export function isolatedLeader(sequence: SequenceBuilder): readonly Sequence[] {
-  const [leader = ""] = sequence.roles;
-  const length = sequence.between(1.3, 1.9);
-  sequence.add(0, length, sequence.outageStep(sequence.random.pick(cutModes), leader));
+  const [leader = "", ...peers] = sequence.roles;
+  const mode = sequence.random.pick(cutModes);
+  const lingerMs = drawLingerMs(sequence);
+
+  if (mode === "stall") {
+    const outbound = peers.map((peer) => `${leader}>${peer}`);
+    const lastLingerMs = holdInboundLinks(sequence, { node: leader, peers, startAt: 0, lingerMs });
+    addUntilReplaced(sequence, 0, cutStep(outbound, mode), sequence.random.integer(lingerMs, 2 * lastLingerMs));
+  } else {
+    addUntilReplaced(sequence, 0, sequence.outageStep(mode, leader), lingerMs);
+  }
   return sequence.finish();
 }
 
@@ -109,7 +146,8 @@ export function stalledLeader(sequence: SequenceBuilder): readonly Sequence[] {
  * fault (run/execute/real/background-readers.ts). The fault
  * `late-answers` provokes the same bug, but waits for each step instead of timing it.
  *
- * Each of the timeline's first three lines has variants.
+ * Each of the timeline's first three lines has variants. In half of the sequences, the pause ends with the first write of
+ * the new leader, and the inbound links are not delayed, but held and then released one by one.
  */
 export function staleLeader(sequence: SequenceBuilder): readonly Sequence[] {
   const { random, roles } = sequence;
@@ -120,6 +158,14 @@ export function staleLeader(sequence: SequenceBuilder): readonly Sequence[] {
   const resumeAt = pauseAt + sequence.between(1.4, 1.9);
   const pause = { node, peers, pauseAt, resumeAt };
   disturbOutboundLinks(sequence, pause);
+
+  if (targetsLeader && random.chance(0.5)) {
+    const lingerMs = drawLingerMs(sequence);
+    holdInboundLinks(sequence, { node, peers, startAt: sequence.between(0.02, 0.1), lingerMs: 2 * lingerMs });
+    addUntilReplaced(sequence, pauseAt, sequence.outageStep(sequence.drawOutageKind(processOutages), node), lingerMs);
+    return sequence.finish();
+  }
+
   disturbInboundLinks(sequence, pause);
 
   // One in ten of these sequences disturbs only the links.

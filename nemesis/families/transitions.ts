@@ -9,7 +9,7 @@
 // `interruptions.ts` draws the first and the last line. No code here is for one particular system. All times are in
 // elections, and role 1 is the leader at the start (`common/sequence-builder.ts`).
 import { groupsThreshold } from "../../cluster/index.js";
-import type { Sequence } from "../trial.js";
+import { minStepMs, type Sequence } from "../trial.js";
 import { logUniform } from "./common/distributions.js";
 import { hasMinority, newSequence, type TrialContext } from "./common/family.js";
 import { currentLeader, cutStep, type SequenceBuilder, type WeightedOutages } from "./common/sequence-builder.js";
@@ -63,8 +63,7 @@ export function duringElection(context: TrialContext): readonly Sequence[] {
 /** Lets a node miss some writes, and interrupts its catch-up, up to three times in a row. */
 export function duringCatchUp(context: TrialContext): readonly Sequence[] {
   if (!hasMinority(context)) return [];
-  const sequence = newSequence(context);
-  return afterAbsence(sequence, "catch-up", Math.max(fromMs(sequence, 400), sequence.between(0.2, 0.8)));
+  return afterAbsence(newSequence(context), "catch-up", context.random.integer(20, 40));
 }
 
 /**
@@ -74,20 +73,22 @@ export function duringSnapshotTransfer(context: TrialContext): readonly Sequence
   const { sent, receiving, received } = context.limits.system.snapshotLines ?? {};
   if (!hasMinority(context) || (sent ?? receiving ?? received) === undefined) return [];
 
-  // How soon a node needs a snapshot depends on the rate of writes, and not on the length of an election.
-  const sequence = newSequence(context);
-  return afterAbsence(sequence, "snapshot-transfer", fromMs(sequence, logUniform(context.random, 1_200, 5_000)));
+  return afterAbsence(newSequence(context), "snapshot-transfer", Math.ceil(logUniform(context.random, 60, 300)));
 }
+
+/** A node is absent until it has missed its writes, but a slow load gets no longer than this for each, or in all. */
+const maxAbsenceMs = { perWrite: 40, total: 5_000 };
 
 function afterAbsence(
   sequence: SequenceBuilder,
   during: "catch-up" | "snapshot-transfer",
-  absentFor: number,
+  missedWrites: number,
 ): readonly Sequence[] {
   const { random, roles, limits } = sequence;
   const [leader = "", role = ""] = roles;
   const startAt = fromMs(sequence, stretchFirstMs);
-  const faultCount = limits.system.needsSurvivor === true ? 1 : random.integer(2, 3);
+  const absentFor = fromMs(sequence, Math.min(maxAbsenceMs.total, missedWrites * maxAbsenceMs.perWrite));
+  const faultCount = limits.system.needsSurvivor === true ? 1 : random.integer(1, 3);
   const lastAt = startAt + absentFor + 1.5 * faultCount;
 
   // Slow links stretch each round trip, and a slow disk stretches the storing of what has come.
@@ -103,11 +104,11 @@ function afterAbsence(
     [{ kind: "terminate", target: named(role) }, 1],
   ]);
   if (absence === null) return [];
-  sequence.add(startAt, absentFor, absence);
+  sequence.add(startAt, absentFor, { ...absence, until: "writes", write_count: missedWrites, linger_ms: minStepMs });
 
   // An admin action such as a compaction may drop the log that the node needs.
   const adminAction = drawAllowed(sequence, adminActionsOf(sequence, leader, 1));
-  if (adminAction !== null && random.chance(0.3)) sequence.add(startAt + 0.6 * absentFor, 0.3 * absentFor, adminAction);
+  if (adminAction !== null && random.chance(0.3)) sequence.add(startAt + 0.1 * absentFor, 0.3 * absentFor, adminAction);
 
   // The first sign of a catch-up is the handshake of a connection, which is some round trips before the data.
   const maxDelayMs = during === "catch-up" ? 4 * latencyMs : latencyMs / 4;
@@ -116,7 +117,8 @@ function afterAbsence(
   const minDelayMs = during === "snapshot-transfer" && hasSeveralGroups ? Math.ceil(1.4 * latencyMs) : 0;
   const delays = { minDelayMs, maxDelayMs };
 
-  let nextAt = startAt + absentFor;
+  // The absence may end early, and the first interruption waits for that anyway.
+  let nextAt = startAt + 0.1 * absentFor;
   for (let count = 0; count < faultCount; count += 1) {
     // After a fault of the source, the node may catch up at once from another one. So that fault tends to come last.
     const peerChance = count === faultCount - 1 ? 0.7 : 0.15;

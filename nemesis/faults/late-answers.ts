@@ -65,6 +65,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
   async function waitForRead(control: NodeControl): Promise<void> {
     const reads = (): number => control.clients().counts(leader).readsCalled;
     const before = reads();
+    control.requestBurst();
     await control.pollUntil(() => reads() > before, maxReadWaitMs);
     await control.wait(travelMs);
   }

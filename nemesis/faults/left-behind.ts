@@ -74,7 +74,11 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
         findings.missed_writes = writeCount() - before.writes;
         return findings.missed_writes;
       };
-      await control.pollUntil(() => countMissedWrites() >= writes, maxWaitMs);
+      const hasMissedEnough = (): boolean => {
+        control.requestBurst("workload");
+        return countMissedWrites() >= writes;
+      };
+      await control.pollUntil(hasMissedEnough, maxWaitMs);
       // The target may have been a leader without Minos knowing it, for example of an internal group that the system
       // does not report. The others must then hold an election before they can write, so the first write gets longer.
       await control.pollUntil(() => countMissedWrites() > 0, control.recoveryMs);

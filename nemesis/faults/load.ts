@@ -25,6 +25,29 @@ export const minBytesPerS = 20;
 /** If the load has written no large value after this time, its workload is taken to have none. */
 const firstLargeValueWithinMs = 2_000;
 
+/** The kinds that take effect, and are confirmed, without any operation. */
+const kindsWithoutLoad: readonly string[] = [
+  "partition",
+  "link-latency",
+  "pause",
+  "pause-program",
+  "kill",
+  "kill-again",
+  "terminate",
+  "restart",
+  "operation",
+  "member-add",
+  "member-remove",
+  "member-replace",
+  "clock-jump",
+  "clock-drift",
+  "clock-strobe",
+  "clock-rate",
+];
+
+/** Whether a kind of fault waits for a write, for a call that a write causes, or for the traffic that it makes. */
+export const needsLoad = (kind: string): boolean => !kindsWithoutLoad.includes(kind);
+
 const noCounts: LoadChangeCounts = { affected: 0, unaffected: 0, open: 0, heldBack: 0 };
 
 /** What a confirmation sees of a change of the load. */

@@ -10,7 +10,7 @@ import { messageOf } from "../../common/index.js";
 import type { ClientControl } from "./client-control.js";
 import { confirm, type Polling } from "./confirm.js";
 import type { ExecutorLimits } from "../executors/contract.js";
-import type { TrialHooks } from "../executors/trials.js";
+import type { BurstOf, TrialHooks } from "../executors/trials.js";
 import { Damager } from "./damage/damager.js";
 import type { DiskDamage } from "./disk-damage.js";
 import { MemberChanges, type IsPastDeadline } from "./member-changes.js";
@@ -37,8 +37,8 @@ export interface NodeControlOptions
   readonly pointMemory?: PointMemory | undefined;
   /** The clients of the load. With null, no fault that needs them can be carried out. */
   readonly clients: ClientControl | null;
-  /** Lets the run choose the writes that follow an error of a disk. */
-  readonly hooks?: Pick<TrialHooks, "aroundDiskError"> | undefined;
+  /** Lets the run choose the writes that follow an error of a disk, and wakes a resting load. */
+  readonly hooks?: Pick<TrialHooks, "aroundDiskError" | "requestBurst"> | undefined;
   /**
    * Called when work on a membership change begins. Returns the function that tells whether its time is up. By
    * default, a change may take most of the time limit of an action's `begin` or `end`.
@@ -90,6 +90,11 @@ export class NodeControl {
   /** Calls `inject`, which begins or ends an error of a disk. The run may then choose the writes that follow. */
   aroundDiskError<T>(inject: () => Promise<T>): Promise<T> {
     return this.options.hooks?.aroundDiskError?.(inject) ?? inject();
+  }
+
+  /** Makes a load that rests between bursts send some operations now. Call it while a fault waits for operations. */
+  requestBurst(of?: BurstOf): void {
+    this.options.hooks?.requestBurst?.(of);
   }
 
   /** Sends SIGKILL, or the system's own stop signal. */

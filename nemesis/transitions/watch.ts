@@ -26,6 +26,8 @@ export interface TransitionWatchOptions extends Layout {
   readonly newLinesOf?: ((node: NodeName) => readonly string[]) | undefined;
   /** Whether a function of the workload may change the data. */
   readonly mayWrite: (name: string) => boolean;
+  /** Whether the trial with this number needs to know of a transition at once. Default: each does. */
+  readonly isAwaitedIn?: (trial: number) => boolean;
   /** The clock of the history. */
   readonly nowNs: () => TimeNs;
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
@@ -33,7 +35,7 @@ export interface TransitionWatchOptions extends Layout {
 }
 
 /** The time between two looks at the links and the logs. */
-const lookEveryMs = { urgent: 20, normal: 100 };
+const lookEveryMs = { urgent: 20, normal: 100, unawaited: 250 };
 /** A catch-up may rest for about an election timeout, for example until the next heartbeat. These are the bounds. */
 const quietMs = { min: 500, max: 2_000 };
 
@@ -49,6 +51,8 @@ export class TransitionWatch {
   readonly #catchUps: CatchUps;
   readonly #transfers: SnapshotTransfers;
   #writeCount = 0;
+  /** False during a trial that only counts its transitions. A few looks a second are enough for that. */
+  isAwaited = true;
   /** The pauses and partitions that are on, by the index of the fault. */
   readonly #outages = new Map<number, Outage>();
   readonly #exited = new Map<NodeName, Outage>();
@@ -86,7 +90,8 @@ export class TransitionWatch {
       this.#transfers.tick(nowNs());
       this.#catchUps.tick(nowNs());
       for (const transition of this.#sightings.takeEnded()) record(transition);
-      await delay(this.isUrgent ? lookEveryMs.urgent : lookEveryMs.normal, signal);
+      const awaitedMs = this.isUrgent ? lookEveryMs.urgent : lookEveryMs.normal;
+      await delay(this.isAwaited ? awaitedMs : lookEveryMs.unawaited, signal);
     }
 
     for (const sighting of this.#sightings.all) this.#sightings.end(sighting, false);
@@ -108,6 +113,8 @@ export class TransitionWatch {
   see(event: HistoryEvent): void {
     if (event.type === "ok" && this.options.mayWrite(event.function)) this.#writeCount += 1;
     if (event.type === "fault") this.#seeFault(event);
+    if (event.type === "runner" && event.what === "trial-begin")
+      this.isAwaited = this.options.isAwaitedIn?.(event.detail.trial) ?? true;
     if (event.type !== "node") return;
 
     const node = event.node as NodeName;

@@ -23,6 +23,7 @@ import {
   kindsWith,
   limitsOf,
   faultsOf,
+  hasBursts,
   isBackToBack,
   type Executor,
   type ExecutorRun,
@@ -58,6 +59,8 @@ import type { PreparedTest } from "../prepare/test.js";
 import { createTransitionWatch } from "./transitions.js";
 import { watchPrefix } from "./watch-prefix.js";
 import type { WrittenOnce } from "./between-trials/written-once.js";
+import { BurstLoad } from "./load/burst-load.js";
+import { Bursts } from "./load/bursts.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
   /** Interrupts the run, which then heals its faults and stops its nodes. */
@@ -77,6 +80,8 @@ const loadAfterViolationNs = 3e9;
  */
 const unbatchedRatePerS = 1_000;
 const progressEveryMs = 250;
+/** A run with bursts shares its machine with many others, so its nemesis looks at its targets only this often. */
+const restingPollMs = 50;
 /** The reason for ending a run early when a violation was seen. */
 const byViolation = { reason: "a violation was seen", cause: "violation" } as const;
 
@@ -95,6 +100,7 @@ export class Execution {
   #bootMs = 0;
   #workload: WorkloadRun | null = null;
   #executor: Executor | null = null;
+  #bursts: Bursts | null = null;
   /** Recognises elections, catch-ups and the like. Only a run with trials has it. */
   #transitions: TransitionWatch | null = null;
   /** The report of the final heal, or null before it. */
@@ -112,14 +118,14 @@ export class Execution {
     /** Where the run keeps its files. Only a run in virtual time can do without a folder. */
     private readonly folder: RunFolder | null,
   ) {
-    const { system, signal, observer, freezeForMs: waitMs = null } = input;
+    const { signal, observer, freezeForMs: waitMs = null } = input;
     const note = (text: string): void => observer.note(text);
     const directory = folder?.directory.path;
     const recording = new Recording(note);
     this.#recording = recording;
 
     const runtime =
-      cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, system, directory, recording));
+      cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, input, directory, recording));
     if (runtime === null) throw new Error("a run on real nodes needs a folder for its files, but none was given");
     this.#runtime = runtime;
     this.#isVirtual = runtime.inside !== undefined;
@@ -135,6 +141,7 @@ export class Execution {
       },
       removedNodes: () => this.#removedNodes(),
       isUrgent: () => this.#transitions?.isUrgent === true,
+      mayRest: () => this.#bursts?.loadRests === true && this.#transitions?.isAwaited !== true,
       onDivergence: () => this.#endByViolation(),
     });
     this.#freeze =
@@ -304,12 +311,21 @@ export class Execution {
       recordsSessions: !this.#isVirtual || hasSessions(plan.consistency),
     });
     const { changes } = loop;
+    const bursts = new Bursts(driver);
+    this.#bursts = bursts;
+    bursts.onChange(loop.wake);
+    recorder.subscribe((event) => bursts.see(event));
 
     this.#workload = createLoad(this.input, groups, recording.note, this.cluster.clients);
     const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
-    const changedLoad = new ChangedLoad(this.#workload.load, changes, (request) =>
-      mayWrite(request, this.input.workload),
+    const burstLoad = new BurstLoad(
+      this.#workload.load,
+      bursts,
+      workloads,
+      nodes.length,
+      createRandom(plan.seed, "bursts"),
     );
+    const changedLoad = new ChangedLoad(burstLoad, changes, (request) => mayWrite(request, this.input.workload));
     const workload = withReadsBeforeWrites(this.input, withLoad(this.#workload, changedLoad), workloads, recorder);
     const { run, hooks, writtenOnce, checks } = betweenTrials(this.input, workload, {
       workloads,
@@ -324,6 +340,8 @@ export class Execution {
       driver,
       firstThread: threadCount,
       changes,
+      bursts,
+      isCongested: runtime.isCongested,
       onViolation: (violation) => {
         if (this.input.live !== false) this.#onViolation(violation, driver);
       },
@@ -333,12 +351,12 @@ export class Execution {
 
     const transitionsOver = new AbortController();
     const watchingTransitions = this.#watchTransitions(recorder, driver, transitionsOver.signal);
-    const nemesis = this.#createExecutor(loop, recorder, hooks);
+    const nemesis = this.#createExecutor(loop, bursts, recorder, hooks);
     this.#executor = nemesis;
 
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run, workloads);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
-    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, workloads, changes };
+    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, workloads, changes, bursts };
     const readInBackground = (signal: AbortSignal) => runBackgroundReaders(readerOptions, signal);
     const waitForFirstWrite = () => untilFirstWrite(this.input, recorder, recording, runtime);
     this.#collectors.beforeLoad();
@@ -414,6 +432,7 @@ export class Execution {
       clock: driver,
       isVirtual: on.isVirtual === true,
       isUrgent: this.#freeze !== null,
+      loadRests: hasBursts(plan.nemesis),
       onGivenUp: (why) => this.#recording.note(`the run is judged only at its end from now on: ${why}`),
       onViolation: (violation) => this.#onViolation(violation, driver),
     });
@@ -506,7 +525,7 @@ export class Execution {
     return new Set(refused.map(({ node }) => node));
   }
 
-  #createExecutor(loop: RunLoop, recorder: Recorder, hooks: TrialHooks): Executor {
+  #createExecutor(loop: RunLoop, bursts: Bursts, recorder: Recorder, hooks: TrialHooks): Executor {
     const { plan, system } = this.input;
     const minInFlight = plan.requirements.in_flight_at_fault;
     // In back-to-back trials, a fault may last only a millisecond. So by default it is prolonged until one operation
@@ -516,7 +535,7 @@ export class Execution {
       underWay: () => loop.operationsUnderWay,
       called: () => loop.counts.called,
       minCalled,
-      isPaused: () => loop.changes.paused !== null,
+      isPaused: () => loop.changes.paused !== null || bursts.loadRests,
     };
 
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
@@ -530,12 +549,13 @@ export class Execution {
       limits: {
         ...limitsOf(system.timing),
         ...limitsOfElection(this.input),
+        ...(hasBursts(plan.nemesis) && { pollMs: restingPollMs }),
         recoveryMs: plan.recovery_bound_ms,
         slowRestartMs: bootsPerRestart * this.#bootMs,
       },
       groups: () => targetedGroups(this.#watch.groups(), { plan, system }),
       services: system.services,
-      leaderOf: this.#watch.leaderOf,
+      leaderOf: this.#watch.awaitedLeaderOf,
       record: (event) => this.#recording.recordFault(event),
       interrupted: this.input.signal,
       subscribe: (listener) => recorder.subscribe(listener),

@@ -64,6 +64,7 @@ export class RunLoop {
   /** The operations so far, as the history shows them. */
   readonly counts = { called: 0, ok: 0, fail: 0, info: 0 };
   #failure: Error | null = null;
+  #drive: Drive | null = null;
   /** What a nemesis does to the clients. */
   readonly clients: ClientFaults;
   /** What a nemesis does to the load. */
@@ -131,6 +132,9 @@ export class RunLoop {
     for (const thread of this.#threads) thread.connected = null;
   }
 
+  /** Asks the generator again at once, because it has new work of which no timer and no answer tells. */
+  readonly wake = (): void => this.#drive?.pump();
+
   /** Ends all open operations as indeterminate. */
   hangUp(): void {
     for (const { thread, open } of this.#threads) if (open !== null) this.options.driver.retire(thread);
@@ -156,7 +160,8 @@ export class RunLoop {
       };
       const { clients, changes, counts } = this;
       const loopState = { ...this.options, threads: this.#threads, clients, changes, counts };
-      new Drive(loopState, generator, signal, keepGoing, ended).pump();
+      this.#drive = new Drive(loopState, generator, signal, keepGoing, ended);
+      this.#drive.pump();
     });
   }
 }

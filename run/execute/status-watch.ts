@@ -13,6 +13,7 @@ import {
   type NodeName,
   type Runtime,
   type StatusSample,
+  type StatusUrgency,
 } from "../../cluster/index.js";
 import { judgedStatuses } from "../judged-statuses.js";
 import { recordOfLeaderChange } from "./cluster-records.js";
@@ -31,7 +32,12 @@ export interface StatusWatchOptions {
   readonly removedNodes?: () => readonly NodeName[];
   /** Whether a fault may be waiting for a change of the statuses, other than for a new leader. */
   readonly isUrgent?: () => boolean;
+  /** Whether the nodes may be asked only seldom, unless somebody waits for a leader. Default: never. */
+  readonly mayRest?: () => boolean;
 }
+
+/** Two questions for the leader within this time come from somebody who waits for a change. */
+const waitingWithinMs = { min: 8, max: 150 };
 
 /**
  * The groups at which faults aim: the first one of each set of nodes (cluster/thresholds.ts). A fault hits nodes, and so
@@ -57,6 +63,9 @@ export class StatusWatch {
    * whose own invariants notice a divergence sooner.
    */
   #agreement: Agreement | null;
+  /** When `awaitedLeaderOf` was last called, and when that last looked like a wait. */
+  #askedMs = -Infinity;
+  #awaitedMs = -Infinity;
 
   constructor(private readonly options: StatusWatchOptions) {
     this.#agreement = options.runtime.inside === undefined ? new Agreement() : null;
@@ -71,6 +80,16 @@ export class StatusWatch {
   readonly currentGroups = (): readonly GroupLayout[] => this.#view.groupsWithout(this.options.removedNodes?.() ?? []);
   readonly leaderOf = (group: number): NodeName | null =>
     this.#view.leaderOf(group, this.options.runtime.nowMs(), this.options.removedNodes?.());
+
+  /** `leaderOf` for a caller that may ask again and again. The nodes are asked more often while it does. */
+  readonly awaitedLeaderOf = (group: number): NodeName | null => {
+    const nowMs = this.options.runtime.nowMs();
+    const sinceMs = nowMs - this.#askedMs;
+    if (sinceMs >= waitingWithinMs.min && sinceMs <= waitingWithinMs.max) this.#awaitedMs = nowMs;
+    this.#askedMs = nowMs;
+    return this.leaderOf(group);
+  };
+
   readonly latest = (node: NodeName): StatusSample | null => this.#latest.get(node) ?? null;
 
   readonly statusOf = (node: NodeName, group: number): GroupStatus | null => {
@@ -92,7 +111,7 @@ export class StatusWatch {
     const { runtime } = this.options;
     runtime.sample(
       (samples) => this.#onSamples(samples),
-      () => this.#isElecting() || this.options.isUrgent?.() === true,
+      () => this.#urgency(),
     );
 
     const expectedGroups = nodeSetCountOf(plan, system) * groupsPerNodeSet(thresholdsIn(plan.thresholds));
@@ -116,6 +135,13 @@ export class StatusWatch {
         hint,
       );
     return leaderless();
+  }
+
+  #urgency(): StatusUrgency {
+    const { runtime, isUrgent, mayRest } = this.options;
+    const isAwaited = runtime.nowMs() - this.#awaitedMs <= waitingWithinMs.max;
+    if (mayRest?.() === true && !isAwaited) return "resting";
+    return this.#isElecting() || isUrgent?.() === true ? "urgent" : "normal";
   }
 
   /** Whether some group lacks a leader. Sampling is then faster, because a fault may be waiting for the new one. */

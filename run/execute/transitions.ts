@@ -4,7 +4,7 @@ import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { logFile, type Cluster, type NodeName, type Runtime } from "../../cluster/index.js";
 import type { TimeNs } from "../../history/index.js";
-import { faultsOf, trialsIn, TransitionWatch } from "../../nemesis/index.js";
+import { faultsOf, hasBursts, stepsOf, trialsIn, TransitionWatch } from "../../nemesis/index.js";
 import { signaturesOf } from "../../workloads/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 import type { Recording } from "./recording.js";
@@ -41,6 +41,10 @@ export function createTransitionWatch(test: PreparedTest, context: TransitionsCo
     leaderOf: statuses.leaderOf,
     newLinesOf: readsLogs ? followLogs(cluster.nodes, directory) : undefined,
     mayWrite: (name) => signatures.get(name)?.reads !== true,
+    isAwaitedIn(number) {
+      const trial = trialsIn(plan.nemesis)[number - 1];
+      return trial === undefined || !hasBursts(plan.nemesis) || stepsOf(trial).some(({ when }) => when !== undefined);
+    },
     nowNs,
     delay: runtime.delay,
     record: (detail) => recording.record({ type: "runner", what: "transition", detail }),

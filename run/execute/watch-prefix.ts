@@ -29,6 +29,8 @@ export interface PrefixWatch {
   readonly isVirtual: boolean;
   /** Whether the checks follow each other closely, so that a freeze of the nodes comes soon. Default: false. */
   readonly isUrgent?: boolean;
+  /** Whether the load mostly rests, so that there is seldom much to check. Default: false. */
+  readonly loadRests?: boolean;
   /** Called at most once, and never while the recorder writes an event. */
   onViolation(violation: Violation): void;
   /** Called at most once, if the checks end early. The finished run is still judged. */
@@ -39,7 +41,7 @@ export interface PrefixWatch {
 const realBudget = { timeMs: 150 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
 /** The shortest pause between two checks. Each check judges some old operations again, so rare checks cost far less. */
-const minRealPauseNs = { normal: 500e6, urgent: 50e6 };
+const minRealPauseNs = { resting: 1_000e6, normal: 500e6, urgent: 50e6 };
 /**
  * Once this many answers are unchecked, the next check does not wait for `minRealPauseNs`. More answers would make the
  * check long, and it would delay the clients.
@@ -71,7 +73,8 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   const { history } = recorder;
   // The time limit of one check. Only a user's checker in an endless loop takes this long.
   const timeoutMs = isVirtual ? 60_000 : 10_000;
-  const minPauseNs = minRealPauseNs[watch.isUrgent === true ? "urgent" : "normal"];
+  const usualPauseNs = watch.loadRests === true ? minRealPauseNs.resting : minRealPauseNs.normal;
+  const minPauseNs = watch.isUrgent === true ? minRealPauseNs.urgent : usualPauseNs;
   const prefix = growingRun({
     ...watch.known,
     mode: "run",

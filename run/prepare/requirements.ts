@@ -26,6 +26,7 @@ import {
   isBackToBack,
   kindsWith,
   shortestFaultMs,
+  hasBursts,
   unseatsLeader,
   type Schedule,
 } from "../../nemesis/index.js";
@@ -63,6 +64,8 @@ const minRatePerS = 100;
  * waive the rest of them, so such a run keeps the requirements of presets down to this rate.
  */
 const minRateOfSeveralPerS = 40;
+/** A load of bursts offers about this many operations a second, whatever the rate of its plan. */
+const rateOfBurstsPerS = 20;
 const tooFewOperations = (limitPerS: number): string => `there are fewer than ${limitPerS} operations/s`;
 
 /**
@@ -230,8 +233,9 @@ function plannedTestOf(
   const nodes = options.groups.flatMap(({ members, spares = [] }) => [...members, ...spares]);
   const { servers, clientsRoute, onlyLeaderServes } = servingOf(system, nodes);
 
+  const offeredPerS = hasBursts(schedule) ? Math.min(ratePerS, rateOfBurstsPerS) : ratePerS;
   // If only leaders serve, only their share of the load is expected to succeed, and a follower may complete nothing.
-  const operations = (timeLimitMs / 1000) * (ratePerS / (onlyLeaderServes ? replication : 1));
+  const operations = (timeLimitMs / 1000) * (offeredPerS / (onlyLeaderServes ? replication : 1));
 
   return {
     timeLimitMs,
@@ -255,6 +259,8 @@ function plannedTestOf(
     isVirtual: on.isVirtual === true,
     electsLeaders: system.electsLeaders === true,
     electionTimeoutMs,
+    operationTimeoutMs: options.operationTimeoutMs,
+    hasBursts: hasBursts(schedule),
     fitsFewElections: fitsFewElections({ timeLimitMs, electionTimeoutMs }),
     allNodesServe: nodes.every((node) => servers.includes(node)),
     clientsRoute,

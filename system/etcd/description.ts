@@ -16,7 +16,14 @@ import { membership } from "./membership.js";
 import { adminActions } from "./admin-actions.js";
 import { digest, verificationVariables } from "./self-checks.js";
 import { statusReader } from "./status.js";
-import { progressVariables, snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
+import {
+  catchUpVariables,
+  progressVariables,
+  snapshotLines,
+  thresholdArgs,
+  thresholds,
+  watchThresholds,
+} from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
 
 /** The default of etcd. */
@@ -80,14 +87,18 @@ export async function describeEtcd(
     claimsDurability: settings.fsync === "on",
     adminActions,
     membership,
-    thresholds: thresholdsOf(release.version),
+    thresholds,
     watchThresholds,
     snapshotLines,
     ...upgrades,
     launch: (context) => ({
       program,
       args: argsOf(context, release, settings),
-      environment: { ...progressVariables(release.version), ...verificationVariables(context) },
+      environment: {
+        ...progressVariables(release.version, context),
+        ...catchUpVariables(release.version, context),
+        ...verificationVariables(context),
+      },
     }),
     status: statusReader(),
     digest,

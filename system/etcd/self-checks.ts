@@ -31,9 +31,9 @@ export async function digest({ admin, signal }: DigestSite): Promise<Digest> {
 }
 
 /**
- * Makes etcd 3.6 and later panic if one of its assertions fails. They cost processor time, so only the runs that search
- * for rare bugs get them, which are those with thresholds. The value `all` is not used, because it also checks the
+ * Makes etcd 3.6 and later panic if one of its assertions fails. They compare all data after each batch of writes, so
+ * only the runs that draw the threshold `assertions` get them. The value `all` is not used, because it also checks the
  * files at each shutdown, and expects a commit index that a correct member may have lost in an earlier crash.
  */
 export const verificationVariables = ({ thresholds }: NodeContext): Readonly<Record<string, string>> =>
-  Object.keys(thresholds).length === 0 ? {} : { ETCD_VERIFY: "assert" };
+  thresholds["assertions"] === 1 ? { ETCD_VERIFY: "assert" } : {};

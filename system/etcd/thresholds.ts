@@ -3,32 +3,35 @@
 import type { NodeContext, System } from "../../cluster/index.js";
 
 /**
- * Whether this is etcd 3.4 or 3.5. These have no flag for how many entries a leader keeps behind its snapshot, and some
- * of their flags have the prefix `experimental`.
+ * Whether this is etcd 3.4 or 3.5. Some of their flags have the prefix `experimental`.
  */
 const isBefore36 = (version: string): boolean => /^3\.[45]\./.test(version);
 
-export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> => ({
+export const thresholds: NonNullable<System["thresholds"]> = {
   "snapshot-count": [50, 200, 1_000],
-  ...(isBefore36(version) ? {} : { "snapshot-catchup-entries": [10, 50, 200] }),
+  "snapshot-catchup-entries": [5, 10, 50],
   // etcd commits writes to its database in batches, whose size and age these two flags limit. Smaller values are left
   // out on purpose. A database that commits after each write would still have a write that the Raft log has lost, and
   // so would hide that loss.
   "backend-batch-limit": [50, 1_000],
   "backend-batch-interval-ms": [25, 50, 100],
   "compaction-batch-limit": [50, 200],
-});
+  "progress-notify-ms": [300, 1_000, 3_000],
+  assertions: [0, 0, 0, 1],
+};
 
 /**
  * The thresholds for workloads with watchers. A compaction removes old revisions in batches. With tiny batches, the
  * last one is often exactly full, which is otherwise a rare case in etcd's code. Tiny batches make compactions slow, so
  * they are used only where clients read old revisions and could notice a mistake, as watchers do.
  */
-export const watchThresholds = { "snapshot-count": [50, 200], "compaction-batch-limit": [3, 4] } as const;
+export const watchThresholds = { "snapshot-count": [20, 50], "compaction-batch-limit": [3, 4] } as const;
 
 /** The command-line flags for the run's thresholds. */
-export const thresholdArgs = (version: string, { thresholds }: NodeContext): readonly string[] =>
-  Object.entries(thresholds).flatMap(([name, value]) => {
+export const thresholdArgs = (version: string, context: NodeContext): readonly string[] =>
+  Object.entries(context.thresholds).flatMap(([name, value]) => {
+    if (name === "progress-notify-ms" || name === "assertions") return [];
+    if (name === "snapshot-catchup-entries" && isBefore36(version)) return [];
     if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;
     if (name !== "compaction-batch-limit") return `--${name}=${value}`;
 
@@ -40,11 +43,21 @@ export const thresholdArgs = (version: string, { thresholds }: NodeContext): rea
   });
 
 /**
- * Makes etcd send an idle watcher a progress notification every 100 ms, instead of every ten minutes. A version without
- * the option ignores the variable.
+ * Sets how many entries a leader keeps behind its snapshot, in a version before 3.6. Only late releases of 3.5 have that
+ * option. The others would refuse a flag, but they ignore this variable, and keep 5,000 entries.
  */
-export const progressVariables = (version: string): Readonly<Record<string, string>> => ({
-  [`ETCD_${isBefore36(version) ? "EXPERIMENTAL_" : ""}WATCH_PROGRESS_NOTIFY_INTERVAL`]: "100ms",
+export function catchUpVariables(version: string, context: NodeContext): Readonly<Record<string, string>> {
+  const entries = context.thresholds["snapshot-catchup-entries"];
+  if (entries === undefined || !isBefore36(version)) return {};
+  return { ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: String(entries) };
+}
+
+/**
+ * Makes etcd send an idle watcher a progress notification every 100 ms, or as the thresholds say, instead of every ten
+ * minutes. A version without the option ignores the variable.
+ */
+export const progressVariables = (version: string, context: NodeContext): Readonly<Record<string, string>> => ({
+  [`ETCD_${isBefore36(version) ? "EXPERIMENTAL_" : ""}WATCH_PROGRESS_NOTIFY_INTERVAL`]: `${context.thresholds["progress-notify-ms"] ?? 100}ms`,
 });
 
 /** The log lines by which Minos sees that a member has taken a snapshot, or has received one from its leader. */

@@ -101,6 +101,9 @@ Several misses led to a change of the search, so the hunts of one row may be of 
 The earlier search gave each run one workload. On two faster cores, it found etcd-20418 in 4 of 4 hunts (83 to 239 s), zookeeper-4925 in 3 of 4,
 etcd-19179 and etcd-15247 in 1 of 2 each, etcd-20221 in 2 of 2, and the bug of Ratis in 3 of 3. It tried fewer kinds of faults, and each of them far more often. This page in commit \`1d479ee6\` has its other results.`,
     ...ofBugs("hunted", results),
+    "## The bugs of `deep`, in plain hunts",
+    "Nobody should have to know the preset `deep`, or the right workload, to find these bugs.",
+    ...ofBugs("hunted-deep", results),
     "## Bugs in two libraries for Raft",
     `We have found no public report of these bugs, and we knew both when we built the search. The stale read of Apache Ratis 3.3.0 was first found by reading
 its source, and not by Minos. [Our node](../test/ratis) keeps registers in Ratis, and reads them with the option \`LINEARIZABLE\`; \`sh test/ratis/install.sh\` builds it.

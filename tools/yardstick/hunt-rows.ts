@@ -1,9 +1,10 @@
-// The rows that are hunts: bugs that `deep` was not built for, the newest version of each system, and our store.
+// The rows that are hunts: published bugs, the newest version of each system, and our store.
 import * as symptoms from "./symptoms.js";
+import { rows } from "./rows.js";
 
 export interface HuntRow {
   readonly name: string;
-  readonly table: "hunted" | "unreported" | "newest" | "store-hunt";
+  readonly table: "hunted" | "hunted-deep" | "unreported" | "newest" | "store-hunt";
   /** All options of `minos hunt` but the results folder and the search time. */
   readonly options: string;
   /** How long one hunt may last. Default: `defaultMinutes`. */
@@ -73,6 +74,15 @@ const newest: readonly (readonly [system: string, version: string, settings?: st
   ["zookeeper", "3.9.6"],
 ];
 
+/** The bugs for which `deep` was built. A hunt gets none of the options with which `deep` finds them. */
+const bugsOfDeep = rows.flatMap(({ name, system, version, nemesis, bug }): readonly HuntRow[] => {
+  if (bug === undefined || nemesis !== undefined) return [];
+
+  const options = `--system ${system} --system-version ${version}`;
+  const sought = { report: bug.report, symptom: bug.symptom, ...(name in missing && { missing: missing[name] ?? "" }) };
+  return [{ name: `${name}-hunt`, table: "hunted-deep", options, hunts: 1, bug: sought }];
+});
+
 export const huntRows: readonly HuntRow[] = [
   hunted("etcd-20418", "3.5.16", "etcd-io/etcd/issues/20418", symptoms.readConfirmedLate, 5),
   hunted("zookeeper-4925", "3.9.3", "apache/zookeeper/pull/2254", symptoms.gapPassedOn, 3),
@@ -84,6 +94,7 @@ export const huntRows: readonly HuntRow[] = [
   hunted("nats-6944", "2.11.4", "nats-io/nats-server/pull/6944", symptoms.committedTruncated),
   hunted("nats-6943", "2.11.4", "nats-io/nats-server/pull/6943", symptoms.partialCatchUp),
   hunted("patroni-2787", "3.0.4", "patroni/patroni/pull/2787", symptoms.lockTakenBack),
+  ...bugsOfDeep,
   {
     name: "ratis",
     table: "unreported",

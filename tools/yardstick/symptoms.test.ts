@@ -4,6 +4,9 @@ import { systemViolation, type Violation } from "../../checker/index.js";
 import { huntRows } from "./hunt-rows.js";
 import type { Evidence } from "./symptoms.js";
 
+/** The rows of `deep` are left out, because their symptoms only tell the bugs of one version apart. */
+const ownRows = huntRows.filter(({ table }) => table !== "hunted-deep");
+
 const violation = (name: string, more: Partial<Violation> = {}): Violation => ({
   ...systemViolation(name, "checker", "shape", 60e9, "A sentence."),
   ...more,
@@ -72,10 +75,10 @@ const runs = {
 };
 
 const bugsIn = (run: Evidence): readonly string[] =>
-  huntRows.flatMap(({ name, bug }) => (bug?.symptom.isReproduced(run) === true ? name : []));
+  ownRows.flatMap(({ name, bug }) => (bug?.symptom.isReproduced(run) === true ? name : []));
 
 test("each bug of the hunts is told from all others", () => {
-  const names = huntRows.flatMap(({ name, bug }) => (bug === undefined ? [] : name));
+  const names = ownRows.flatMap(({ name, bug }) => (bug === undefined ? [] : name));
   expect(Object.values(runs).map(bugsIn)).toEqual(names.map((name) => [name]));
 });
 

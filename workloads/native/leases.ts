@@ -92,6 +92,7 @@ export const nativeMutex = nativeForm({
     const renewedLeases = new Map<string, { readonly token: number; readonly untilMs: number; dueMs: number }>();
     const canRenew = options.functions?.includes("lease-renew") === true;
     let holderCount = 0;
+    let lastGrantMs = 0;
 
     /** The requests that follow the grant of a lease. */
     const stepsOfHolder = (key: string, token: number, nowMs: number): ClientRequest[] => {
@@ -99,16 +100,22 @@ export const nativeMutex = nativeForm({
       const release = (input: number): ClientRequest => ({ function: "lease-release", key, input });
 
       const staleToken = stalledTokens.get(key);
-      const stalls = holderCount % numberOption("stall_every") === 0;
+      // A slow load has few holders, so one of them always renews its lease. Otherwise most faults would meet no renewal.
+      const isLoadSlow = staleToken === undefined && nowMs - lastGrantMs > numberOption("ttl_ms") / 10;
+      const isRenewalOverdue = canRenew && isLoadSlow && options.keys > 1 && renewedLeases.size === 0;
+      lastGrantMs = nowMs;
+
+      const stalls = isRenewalOverdue || holderCount % numberOption("stall_every") === 0;
       holderCount += 1;
       if (stalls) stalledTokens.set(key, token);
       else stalledTokens.delete(key);
-      if (stalls && canRenew && random.chance(0.5))
+      if (stalls && canRenew && (isRenewalOverdue || random.chance(0.5))) {
         renewedLeases.set(key, {
           token,
           untilMs: nowMs + renewedLifetimeInTtls * numberOption("ttl_ms"),
           dueMs: nowMs,
         });
+      }
 
       const steps = [write(token)];
       if (staleToken !== undefined) steps.push(write(staleToken), release(staleToken));

@@ -29,6 +29,10 @@ const furtherWriteEveryMs = 8;
  * no watcher during the very fault that was meant for it.
  */
 const maxWatcherSilenceMs = 250;
+/** While the load rests, an open watcher gets few events, and is asked with the first burst after this time. */
+const maxSilenceAtRestMs = 900;
+/** A server may send the past events of a new watcher in rounds. It has mostly done so after this time. */
+const firstEventsMs = 120;
 /**
  * The chance that the third watcher of a node starts far in the future. Its node then has time to fall behind and to
  * catch up again, before the watcher's first event is due. The chance is high, because a slow load opens few watchers.
@@ -38,7 +42,7 @@ const farStartChance = 0.8;
  * The chance that a watcher starts at the oldest revision, if the last one of its thread has lost its connection or met
  * a compaction. A restart or a compaction may have dropped too much there, and the next compaction would hide that.
  */
-const rereadChance = 0.6;
+const rereadChance = 0.8;
 
 export class WatchLoad implements Generator {
   readonly #random: Random;
@@ -49,6 +53,11 @@ export class WatchLoad implements Generator {
   readonly #ended: { readonly watcher: OpenWatcher; readonly node: number }[] = [];
   /** The threads whose last watcher has lost its connection, or has met a compaction. */
   readonly #disturbedThreads = new Set<number>();
+  /**
+   * The threads that have just opened a watcher, or whose watcher has just ended. They do not wait for the next burst,
+   * because it takes several requests to read what a restart or a compaction has left, and the next fault comes soon.
+   */
+  readonly #hurriedThreads = new Set<number>();
   /** How many writes wait for their answer. */
   #openWrites = 0;
   /**
@@ -96,6 +105,11 @@ export class WatchLoad implements Generator {
       { ...context, freeThreads },
       (arrival) => this.#choose(arrival, context),
     );
+    if (step.type === "wait" && context.rests === true && context.keepGoing === true) {
+      const hurried = context.freeThreads.filter((thread) => this.#hurriedThreads.has(thread));
+      const dueTimesMs = hurried.map((thread) => this.#latestRequestMs(thread, context));
+      return { type: "wait", untilMs: hurried.length === 0 ? null : Math.min(...dueTimesMs) };
+    }
     if (step.type !== "wait" || freeThreads.length === context.freeThreads.length) return step;
 
     // Some free threads were left out above because they are not due yet, and an arrival may be waiting for one of
@@ -115,12 +129,20 @@ export class WatchLoad implements Generator {
     if (writer !== undefined && this.#lastWrites !== null)
       return { ...this.#nextWrite(context), thread: writer, ...timing };
 
-    const watcher = freeThreads.find((thread) => nowMs >= (this.#dueMs[thread] ?? Infinity) + maxWatcherSilenceMs);
+    const watcher = freeThreads.find((thread) => nowMs >= this.#latestRequestMs(thread, context));
     if (watcher !== undefined) return { ...this.#nextWatchRequest(watcher, nowMs), thread: watcher, ...timing };
 
     if (writer === undefined || slowClients !== "slow" || nowMs < this.#furtherWriteDueMs) return null;
     this.#furtherWriteDueMs = nowMs + furtherWriteEveryMs;
     return { ...this.#nextWrite(context), thread: writer, ...timing };
+  }
+
+  /** When a watching thread sends its next request at the latest. It is Infinity for a thread that writes. */
+  #latestRequestMs(thread: number, { rests = false }: GeneratorContext): number {
+    const dueMs = this.#dueMs[thread] ?? Infinity;
+    if (!rests) return dueMs + maxWatcherSilenceMs;
+    if (this.#hurriedThreads.has(thread)) return dueMs + (this.watchers.byThread.has(thread) ? firstEventsMs : 0);
+    return dueMs + (this.watchers.byThread.has(thread) ? maxSilenceAtRestMs : 2 * maxWatcherSilenceMs);
   }
 
   readonly #isWatchingThread = (thread: number): boolean => thread < this.#dueMs.length;
@@ -130,7 +152,9 @@ export class WatchLoad implements Generator {
   }
 
   #choose({ threads, intendedMs }: Arrival, context: GeneratorContext): PlannedOperation {
-    const wantsToWatch = this.#random.chance(this.loadContext.numberOption("watch_share"));
+    // The watchers ask by themselves around a burst, so all of its operations can be writes.
+    const wantsToWatch =
+      context.extra === undefined && this.#random.chance(this.loadContext.numberOption("watch_share"));
     const fitting = threads.filter((thread) => this.#isWatchingThread(thread) === wantsToWatch);
     const thread = this.#random.pick(fitting.length > 0 ? fitting : threads);
     const request = this.#isWatchingThread(thread)
@@ -191,6 +215,10 @@ export class WatchLoad implements Generator {
     this.#dueMs[thread] = nowMs + askEveryMs;
     const watcher = this.watchers.answered(update, this.#watchersStayOpen);
     const hasEnded = !this.watchers.byThread.has(thread);
+    const isHurried = operation.function === "watch" ? !hasEnded : hasEnded;
+    if (isHurried) this.#hurriedThreads.add(thread);
+    else this.#hurriedThreads.delete(thread);
+
     if (hasEnded && (watcher === null || reply.outcome !== "ok")) this.#disturbedThreads.add(thread);
     if (watcher === null || operation.function === "watch") return;
 

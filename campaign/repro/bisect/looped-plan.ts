@@ -10,7 +10,7 @@ import type { RunSummary } from "../../batch/run-summary.js";
 import { planFileFor, type CandidatePlan } from "../trials/candidate.js";
 import type { Find } from "../trials/find.js";
 import { shrinkJournalOf } from "../trials/journal.js";
-import { Repeater, type RepeaterOptions } from "../trials/repeater.js";
+import { inSeries, Repeater, type RepeaterOptions } from "../trials/repeater.js";
 import { Search } from "../trials/search.js";
 import { Untestable, type AtCommit, type CommitRunner } from "./bisect.js";
 import type { Commit } from "./repository.js";
@@ -30,7 +30,7 @@ export async function loopedPlanOf(find: Find, options: LoopedPlanOptions): Prom
       for await (const [, ended] of runner(completed(plan), [null])) return ended;
       return null;
     };
-    return new Repeater(search, { ...options, run }).reproduce();
+    return new Repeater(search, { ...options, run: inSeries(run) }).reproduce();
   };
 
   try {

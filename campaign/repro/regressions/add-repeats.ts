@@ -13,7 +13,7 @@ import { planFileFor } from "../trials/candidate.js";
 import { readFind, type Find } from "../trials/find.js";
 import { journalIn, shrinkJournalOf } from "../trials/journal.js";
 import { cleanTrialsNeeded, passesFor } from "../trials/measurement.js";
-import { inProcess, measurementIn, Repeater, withPlanFile, type RepeatObserver } from "../trials/repeater.js";
+import { inProcesses, measurementIn, Repeater, withPlanFile, type RepeatObserver } from "../trials/repeater.js";
 import { Search } from "../trials/search.js";
 import { reasonOf } from "./check.js";
 import { runOnCluster, type CiContext } from "./cluster-runs.js";
@@ -51,7 +51,7 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
 
   const repeater = new Repeater(search, {
     ...options,
-    run: inProcess({ executable, signal, args: [...flagsOfKnownBad(knownBad), "--results", resultsFolder] }),
+    run: inProcesses(find, { executable, signal, args: [...flagsOfKnownBad(knownBad), "--results", resultsFolder] }),
     onAttempt(attempt, number) {
       journal.append(attempt);
       options.onAttempt?.(attempt, number);

@@ -3,7 +3,7 @@ import { plural } from "../../../common/index.js";
 import { flagsOfKnownBad, readPlanFields } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
-import { isStarved } from "../../batch/parallel.js";
+import { isStarved, type Parallel } from "../../batch/parallel.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
 import { reasonOf, type Outcome } from "./check.js";
 
@@ -28,18 +28,28 @@ export interface ClusterRun {
   readonly knownBad: string | null;
 }
 
-/** Makes one run, and waits for its end. */
-export async function runOnCluster(
-  { planFile, seed, knownBad }: ClusterRun,
+/** Makes these runs, several at a time if `workers` allows that, and yields each result when its run ends. */
+export async function* runOnClusters(
+  runs: Iterable<ClusterRun>,
   { executable, resultsFolder, signal }: CiContext,
-): Promise<ClusterResult> {
-  // A regression is part of the project, like a test, so the code that its plan names is trusted.
-  const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad)];
-  if (seed !== undefined) args.push("--seed", String(seed));
+  workers: number | Parallel,
+): AsyncGenerator<ClusterResult> {
+  function* requests() {
+    for (const { planFile, seed, knownBad } of runs) {
+      // A regression is part of the project, like a test, so the code that its plan names is trusted.
+      const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad)];
+      if (seed !== undefined) args.push("--seed", String(seed));
+      yield { planFile, again: `minos run ${args.map(quoted).join(" ")}`, args: [...args, "--results", resultsFolder] };
+    }
+  }
 
-  const requests = [{ args: [...args, "--results", resultsFolder] }];
-  for await (const [, run] of batch(requests, { workers: 1, executable, signal }))
-    return { ...run, outcome: outcomeOf(run, `minos run ${args.map(quoted).join(" ")}`, planFile) };
+  for await (const [{ again, planFile }, run] of batch(requests(), { workers, executable, signal }))
+    yield { ...run, outcome: outcomeOf(run, again, planFile) };
+}
+
+/** Makes one run, and waits for its end. */
+export async function runOnCluster(run: ClusterRun, context: CiContext): Promise<ClusterResult> {
+  for await (const result of runOnClusters([run], context, 1)) return result;
 
   const interrupted = { exit_code: exitCodes.unknown, duration_ms: 0, summary: "interrupted" };
   return { ...interrupted, outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };

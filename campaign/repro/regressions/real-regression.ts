@@ -10,8 +10,9 @@ import type { Plan } from "../../../run/index.js";
 import { countTrials, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
 import { outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
 import { reasonOf, type Outcome } from "./check.js";
-import { runOnCluster, type CiContext } from "./cluster-runs.js";
+import { runOnClusters, type CiContext } from "./cluster-runs.js";
 import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
+import { roomForRepeats } from "../../batch/machine-room.js";
 
 /** A check gives up once the runs without a verdict are this many, and outnumber those with one. */
 const maxUnknownRuns = 3;
@@ -23,6 +24,8 @@ const idleTrials = { minShare: 1 / 3, minTrials: 6, minClusters: 2 };
 /** What the runs of one build have shown. */
 class Series {
   readonly runs: (TrialsOfRun & { readonly outcome: Outcome })[] = [];
+
+  readonly beganMs = performance.now();
 
   constructor(private readonly effects: readonly string[]) {}
 
@@ -84,22 +87,41 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
   const { faults } = readPlanFile(planFile);
 
   const series = new Series(effects);
-  while (!series.has(wanted) && !series.isHopeless && !series.runs.some(endsSeries) && !context.signal.aborted) {
+  const isOver = (): boolean => series.isHopeless || series.runs.some(endsSeries);
+  let underWay = 0;
+
+  /** Yields as many runs as the series still needs, should each be clean and have its even share of the trials. */
+  function* neededRuns() {
+    const trialsPerRun = wanted.trials / wanted.clusters;
+    while (!series.has({ trials: wanted.trials - underWay * trialsPerRun, clusters: wanted.clusters - underWay })) {
+      underWay += 1;
+      yield { planFile, knownBad };
+    }
+  }
+  const showProgress = (): void => {
     const progress = knownBad === null ? describeProgress(series, wanted) : "waiting for the known-bad build to fail";
     context.onProgress?.(`${name}: ${progress}`);
+  };
 
-    const run = await runOnCluster({ planFile, knownBad }, context);
-    series.runs.push({ ...outcomeOf(run, faults ?? [], { classes, fingerprints }), outcome: run.outcome });
+  const workers = roomForRepeats(faults ?? [], context.resultsFolder);
+  while (!series.has(wanted) && !isOver() && !context.signal.aborted) {
+    showProgress();
+    for await (const run of runOnClusters(neededRuns(), context, workers)) {
+      underWay -= 1;
+      series.runs.push({ ...outcomeOf(run, faults ?? [], { classes, fingerprints }), outcome: run.outcome });
+      if (isOver()) break;
+      if (!series.has(wanted)) showProgress();
+    }
   }
   return series;
 }
 
-function describeProgress({ counted, runs }: Series, wanted: TrialCounts): string {
+function describeProgress({ counted, beganMs }: Series, wanted: TrialCounts): string {
   const text = `${counted.trials} of ${wanted.trials} clean trials, ${counted.clusters} of ${plural(wanted.clusters, "cluster")}`;
   const doneShare = Math.min(counted.trials / wanted.trials, counted.clusters / wanted.clusters);
   if (doneShare === 0) return text;
 
-  const tookMs = runs.reduce((sum, run) => sum + run.tookMs, 0);
+  const tookMs = performance.now() - beganMs;
   return `${text}; about ${formatDuration(1000 * Math.ceil((tookMs / doneShare - tookMs) / 1000))} left`;
 }
 

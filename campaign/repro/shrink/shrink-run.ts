@@ -11,7 +11,7 @@ import type { Find, Symptom } from "../trials/find.js";
 import { shrinkFolderOf, shrinkJournalOf } from "../trials/journal.js";
 import { cleanTrialsNeeded, type Measurement } from "../trials/measurement.js";
 import {
-  inProcess,
+  inProcesses,
   measurementIn,
   measuringAttemptsIn,
   Repeater,
@@ -87,7 +87,7 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
   const repeater = new Repeater(search, {
     ...options,
-    run: inProcess({ executable, signal, args }),
+    run: inProcesses(find, { executable, signal, args }),
     onAttempt(attempt, number) {
       journal.append(attempt);
       keepBest();

@@ -5,8 +5,12 @@
 //   bisect    reproduce, on the bad commit
 //   ci add    reproduce, measure
 //   shrink    shrink, tune, measure
-import { rmSync } from "node:fs";
-import { join } from "node:path";
+//
+// Several runs may be under way at once. When one of them changes the best candidate, the others are dropped, because
+// they were chosen for the old one. Otherwise all of them end and count. A failure ends its run early, so counting only
+// the first runs to end would make the failure seem more frequent than it is.
+import { mkdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { scratchFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import { writeJson } from "../../../run/index.js";
@@ -16,9 +20,36 @@ import { planFileFor, type CandidatePlan } from "./candidate.js";
 import { isExactEnough, measurementOf, type Measurement } from "./measurement.js";
 import { outcomeOf } from "./outcome.js";
 import { isSameCandidate, type Attempt, type Search, type NextRun } from "./search.js";
+import { roomForRepeats } from "../../batch/machine-room.js";
+import type { Find } from "./find.js";
+import { trialsIn } from "../../../nemesis/index.js";
 
 /** Makes one run of a plan file. Resolves to null if the run was interrupted. */
 export type RunPlan = (plan: CandidatePlan) => Promise<RunSummary | null>;
+
+/** A run that the search has asked for, with its plan. */
+interface PlannedRun {
+  readonly step: NextRun;
+  readonly plan: CandidatePlan;
+}
+
+/**
+ * Makes runs, and yields each with its summary when it ends. It takes the next one only when it can start that, and
+ * stops those under way when its caller leaves the loop.
+ */
+export type RunPlans = (runs: Iterable<PlannedRun>) => AsyncIterable<readonly [PlannedRun, RunSummary]>;
+
+export const inSeries = (run: RunPlan): RunPlans =>
+  async function* (runs) {
+    for (const planned of runs) {
+      const summary = await run(planned.plan);
+      if (summary === null) return;
+      yield [planned, summary];
+    }
+  };
+
+/** Chooses a run beside those that are under way. With null, it is asked again when those have ended. */
+type ChooseRun = (leftMs: number, underWay: readonly NextRun[]) => NextRun | null;
 
 /** What a command shows of its runs. */
 export interface RepeatObserver {
@@ -32,7 +63,7 @@ export interface RepeaterOptions extends RepeatObserver {
   /** No run starts after the runs have taken this long. */
   readonly budgetMs: number;
   readonly signal: AbortSignal;
-  readonly run: RunPlan;
+  readonly run: RunPlans;
 }
 
 /** After this many runs in a row that end with an error, such as a boot that fails, further ones would not help. */
@@ -42,6 +73,8 @@ const reserve = { failures: 6, minShare: 0.15, maxShare: 0.25 };
 /** If a failure is rare, shrinking leaves this share of the budget to tuning, once the plan has at most `fewFaults`. */
 const tuningShare = 0.1;
 const fewFaults = 4;
+/** So many failures measure any rate exactly enough, so no more runs are under way than could bring that many. */
+const ampleFailures = 10;
 
 export class Repeater {
   #spentMs = 0;
@@ -79,19 +112,19 @@ export class Repeater {
    */
   shrink(): Promise<void> {
     const { search } = this;
-    return this.makeRuns((leftMs) => {
-      if (!search.isReproduced) return search.mostShrinking(leftMs) ?? search.mostFrequent(leftMs);
+    return this.makeRuns((leftMs, underWay) => {
+      if (!search.isReproduced) return search.mostShrinking(leftMs, underWay) ?? search.mostFrequent(leftMs);
 
       const forTuningMs = leftMs - this.#msForMeasuring();
       const variation = search.nextVariation(forTuningMs);
       const isWorthTuning = variation !== null && search.best.injected.length <= fewFaults;
       const forShrinkingMs = forTuningMs - (isWorthTuning ? tuningShare * this.options.budgetMs : 0);
-      const removal = search.mostShrinking(forShrinkingMs);
+      const removal = search.mostShrinking(forShrinkingMs, underWay);
 
       if (removal !== null && forShrinkingMs > 0) return removal;
       if (variation !== null && forTuningMs > 0) return variation;
       this.#isCutShort = removal !== null || variation !== null;
-      return this.#nextMeasuring(leftMs);
+      return this.#nextMeasuring(leftMs, underWay);
     });
   }
 
@@ -103,42 +136,64 @@ export class Repeater {
 
   /** Makes fresh runs of the best candidate, until they have failed often enough for a good estimate of its rate. */
   measure(): Promise<void> {
-    return this.makeRuns((leftMs) => this.#nextMeasuring(leftMs));
+    return this.makeRuns((leftMs, underWay) => this.#nextMeasuring(leftMs, underWay));
   }
 
-  #nextMeasuring(leftMs: number): NextRun | null {
-    if (!this.search.isReproduced || isExactEnough(measurementIn(this.search))) return null;
+  #nextMeasuring(leftMs: number, underWay: readonly NextRun[]): NextRun | null {
+    const measurement = measurementIn(this.search);
+    if (!this.search.isReproduced || isExactEnough(measurement)) return null;
+
+    const measuring = underWay.filter(({ stage }) => stage === "measuring").length;
+    if (measuring > 0 && measurement.failures + measuring >= ampleFailures) return null;
     return { ...this.search.resultWithin(leftMs), stage: "measuring" };
   }
 
   /**
-   * Makes the runs that `next` asks for, until it returns null or the time is over. Throws UsageError as `#attempt`
+   * Makes the runs that `next` asks for, until it returns null or the time is over. Throws UsageError as `#learnFrom`
    * does.
    */
-  async makeRuns(next: (leftMs: number) => NextRun | null): Promise<void> {
-    while (!this.isInterrupted) {
-      const step = next(this.leftMs);
-      if (step === null) return;
+  async makeRuns(next: ChooseRun): Promise<void> {
+    const { search, options } = this;
 
+    for (let hasRun = true; hasRun && !this.isInterrupted;) {
+      hasRun = false;
+      /** The runs under way, each with the time that had been spent at its start. */
+      const underWay = new Map<NextRun, number>();
+
+      for await (const [planned, run] of options.run(this.#plannedRuns(next, underWay))) {
+        hasRun = true;
+        this.#spentMs = Math.max(this.#spentMs, (underWay.get(planned.step) ?? 0) + run.duration_ms);
+        underWay.delete(planned.step);
+
+        const { best } = search;
+        // An interrupted run is no evidence, unless it had already shown a violation.
+        if (!this.isInterrupted || run.valid === false) this.#learnFrom(planned, run);
+
+        const isRepeated = planned.step.stage === "repeating" && search.attempts.at(-1)?.end === "failed";
+        if (search.best !== best || isRepeated) break;
+      }
+    }
+  }
+
+  *#plannedRuns(next: ChooseRun, underWay: Map<NextRun, number>): Generator<PlannedRun> {
+    while (!this.isInterrupted) {
+      const step = next(this.leftMs, [...underWay.keys()]);
+      if (step === null) return;
       if (this.leftMs <= 0) {
         this.#isCutShort = true;
         return;
       }
-      await this.#attempt(step);
+
+      underWay.set(step, this.#spentMs);
+      this.options.onStart?.(step, this.leftMs);
+      yield { step, plan: planFileFor(this.search.find, step) };
     }
   }
 
   /** Throws UsageError if Minos refuses the best candidate, or if several runs in a row have ended with an error. */
-  async #attempt(step: NextRun): Promise<void> {
+  #learnFrom({ step, plan }: PlannedRun, run: RunSummary): void {
     const { search, options } = this;
-    const plan = planFileFor(search.find, step);
-    options.onStart?.(step, this.leftMs);
-
-    const run = await options.run(plan);
-    // An interrupted run is no evidence, unless it had already shown a violation.
-    if (run === null || (this.isInterrupted && run.valid !== false)) return;
     const attempt = { ...step, ...outcomeOf(run, plan.nemesis.trials ?? [], search.find.signature) };
-    this.#spentMs += attempt.tookMs;
 
     const isBestRefused = attempt.end === "refused" && isSameCandidate(step.candidate, search.best);
     this.#errorsInRow = run.valid === undefined && attempt.end !== "refused" ? this.#errorsInRow + 1 : 0;
@@ -169,14 +224,29 @@ export interface ProcessRunOptions {
 }
 
 /** Runs each plan as a `minos run` in a process of its own. The caller has checked that the plan's code may run. */
-export const inProcess =
-  ({ executable, signal, args }: ProcessRunOptions): RunPlan =>
-  (plan) =>
-    withPlanFile(plan, async (planFile) => {
-      const request = { args: ["--plan", planFile, "--allow-code", ...args] };
-      for await (const [, run] of batch([request], { workers: 1, executable, signal })) return run;
-      return null;
-    });
+export function inProcesses(find: Find, { executable, signal, args }: ProcessRunOptions): RunPlans {
+  const workers = roomForRepeats(trialsIn(find.plan.nemesis), find.folder);
+
+  return async function* (runs) {
+    const temporary = scratchFolder("plans");
+    function* requests() {
+      let count = 0;
+      for (const planned of runs) {
+        count += 1;
+        const planFile = join(temporary, String(count), "plan.json");
+        mkdirSync(dirname(planFile));
+        writeJson(planFile, planned.plan);
+        yield { planned, args: ["--plan", planFile, "--allow-code", ...args] };
+      }
+    }
+
+    try {
+      for await (const [{ planned }, run] of batch(requests(), { workers, executable, signal })) yield [planned, run];
+    } finally {
+      rmSync(temporary, { recursive: true, force: true });
+    }
+  };
+}
 
 /** Writes a plan to a temporary file for `use`, so that its runs read exactly what will be stored. */
 export async function withPlanFile<T>(plan: unknown, use: (planFile: string) => Promise<T>): Promise<T> {

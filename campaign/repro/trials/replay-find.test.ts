@@ -5,7 +5,7 @@ import { folderWith } from "../../../cli/testing/perform.js";
 import { runsWith, simulatedFind, type Bug } from "../../testing/simulated-find.js";
 import type { Find } from "./find.js";
 import { shrinkJournalOf } from "./journal.js";
-import { Repeater, type RunPlan } from "./repeater.js";
+import { inSeries, Repeater, type RunPlan } from "./repeater.js";
 import { replayFind } from "./replay-find.js";
 import { Search } from "./search.js";
 
@@ -16,13 +16,17 @@ const tenMinutesMs = 600_000;
 const newFind = (): Find => ({ ...simulatedFind, folder: folderWith({}).cwd });
 
 const replay = (find: Find, run: RunPlan, signal = new AbortController().signal) =>
-  replayFind(find, { run, signal, budgetMs: tenMinutesMs, resultsFolder: find.folder });
+  replayFind(find, { run: inSeries(run), signal, budgetMs: tenMinutesMs, resultsFolder: find.folder });
 
 async function shrunkFind(): Promise<Find> {
   const find = newFind();
   const journal = shrinkJournalOf(find);
   const options = { run: runsWith(bug, 1), signal: new AbortController().signal, budgetMs: 3 * tenMinutesMs };
-  await new Repeater(new Search(find), { ...options, onAttempt: (attempt) => journal.append(attempt) }).shrink();
+  await new Repeater(new Search(find), {
+    ...options,
+    run: inSeries(options.run),
+    onAttempt: (attempt) => journal.append(attempt),
+  }).shrink();
   return find;
 }
 

@@ -73,9 +73,17 @@ export async function replayFind(find: Find, options: ReplayOptions): Promise<Re
 
   // Where the rate is known, each cluster gets only as many passes as a regression would give it.
   const knownPasses = known === null || known.failures === 0 ? passes : passesFor(cleanTrialsNeeded(known), passes);
-  const nextStep = (leftMs: number): NextRun | null => {
+  const nextStep = (leftMs: number, underWay: readonly NextRun[]): NextRun | null => {
     if (attempts.some(isFailure) || (confidenceSoFar() ?? 0) >= fixedConfidence) return null;
     if (known === null) return search.mostFrequent(leftMs);
+
+    // No run starts if those under way would be enough, should they all be clean.
+    const { trials, clusters } = countedSoFar();
+    const hoped = {
+      trials: underWay.reduce((sum, run) => sum + run.passes, trials),
+      clusters: clusters + underWay.length,
+    };
+    if (known.failures > 0 && confidenceAfter(hoped, known) >= fixedConfidence) return null;
     return { candidate, passes: Math.min(knownPasses, search.resultWithin(leftMs).passes), stage: "repeating" };
   };
 

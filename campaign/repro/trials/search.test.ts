@@ -4,7 +4,7 @@ import { isNightly } from "../../../test/testing/cases.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import { runsWith, simulatedFind, type Bug } from "../../testing/simulated-find.js";
 import { resultOf } from "../shrink/shrink-run.js";
-import { measurementIn, Repeater, type RepeaterOptions } from "./repeater.js";
+import { inSeries, measurementIn, Repeater, type RepeaterOptions, type RunPlan } from "./repeater.js";
 import { Search } from "./search.js";
 
 const minuteMs = 60_000;
@@ -12,10 +12,15 @@ const inLastTrial = [21, 23];
 const withEarlierFault = [4, 21, 23];
 
 function repeaterOf(
-  options: Pick<RepeaterOptions, "run"> & Partial<RepeaterOptions>,
+  options: { readonly run: RunPlan } & Partial<Omit<RepeaterOptions, "run">>,
   search = new Search(simulatedFind),
 ) {
-  return new Repeater(search, { budgetMs: 40 * minuteMs, signal: new AbortController().signal, ...options });
+  return new Repeater(search, {
+    budgetMs: 40 * minuteMs,
+    signal: new AbortController().signal,
+    ...options,
+    run: inSeries(options.run),
+  });
 }
 
 async function shrunk(bug: Bug, seed = 1): Promise<Search> {

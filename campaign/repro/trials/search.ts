@@ -63,6 +63,9 @@ const frequentFrom = 0.5;
 /** The best candidate must have failed this often before a variation can be compared with it. */
 const minFailuresOfBest = 2;
 
+/** Runs side by side try to remove up to this many parts, each by itself. */
+const maxSingleRemovals = 8;
+
 /** A search compares each candidate hundreds of times, and one may have hundreds of faults. */
 const textsOfCandidates = new WeakMap<Candidate, string>();
 
@@ -185,11 +188,17 @@ export class Search {
     return { ...choice, stage: "repeating" };
   }
 
-  /** The run that promises to remove the most per minute. Null if all parts that are left are probably needed. */
-  mostShrinking(leftMs: number): NextRun | null {
-    const gainOf = ({ removedSize, failuresPerMs }: Prospect): number => removedSize ** sizeExponent * failuresPerMs;
-    const prospect = this.#prospects(leftMs).reduce((best, next) => (gainOf(next) > gainOf(best) ? next : best));
-    return prospect.removedSize === 0 ? null : { ...prospect.choice, stage: "shrinking" };
+  /**
+   * The run that promises to remove the most per minute. Null if all parts that are left are probably needed. A
+   * candidate is worth less for each of its runs that is `underWay`, so runs side by side try different ones.
+   */
+  mostShrinking(leftMs: number, underWay: readonly Choice[] = []): NextRun | null {
+    const rated = this.#prospects(leftMs, underWay.length > 0).map(({ choice, removedSize, failuresPerMs }) => {
+      const twins = underWay.filter(({ candidate }) => isSameCandidate(candidate, choice.candidate));
+      return { choice, removedSize, gain: (removedSize ** sizeExponent * failuresPerMs) / (1 + twins.length) };
+    });
+    const { choice, removedSize } = rated.reduce((best, next) => (next.gain > best.gain ? next : best));
+    return removedSize === 0 ? null : { ...choice, stage: "shrinking" };
   }
 
   /** The next run that may make the failure more frequent. Null if it is frequent, or no variation is left. */
@@ -241,8 +250,11 @@ export class Search {
     return itemAt(this.#belief.forecasts(), 0);
   }
 
-  /** The best candidate as it is, and without its one, two, three and more least needed parts. */
-  #prospects(leftMs: number): readonly Prospect[] {
+  /**
+   * The best candidate as it is, and without its one, two, three and more least needed parts. With `isWide`, there is
+   * also the candidate without only the second of these parts, that without only the third, and so on.
+   */
+  #prospects(leftMs: number, isWide = false): readonly Prospect[] {
     const removable = partsOf(this.find, this.best, this.#belief.needOf)
       .filter(({ keys, need }) => need < settledFrom && !keys.some((key) => this.#restoredKeys.has(key)))
       .toSorted((first, second) => first.need / first.size - second.need / second.size);
@@ -256,7 +268,11 @@ export class Search {
       removals.push(keys);
     }
 
-    const forecasts = this.#belief.forecasts(removals);
+    const forecasts = [...this.#belief.forecasts(removals)];
+    for (const keys of isWide ? removals.slice(1, maxSingleRemovals) : []) {
+      candidates.push(withoutKeys(this.best, keys));
+      forecasts.push(itemAt(this.#belief.forecasts([keys]), 1));
+    }
     return candidates.flatMap((candidate, count) => this.#prospectsOf(candidate, itemAt(forecasts, count), leftMs));
   }
 

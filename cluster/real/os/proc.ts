@@ -4,8 +4,9 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSyn
 import { Worker } from "node:worker_threads";
 import { scriptText, orElse } from "../../../common/index.js";
 import type { Address } from "../../names.js";
-import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable } from "./operating-system.js";
+import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable, TcpConnection } from "./operating-system.js";
 import { oneAtATime } from "./turns.js";
+import { SocketFinder } from "./socket-finder.js";
 
 /** /proc counts CPU time in hundredths of a second on every Linux (USER_HZ). */
 const msPerTick = 10;
@@ -25,6 +26,8 @@ const liveTable: ProcessTable = {
   residentLimitOf,
 };
 
+let socketFinder: SocketFinder | undefined;
+
 export const procSystem: OperatingSystem = {
   processes: () => Promise.resolve(liveTable),
   processesSync: () => liveTable,
@@ -34,11 +37,10 @@ export const procSystem: OperatingSystem = {
       .map(({ inode }) => inode)
       .map(socketsByInode()),
   async diallers(connections) {
-    // A JVM dials 127.0.0.1 from an IPv6 socket, so each pattern also allows the prefix of an IPv4-mapped address.
-    const patterns = connections.map(({ from, to }) => new RegExp(`${hexOf(from)} (?:0{16}FFFF0000)?${hexOf(to)} `));
-    const inodes = (await findRows(patterns)).map((row) => (row === null ? closedInode : parseTcpSocket(row).inode));
-    const socketOf = socketsByInode();
-    return inodes.map((inode) => (inode === closedInode ? null : socketOf(inode)));
+    socketFinder ??= new SocketFinder();
+    const inodes = (await socketFinder.inodesOf(connections)) ?? (await inodesInTables(connections));
+    const socketOf = socketsByInode(rememberDialler);
+    return inodes.map((inode) => (inode === closedInode ? null : (recentDiallerOf(inode) ?? socketOf(inode))));
   },
   withoutTracers(pids) {
     const tracers = pids.map((pid) => Number(/^TracerPid:\s*(\d+)/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]));
@@ -207,22 +209,54 @@ function parseTcpSocket(row: string): TcpSocket {
 }
 
 /** The inodes of a process's open sockets; empty if it is gone or another user's. */
-export function socketInodes(pid: number): ReadonlySet<string> {
-  const targets = namesIn(`/proc/${pid}/fd`).map((entry) => linkOf(`/proc/${pid}/fd/${entry}`));
-  return new Set(targets.flatMap((target) => /^socket:\[(\d+)\]$/.exec(target)?.[1] ?? []));
+export const socketInodes = (pid: number): ReadonlySet<string> => new Set(socketLinks(pid).keys());
+
+/** The path in /proc of each open socket of a process, by the socket's inode. */
+function socketLinks(pid: number): ReadonlyMap<string, string> {
+  const links = new Map<string, string>();
+  for (const entry of namesIn(`/proc/${pid}/fd`)) {
+    const path = `/proc/${pid}/fd/${entry}`;
+    const inode = /^socket:\[(\d+)\]$/.exec(linkOf(path))?.[1];
+    if (inode !== undefined) links.set(inode, path);
+  }
+  return links;
+}
+
+/**
+ * The descriptors with which processes have last dialled, the latest first. A node that is refused dials again and again,
+ * mostly with the same few descriptors. Looking at these saves listing the hundreds that the nodes have open.
+ */
+let recentDiallers: readonly { readonly pid: number; readonly path: string }[] = [];
+const maxRecentDiallers = 24;
+
+function rememberDialler(pid: number, path: string): void {
+  const others = recentDiallers.filter((dialler) => dialler.path !== path);
+  recentDiallers = [{ pid, path }, ...others].slice(0, maxRecentDiallers);
+}
+
+function recentDiallerOf(inode: string): OpenSocket | undefined {
+  // An error for a descriptor that is closed would cost far more than the test.
+  const dialler = recentDiallers.find(({ path }) => existsSync(path) && linkOf(path) === `socket:[${inode}]`);
+  if (dialler === undefined) return undefined;
+
+  rememberDialler(dialler.pid, dialler.path);
+  return { isHeldBy: (pid) => pid === dialler.pid };
 }
 
 /**
  * Returns a function that makes an `OpenSocket` from an inode. All sockets that it makes share one cache, so that the
  * open files of each process are listed only once.
  */
-function socketsByInode(): (inode: string) => OpenSocket {
-  const inodesByPid = new Map<number, ReadonlySet<string>>();
+function socketsByInode(onFound?: (pid: number, path: string) => void): (inode: string) => OpenSocket {
+  const linksByPid = new Map<number, ReadonlyMap<string, string>>();
   return (inode) => ({
     isHeldBy(pid) {
-      const inodes = inodesByPid.get(pid) ?? socketInodes(pid);
-      inodesByPid.set(pid, inodes);
-      return inodes.has(inode);
+      const links = linksByPid.get(pid) ?? socketLinks(pid);
+      linksByPid.set(pid, links);
+
+      const path = links.get(inode);
+      if (path !== undefined) onFound?.(pid, path);
+      return path !== undefined;
     },
   });
 }
@@ -234,6 +268,13 @@ function socketsByInode(): (inode: string) => OpenSocket {
  */
 let finderThread: Worker | null = null;
 const inTurn = oneAtATime();
+
+/** What `SocketFinder` tells, for a machine on which that does not work. */
+export async function inodesInTables(connections: readonly TcpConnection[]): Promise<readonly string[]> {
+  // A JVM dials 127.0.0.1 from an IPv6 socket, so each pattern also allows the prefix of an IPv4-mapped address.
+  const patterns = connections.map(({ from, to }) => new RegExp(`${hexOf(from)} (?:0{16}FFFF0000)?${hexOf(to)} `));
+  return (await findRows(patterns)).map((row) => (row === null ? closedInode : parseTcpSocket(row).inode));
+}
 
 /** For each pattern, finds the first row of the `tcpTables` that matches it, or null. */
 function findRows(patterns: readonly RegExp[]): Promise<readonly (string | null)[]> {

@@ -38,6 +38,11 @@ export interface FaultFamily {
    */
   readonly slowsRun?: true;
   /**
+   * The family needs the interceptor of file calls, which then stops each write of each node for the whole run. A hunt
+   * puts these families into the same runs.
+   */
+  readonly interceptsFiles?: true;
+  /**
    * Set if the family takes a second node out while the first still recovers. Only a large group keeps serving then,
    * and so leaves both nodes behind. There, each trial gets several draws.
    */
@@ -52,6 +57,11 @@ export interface FaultFamily {
 export interface Family extends FaultFamily {
   /** A trial consists of up to this many draws, which suits quick faults, and races that are often lost. Default: 1. */
   readonly drawsPerTrial?: number;
+  /**
+   * The family's faults need a backlog, or act on the operations themselves. So its trials never get a load that rests
+   * between bursts.
+   */
+  readonly needsSteadyLoad?: true;
   /**
    * Only one workload can take the family, and it aims at the very promise of that workload. A run without it would say
    * little, so each run with families of a hunt begins with it, unasked.

@@ -15,7 +15,7 @@ import { minStepMs, type Sequence, type Step } from "../../trial.js";
 import { canInject } from "./fit.js";
 
 /** A step of a sequence that has no times yet. */
-export type UntimedStep = BuiltInFault & Pick<Step, "when" | "wait_ms" | "until">;
+export type UntimedStep = BuiltInFault & Pick<Step, "when" | "wait_ms" | "until" | "write_count" | "linger_ms">;
 
 /**
  * How a node is taken out of its group for a while.

@@ -3,7 +3,7 @@
 import { allowsStaleReads, isCrash } from "../../../checker/index.js";
 import type { ClientRequest, Cluster, Driver, NodeName, Runtime } from "../../../cluster/index.js";
 import type { Recorder } from "../../../history/index.js";
-import { isBackToBack, trialsIn, type TrialHooks } from "../../../nemesis/index.js";
+import { hasBursts, isBackToBack, trialsIn, type TrialHooks } from "../../../nemesis/index.js";
 import { getsOf, type WorkloadRun } from "../../../workloads/index.js";
 import { listOption, withLoad } from "../listed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
@@ -15,12 +15,15 @@ import type { PreparedTest } from "../../prepare/test.js";
 import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "./written-once.js";
 import type { StatusWatch } from "../status-watch.js";
 import { SweptLoad, type SweptWorkload } from "./swept-load.js";
+import type { Bursts } from "../load/bursts.js";
 
 interface RunContext extends Omit<WrittenOnceOptions, "writesRest"> {
   readonly changes: Pick<LoadChanges, "pause" | "paused">;
+  readonly bursts: Bursts;
+  readonly isCongested?: Runtime["isCongested"] | undefined;
   readonly driver: Driver;
   readonly workloads: readonly RunningWorkload[];
-  readonly leaders: Leaders & Pick<StatusWatch, "currentGroups">;
+  readonly leaders: Leaders & Pick<StatusWatch, "currentGroups" | "awaitedLeaderOf">;
   readonly cluster: Cluster;
   /** How long the first boot of the cluster took. */
   readonly bootMs: number;
@@ -77,7 +80,7 @@ const tooFewRequests: Obstacle = { because: "the load made too few requests" };
 /** Sets up the sweeps and the checks, and starts the clients of the keys that are written only once. */
 export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: RunContext): BetweenTrials {
   const { plan, system, on } = test;
-  const { leaders, runtime, recorder, recording, changes, driver } = context;
+  const { leaders, runtime, recorder, recording, changes, bursts, driver } = context;
   const hasTrials = trialsIn(plan.nemesis).length > 0;
   const noSweeps = obstacleToSweeps(test);
 
@@ -116,13 +119,23 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
 
       await checks.whenServed(signal);
       waits.wasCutShort = signal.aborted;
-      await untilLeadersAreFresh(leaders, runtime, signal);
+      await untilLeadersAreFresh(
+        { groups: leaders.groups, statusOf: leaders.statusOf, leaderOf: leaders.awaitedLeaderOf },
+        runtime,
+        signal,
+      );
       return goesOn();
     },
     holdLoad: (forMs) => void driver.at(driver.now() + forMs * 1e6, changes.pause("workload").end),
     beforeIdleSequence: (sequence, signal) => checks.beforeIdleSequence(sequence, signal),
     aroundDiskError: (inject) => (writtenOnce === undefined ? inject() : aroundDiskError(inject, writtenOnce, changes)),
-    beginTrial: (detail) => recording.record({ type: "runner", what: "trial-begin", detail }),
+    ...(hasBursts(plan.nemesis) && { untilMachineHasTime: (signal) => untilMachineHasTime(context, signal) }),
+    beginTrial(detail, trialLoad) {
+      recording.record({ type: "runner", what: "trial-begin", detail });
+      bursts.changeTo(trialLoad);
+    },
+    beforeChange: () => bursts.untilFirstAnswer(),
+    requestBurst: (of) => bursts.request(of),
     async endTrial(detail, time) {
       const ofLoad = waits.wasUnasked ? tooFewRequests : null;
       const obstacle = noSweeps ?? (waits.wasCutShort ? nextFaultWasDue : ofLoad);
@@ -135,6 +148,25 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     },
   };
   return { run: load === null ? run : withLoad(run, load), hooks, writtenOnce, checks };
+}
+
+/** A machine that stays busy for another reason must not keep a run from its trials. */
+const maxYieldMs = 8_000;
+const yieldPollMs = 200;
+
+type YieldContext = Pick<RunContext, "runtime" | "isCongested"> & { readonly bursts: Pick<Bursts, "changeTo"> };
+
+/**
+ * Lets the cluster rest while the machine is congested. Several clusters may happen to restart their nodes at once. If
+ * all others went on, their operations would time out, and the new connections would cost still more.
+ */
+export async function untilMachineHasTime(context: YieldContext, signal: AbortSignal): Promise<void> {
+  const { bursts, runtime } = context;
+  bursts.changeTo("bursts");
+
+  const giveUpMs = runtime.nowMs() + maxYieldMs;
+  while (context.isCongested?.() === true && runtime.nowMs() < giveUpMs && !signal.aborted)
+    await runtime.delay(yieldPollMs, signal);
 }
 
 function sweptLoadOf(test: PreparedTest, run: WorkloadRun, checks: TrialChecks, context: RunContext): SweptLoad {
@@ -154,6 +186,7 @@ function sweptLoadOf(test: PreparedTest, run: WorkloadRun, checks: TrialChecks, 
     runtime,
     boundMs,
     paused: () => changes.paused,
+    bursts: context.bursts,
     onStall(nodes) {
       recording.note(`the system has not served for ${boundMs / 1000} s, so no further fault begins`);
       const detail = { nodes, groups: nodes.length > 0 ? [] : groups.map(({ group }) => group), waited_ms: boundMs };

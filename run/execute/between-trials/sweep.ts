@@ -3,9 +3,6 @@
 // may have lost any key. This class only keeps track of who has answered what. It has no I/O and no clock.
 import type { ClientRequest, NodeName } from "../../../cluster/index.js";
 
-/** A server that has refused a read gets the next one after this time. */
-const retryAfterMs = 50;
-
 interface Server {
   /** The reads that this server has not been given, or has refused. The last one comes next. */
   readonly unasked: ClientRequest[];
@@ -26,6 +23,8 @@ export class Sweep {
     servers: readonly NodeName[],
     /** The servers that must each answer all reads. */
     private readonly requiredNodes: readonly NodeName[],
+    /** A server that has refused a read gets the next one after this time. */
+    private readonly retryAfterMs = 50,
   ) {
     this.#unanswered = new Set(reads);
     for (const [index, node] of servers.entries()) {
@@ -79,7 +78,7 @@ export class Sweep {
       this.#unanswered.delete(read);
     } else {
       server.unasked.unshift(read);
-      server.restsUntilMs = nowMs + retryAfterMs;
+      server.restsUntilMs = nowMs + this.retryAfterMs;
     }
   }
 }

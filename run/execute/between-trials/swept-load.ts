@@ -4,8 +4,8 @@
 //
 // A sweep is one read of each key (sweep.ts). It must come before the load overwrites the keys, or a write that the
 // fault has lost would go unnoticed. This class mixes these reads into the workload's own operations, and says when the
-// system has served.
-import { isRefusedCas, keysWritten } from "../../../checker/index.js";
+// system has served. A load of bursts overwrites few keys, so unless a node has restarted, its sweep reads only those.
+import { canonical, isRefusedCas, keysOf, keysWritten } from "../../../checker/index.js";
 import type { ClientRequest, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { FaultEvent, FaultStage, HistoryEvent } from "../../../history/index.js";
 import { damageKinds, type Paused } from "../../../nemesis/index.js";
@@ -17,6 +17,7 @@ import type {
   PlannedOperation,
 } from "../../../workloads/index.js";
 import { Sweep } from "./sweep.js";
+import type { Bursts } from "../load/bursts.js";
 
 /** One workload of the load. Only its own threads read its keys, because a time-out ends a client and its watcher. */
 export interface SweptWorkload {
@@ -42,6 +43,8 @@ export interface SweptLoadOptions {
   readonly boundMs: number;
   /** What a fault has paused of the load. Default: nothing. */
   readonly paused?: () => Paused | null;
+  /** Absent if the load never rests. */
+  readonly bursts?: Pick<Bursts, "loadRests" | "request">;
   /**
    * Called if the system has not served within `boundMs`. `pendingServers` have yet to answer. If that list is empty,
    * the sweep is complete, but no write, or no read, of the workload has succeeded.
@@ -66,7 +69,11 @@ interface SinceFault {
   readonly unread: Set<SweptWorkload>;
 }
 
-const pollEveryMs = 10;
+const pollEveryMs = { usual: 10, resting: 40 };
+/** A server that has refused a read of a sweep gets the next one after this many polls. */
+const pollsPerRetry = 5;
+/** While the system does not serve, a resting load tries again after this time, and then less and less often. */
+const burstEveryMs = 150;
 /** A node with damaged files need not answer. It gets this long for its reads once the intact nodes have served. */
 const damagedGraceMs = 2_000;
 
@@ -88,6 +95,8 @@ export class SweptLoad implements Generator {
   readonly #reading = new Map<number, (update: GeneratorUpdate) => void>();
   /** The workload to which each read of a sweep belongs. */
   readonly #ownerOfRead = new WeakMap<ClientRequest, SweptWorkload>();
+  /** The canonical texts of the keys that the load has tried to write since the last wait for the system began. */
+  readonly #touchedKeys = new Set<string>();
   /** Set during a wait for the system. */
   #sinceFault: SinceFault | null = null;
   /** When a read of a sweep was last answered. */
@@ -96,6 +105,10 @@ export class SweptLoad implements Generator {
   #isDone = false;
 
   constructor(private readonly options: SweptLoadOptions) {}
+
+  get #pollMs(): number {
+    return this.options.bursts?.loadRests === true ? pollEveryMs.resting : pollEveryMs.usual;
+  }
 
   /** Takes each event of the history. */
   see(event: HistoryEvent): void {
@@ -110,7 +123,9 @@ export class SweptLoad implements Generator {
     if (this.#isAnotherFaultOn()) return;
 
     // A wait for the system keeps its own sweep, which would otherwise never be completed.
-    if (this.#sinceFault === null) this.#sweep = new Sweep(this.#readsOfAll(), this.options.serving.servers, []);
+    const keys = this.options.bursts?.loadRests === true ? "touched" : "all";
+    if (this.#sinceFault === null)
+      this.#sweep = new Sweep(this.#readsOf(keys), this.options.serving.servers, [], pollsPerRetry * this.#pollMs);
     this.#isHeld = true;
   }
 
@@ -132,9 +147,13 @@ export class SweptLoad implements Generator {
     return stages.length > 1 && stages.some((stage) => stage !== "heal-requested");
   }
 
-  #readsOfAll(): readonly ClientRequest[] {
+  /** Each workload keeps at least one read, which shows that the system serves it. */
+  #readsOf(keys: "all" | "touched"): readonly ClientRequest[] {
+    const isTouched = (read: ClientRequest): boolean =>
+      keysOf(read).some((key) => this.#touchedKeys.has(canonical(key)));
+
     return this.options.workloads.flatMap((workload) => {
-      const reads = workload.reads();
+      const reads = workload.reads().filter((read, index) => keys === "all" || index === 0 || isTouched(read));
       for (const read of reads) this.#ownerOfRead.set(read, workload);
       return reads;
     });
@@ -148,13 +167,15 @@ export class SweptLoad implements Generator {
   }
 
   async #wait(signal: AbortSignal): Promise<Service> {
-    const { serving, runtime, boundMs, onStall } = this.options;
+    const { serving, runtime, boundMs, bursts, onStall } = this.options;
     const removed = this.options.removedNodes?.() ?? [];
     const restarted = serving.answering.filter((node) => this.#restarted.has(node) && !removed.includes(node));
     const requiredNodes = serving.onlyLeaderServes ? [] : restarted;
+    const reads = this.#readsOf(bursts?.loadRests === true && this.#restarted.size === 0 ? "touched" : "all");
     this.#restarted.clear();
+    this.#touchedKeys.clear();
 
-    const sweep = new Sweep(this.#readsOfAll(), serving.servers, requiredNodes);
+    const sweep = new Sweep(reads, serving.servers, requiredNodes, pollsPerRetry * this.#pollMs);
     this.#sweep = sweep;
     // Without a sweep, a read of the load must succeed, unless the workload has no reads at all.
     const unread = this.options.workloads.filter(
@@ -168,8 +189,13 @@ export class SweptLoad implements Generator {
     const giveUpMs = (): number => Math.max(beganMs, this.#sweptMs) + boundMs;
     // When the system was first seen to serve.
     let servedMs = Infinity;
+    let burstDueMs = beganMs;
     while (!signal.aborted) {
       if (this.#isDone) return "unasked";
+      if (runtime.nowMs() >= burstDueMs) {
+        bursts?.request("workload");
+        burstDueMs = runtime.nowMs() + burstEveryMs + (runtime.nowMs() - beganMs) / 4;
+      }
 
       const pendingServers = sweep.pendingServers.filter((node) => !this.#damaged.has(node));
       const hasWorkloadServed = this.#isPausedByFault() || (since.hasWritten && since.unread.size === 0);
@@ -188,7 +214,7 @@ export class SweptLoad implements Generator {
         onStall(sweep.hasReadAll ? pendingServers : serving.servers);
         return "stalled";
       }
-      await runtime.delay(pollEveryMs, signal);
+      await runtime.delay(this.#pollMs, signal);
     }
 
     // The wait may be taken up again, and these nodes then still owe their answers.
@@ -214,17 +240,23 @@ export class SweptLoad implements Generator {
     if (read !== null) return read;
 
     this.#isHeld &&= this.#sweep?.hasReadAll === false;
-    const soonMs = context.nowMs + pollEveryMs;
+    const soonMs = context.nowMs + this.#pollMs;
     if (this.#isHeld) return { type: "wait", untilMs: soonMs };
 
     const step = this.options.load.next(context);
-    if (step.type === "operation")
-      this.#sinceFault?.open.set(step.operation.thread, {
-        operation: step.operation,
-        beganMs: this.options.runtime.nowMs(),
-      });
+    if (step.type === "operation") this.#noteCall(step.operation);
     this.#isDone = step.type === "done";
-    return step.type === "wait" ? { type: "wait", untilMs: Math.min(step.untilMs ?? Infinity, soonMs) } : step;
+
+    // A burst wakes a resting load when a sweep begins, so that load need not look for one all the time.
+    const maySleep = this.options.bursts?.loadRests === true && this.#sinceFault === null;
+    if (step.type !== "wait" || maySleep) return step;
+    return { type: "wait", untilMs: Math.min(step.untilMs ?? Infinity, soonMs) };
+  }
+
+  #noteCall(operation: PlannedOperation): void {
+    this.#sinceFault?.open.set(operation.thread, { operation, beganMs: this.options.runtime.nowMs() });
+    for (const key of keysWritten(operation, this.#workloadOf(operation)?.readFunctions))
+      this.#touchedKeys.add(canonical(key));
   }
 
   /**
@@ -247,17 +279,27 @@ export class SweptLoad implements Generator {
     return workload !== undefined && unread.has(workload);
   }
 
-  #workloadOf({ thread }: PlannedOperation): SweptWorkload | undefined {
+  #workloadOf({ thread }: Pick<PlannedOperation, "thread">): SweptWorkload | undefined {
     return this.options.workloads.find(({ ownsThread }) => ownsThread(thread));
   }
 
   /** The next read of the sweep for which a thread is free, or null. */
   #nextRead({ nowMs, freeThreads }: GeneratorContext): GeneratorStep | null {
     const sweep = this.#sweep;
-    const { servers } = this.options.serving;
+    const {
+      serving: { servers },
+      bursts,
+    } = this.options;
     if (sweep === null || this.options.isSweepHeld?.() === true) return null;
 
     for (const thread of freeThreads) {
+      // A resting load has most of its threads unconnected, and a new connection costs far more than a read. So only
+      // the first free thread of a workload at a node reads.
+      const previous = thread - servers.length;
+      const isSpare = this.#reading.has(previous) || freeThreads.includes(previous);
+      if (bursts?.loadRests === true && isSpare && this.#workloadOf({ thread })?.ownsThread(previous) === true)
+        continue;
+
       const node = servers[thread % servers.length];
       const fits = (request: ClientRequest): boolean => this.#ownerOfRead.get(request)?.ownsThread(thread) === true;
       const read = node === undefined ? null : sweep.take(node, nowMs, fits);

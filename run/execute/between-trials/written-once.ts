@@ -39,6 +39,8 @@ interface Client {
   readonly failed: Set<Written>;
   /** Whether the client shall write a new key next. */
   isWriteDue?: boolean;
+  /** Ends the sleep of a client that had nothing to do. */
+  wake?: () => void;
   /**
    * Whether a sweep waits for this client. It turns false if the client's node is a follower that refuses reads, or if
    * the client did not finish an earlier sweep in time, as happens when its node was removed from the group. It turns
@@ -187,7 +189,9 @@ export class WrittenOnce {
     if (!isKeyDue) return;
 
     const client = this.#clients.find(({ node, isWriteDue }) => isWriteDue !== true && node === (call.node ?? node));
-    if (client !== undefined) client.isWriteDue = true;
+    if (client === undefined) return;
+    client.isWriteDue = true;
+    client.wake?.();
   }
 
   /** The keys whose write was acknowledged, in that order. */
@@ -202,6 +206,7 @@ export class WrittenOnce {
     const giveUpNs = driver.now() + afterDiskError.maxMs * 1e6;
 
     this.#keysDueAfterError = afterDiskError.keys;
+    this.#wakeClients();
     while (this.#keysDueAfterError > 0 && driver.now() < giveUpNs && !signal.aborted)
       await runtime.delay(pollMs, signal);
     this.#keysDueAfterError = 0;
@@ -228,6 +233,7 @@ export class WrittenOnce {
     }
 
     this.#damaged.clear();
+    this.#wakeClients();
     return (signal) => this.#untilRead(size, signal);
   }
 
@@ -306,6 +312,10 @@ export class WrittenOnce {
 
   readonly #clientsWithUnread = (): readonly Client[] => this.#clients.filter(({ unread }) => unread.size > 0);
 
+  #wakeClients(): void {
+    for (const client of this.#clients) client.wake?.();
+  }
+
   async #runClient(client: Client): Promise<void> {
     const { runtime, writesRest } = this.options;
     const { signal } = this.over;
@@ -314,8 +324,12 @@ export class WrittenOnce {
       const mayWrite = client.isWriteDue === true && !writesRest();
       if (mayWrite || this.#keysDueAfterError > 0) {
         if (!(await this.#write(client))) await runtime.delay(pollMs, signal);
+      } else if (written === undefined && client.isWriteDue === true) {
+        await runtime.delay(retryMs, signal);
       } else if (written === undefined) {
-        await runtime.delay(pollMs, signal);
+        await new Promise<void>((resolve) => {
+          client.wake = resolve;
+        });
       } else if (!(await this.#read(client, written))) {
         await runtime.delay(retryMs, signal);
       }

@@ -50,7 +50,7 @@ async function played(silent: readonly [fromMs: number, toMs: number], endMs: nu
     retire: (thread) => end(thread, closed),
   };
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
-  const recorder = new Recorder({ clock: () => nowNs, sink: null, header: { ...header, concurrency: paced ? 12 : 8 } });
+  const recorder = new Recorder({ clock: () => nowNs, sink: null, header: { ...header, concurrency: paced ? 14 : 8 } });
   const write = { process: 0, function: "put", key: "b" };
   at(800e6, () => {
     if (!paced) return;
@@ -120,7 +120,7 @@ test("with back-to-back trials, each node gets fresh reads of the last written k
       steady.filter(({ callNs }) => callNs >= fromMs * 1e6 && callNs < toMs * 1e6);
     expect(within(1, 1_001)).toHaveLength(20);
     expect(new Set(within(1, 200).map(({ process }) => process)).size).toBe(2);
-    expect(within(2_000, 4_000)).toHaveLength(8);
+    expect(within(2_000, 4_000)).toHaveLength(12);
     expect(within(5_000, 5_051).length).toBeGreaterThan(0);
     expect(new Set(within(801, 6_000).map(({ key }) => key))).toEqual(new Set(["b"]));
   }

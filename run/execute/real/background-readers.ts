@@ -3,7 +3,8 @@
 // A patient reader at each server waits through every fault on the same connection. Ordinary clients time out and
 // reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a pause.
 // Runs with back-to-back trials, whose faults are often brief, also have steady readers. These have the
-// ordinary time-out, and keep sending fresh reads to a node while its other clients hang or back off.
+// ordinary time-out, and keep sending fresh reads to a node while its other clients hang or back off. While the
+// load rests, they send one read to each node with each burst (../load/bursts.ts).
 import { isRefusedCas } from "../../../checker/index.js";
 import type { ClientRequest, Driver, NodeName } from "../../../cluster/index.js";
 import type { JsonValue, Recorder } from "../../../history/index.js";
@@ -16,9 +17,11 @@ import { idleWhilePaused } from "../load/changed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../../prepare/test.js";
+import type { Bursts } from "../load/bursts.js";
 
 /** The usual time between two reads of a patient reader. It is long, so that the reader adds no noticeable load. */
 const slowEveryMs = 500;
+const restingEveryMs = 1_000;
 /**
  * For `quickForMs` after its node returns, a patient reader reads this often, because stale values last only seconds.
  */
@@ -30,7 +33,7 @@ const steadyShare = 0.25;
 
 /** The number of steady readers at each server. There are none if each client chooses its nodes by itself. */
 const steadyPerNode = (plan: Plan, clientsRoute: boolean): number =>
-  isBackToBack(plan.nemesis) && !clientsRoute ? 2 : 0;
+  isBackToBack(plan.nemesis) && !clientsRoute ? 3 : 0;
 
 const hasReads = ({ functions, reads = ["get"] }: Workload): boolean => reads.some((name) => functions.includes(name));
 
@@ -52,7 +55,7 @@ export function backgroundReaderCount(test: PreparedTest): number {
  * The endless reads of the patient readers. If an answer takes longer than `slowAnswerMs`, the node is assumed to have
  * just returned from a fault, and its reader then reads more often.
  */
-function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: number): Generator {
+function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: number, bursts: ReaderBursts): Generator {
   // For each thread: when its next read is due, and until when it reads every `quickEveryMs`.
   const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
   let readCount = 0;
@@ -61,7 +64,9 @@ function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: numbe
       const requests = reads();
       const dueMsOf = (thread: number): number => due.get(thread)?.atMs ?? 0;
       const thread = freeThreads.find((free) => dueMsOf(free) <= nowMs);
-      if (thread === undefined) return { type: "wait", untilMs: Math.min(...freeThreads.map(dueMsOf)) };
+      // While the load rests, a read that becomes due waits for the next burst.
+      if (thread === undefined)
+        return { type: "wait", untilMs: bursts.loadRests ? null : Math.min(...freeThreads.map(dueMsOf)) };
 
       const read = requests[readCount % requests.length];
       if (read === undefined) return { type: "wait", untilMs: nowMs + slowEveryMs };
@@ -71,7 +76,9 @@ function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: numbe
     update({ nowMs, operation: { thread, intendedMs } }) {
       const hadToWait = nowMs - intendedMs > slowAnswerMs;
       const quickUntilMs = hadToWait ? nowMs + quickForMs : (due.get(thread)?.quickUntilMs ?? 0);
-      due.set(thread, { atMs: nowMs + (nowMs < quickUntilMs ? quickEveryMs : slowEveryMs), quickUntilMs });
+      const isQuick = bursts.loadRests ? hadToWait : nowMs < quickUntilMs;
+      const slowMs = bursts.loadRests ? restingEveryMs : slowEveryMs;
+      due.set(thread, { atMs: nowMs + (isQuick ? quickEveryMs : slowMs), quickUntilMs });
     },
   };
 }
@@ -117,6 +124,38 @@ function steadyReads(
   };
 }
 
+/** Lets the steady readers rest with the load, and send one read to each node with each burst. */
+function withBursts(
+  steady: Generator,
+  nextRead: () => ClientRequest | undefined,
+  nodeCount: number,
+  bursts: ReaderBursts,
+): Generator {
+  /** For each node, the number of the last burst in which it got a read. */
+  const burstCounts = new Map<number, number>();
+  const threadsInBurst = new Set<number>();
+
+  return {
+    next(context) {
+      if (!bursts.loadRests) return steady.next(context);
+
+      const thread = context.freeThreads.find((free) => burstCounts.get(free % nodeCount) !== bursts.countWithReads);
+      const read = thread === undefined ? undefined : nextRead();
+      if (thread === undefined || read === undefined) return { type: "wait", untilMs: null };
+
+      burstCounts.set(thread % nodeCount, bursts.countWithReads);
+      threadsInBurst.add(thread);
+      return { type: "operation", operation: { ...read, thread, intendedMs: context.nowMs, phase: "load" } };
+    },
+    update(update) {
+      if (!threadsInBurst.delete(update.operation.thread)) steady.update(update);
+    },
+  };
+}
+
+type ReaderBursts = Pick<Bursts, "countWithReads" | "loadRests" | "onChange">;
+const noBursts: ReaderBursts = { countWithReads: 0, loadRests: false, onChange: () => undefined };
+
 export interface BackgroundReaderOptions {
   readonly plan: Plan;
   readonly driver: Driver;
@@ -126,6 +165,8 @@ export interface BackgroundReaderOptions {
   readonly workloads: readonly Pick<RunningWorkload, "workload" | "keys" | "setup" | "ownsKey">[];
   /** Tells when a fault has paused these readers too. Default: none does. */
   readonly changes?: Pick<LoadChanges, "paused">;
+  /** Default: the load never rests. */
+  readonly bursts?: ReaderBursts;
 }
 
 /** The requests that read all keys of a workload now, and change nothing. */
@@ -137,6 +178,7 @@ function readsOf({ keys, setup }: BackgroundReaderOptions["workloads"][number]):
 /** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
 export async function runBackgroundReaders(options: BackgroundReaderOptions, signal: AbortSignal): Promise<void> {
   const { plan, driver, recorder, nodes, clientsRoute = false, workloads, changes = { paused: null } } = options;
+  const { bursts = noBursts } = options;
   // A stale answer lasts only moments, so the readers do not spread over several workloads, but stay with the first.
   const served = workloads.find(
     (part) => hasReads(part.workload) && (part.setup?.declared === undefined || readsOf(part).length > 0),
@@ -157,6 +199,7 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
   };
 
   const patientLoop = loopOf(0, 1, longestFaultMs + boundMs);
+  bursts.onChange(patientLoop.wake);
   let cancelHangUp = (): void => undefined;
   const onEnd = (): void => {
     cancelHangUp = driver.at(driver.now() + limitMs * 1e6, () => patientLoop.hangUp());
@@ -173,11 +216,16 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
 
     const nextRead = () => reads().find(({ key }) => key === lastWrittenKey) ?? reads()[0];
     const everyMs = Math.max(quickEveryMs, rate === "max" ? 0 : (1000 * nodes.length) / (steadyShare * rate));
-    const load = steadyReads(nextRead, nodes.length, { everyMs, hangingMs: Math.max(everyMs, limitMs / steadyCount) });
-    await loopOf(nodes.length, steadyCount, limitMs).drive(idleWhilePaused(load, changes), signal).finally(unsubscribe);
+    const hangingMs = Math.max(everyMs, Math.ceil(limitMs / steadyCount));
+    const load = steadyReads(nextRead, nodes.length, { everyMs, hangingMs });
+    const loop = loopOf(nodes.length, steadyCount, limitMs);
+    bursts.onChange(loop.wake);
+
+    const generator = idleWhilePaused(withBursts(load, nextRead, nodes.length, bursts), changes);
+    await loop.drive(generator, signal).finally(unsubscribe);
   };
 
-  const patientReading = patientLoop.drive(idleWhilePaused(patientReads(reads, limitMs), changes), signal);
+  const patientReading = patientLoop.drive(idleWhilePaused(patientReads(reads, limitMs, bursts), changes), signal);
   await Promise.all([patientReading, steadyCount > 0 && readSteadily()]);
   cancelHangUp();
 }

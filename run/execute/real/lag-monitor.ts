@@ -10,14 +10,20 @@ import { scriptText } from "../../../common/index.js";
 import type { OtherRecord, RunnerDetails } from "../../../history/index.js";
 import { readThrottling, throttledSince } from "./throttling.js";
 
-/** The period of the timer. A shorter one would cost more wake-ups, and a lag may look shorter by up to this time. */
-const everyMs = 50;
-const ringEveryMs = 50;
+/**
+ * The period of the timer and of the rings. A shorter one would cost more wake-ups, and a lag may look shorter by up to
+ * this time. A run whose load rests would otherwise wake up mostly for these measurements.
+ */
+const periodsMs = { usual: 50, resting: 200 };
+const recentMs = 1_200;
+/** If timers have lately been this late on average, the machine has more work than it can do. */
+const congestedFromMs = 20;
 
 /** Calls `report` for each delay of at least `thresholdMs`. */
-export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void) {
+export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void, everyMs = periodsMs.usual) {
   let expectedMs = performance.now() + everyMs;
   let worstLagMs = 0;
+  let recentLagMs = 0;
   // Two histograms: how late the timer has fired, and how long the rings have waited.
   const delays = createHistogram();
   const rings = createHistogram();
@@ -27,12 +33,13 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
     const lagMs = now - expectedMs;
     expectedMs = now + everyMs;
     delays.record(asNanoseconds(lagMs));
+    recentLagMs += (lagMs - recentLagMs) * (everyMs / recentMs);
     if (lagMs > worstLagMs) worstLagMs = lagMs;
     if (lagMs >= thresholdMs) report(lagMs);
   }, everyMs);
 
   const probeScript = scriptText("run/scripts/lag-probe.cjs");
-  const probe = new Worker(probeScript, { eval: true, workerData: ringEveryMs, stdout: true, stderr: true });
+  const probe = new Worker(probeScript, { eval: true, workerData: everyMs, stdout: true, stderr: true });
   probe.unref();
   probe.on("message", (rangAt: bigint) => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt))));
   // If the thread fails, `p99Ms` falls back to the timer's delays, which can only overstate the lag.
@@ -42,6 +49,10 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
     /** The longest delay seen so far, in milliseconds. */
     get worstMs() {
       return worstLagMs;
+    },
+    /** The average delay of about the last `recentMs`. */
+    get recentMs() {
+      return recentLagMs;
     },
     /** The 99th percentile of the rings' delays, or of the timer's if the thread failed. */
     get p99Ms() {
@@ -66,15 +77,20 @@ const asNanoseconds = (ms: number): number => Math.max(1, Math.round(ms * 1e6));
 const lagThresholdMs = 100;
 
 /** Records the lag, and how long the kernel held this process back. Call `loadOver` after the load, and `stop` last. */
-export function recordLag(record: (record: OtherRecord) => void): { loadOver(): void; stop(): void } {
+export function recordLag(record: (record: OtherRecord) => void, loadRests = false) {
   const recordLagEvent = (detail: RunnerDetails["lag"]): void => record({ type: "runner", what: "lag", detail });
-  const lag = startLagMonitor(lagThresholdMs, (lagMs) => recordLagEvent({ lag_ms: Math.round(lagMs) }));
+  const lag = startLagMonitor(
+    lagThresholdMs,
+    (lagMs) => recordLagEvent({ lag_ms: Math.round(lagMs) }),
+    loadRests ? periodsMs.resting : periodsMs.usual,
+  );
 
   const throttledBefore = readThrottling();
   const loopBefore = performance.eventLoopUtilization();
   const busyShare = (): number => Math.round(100 * performance.eventLoopUtilization(loopBefore).utilization) / 100;
 
   return {
+    isCongested: () => lag.recentMs >= congestedFromMs,
     loadOver: () => {
       const detail: RunnerDetails["runner-load"] = {
         lag_p99_ms: Math.round(lag.p99Ms * 1000) / 1000,

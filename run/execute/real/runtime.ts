@@ -4,14 +4,15 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { connectRelayed, connectTo, sampleStatus, withLabels, withLargeValues } from "../../../cluster/index.js";
-import type { Address, Client, Cluster, Decision, NodeName, Runtime, System } from "../../../cluster/index.js";
+import type { Address, Client, Cluster, Decision, NodeName, Runtime } from "../../../cluster/index.js";
 import { systemClock } from "../../../history/index.js";
-import { delayWithTimer } from "../../../nemesis/index.js";
+import { delayWithTimer, hasBursts } from "../../../nemesis/index.js";
 import type { Recording } from "../recording.js";
 import { writeJson } from "../../stored-runs/results-folder.js";
 import { recordWaits } from "./node-waits.js";
 import { createRealDriver } from "./real-driver.js";
 import { recordLag } from "./lag-monitor.js";
+import type { PreparedTest } from "../../prepare/test.js";
 
 /** `addresses.json` of a run under way: where its nodes listen for clients. */
 export interface RunAddresses {
@@ -20,10 +21,10 @@ export interface RunAddresses {
 
 /**
  * How often each node is asked for its status, unless the system says otherwise. `urgent` applies while a group has no
- * leader.
+ * leader, and `resting` while the load rests and nobody waits for a status.
  */
-const statusEveryMs = { normal: 250, urgent: 100 };
-/** Nodes are asked at least this often, because `ClusterView` ignores a status after a second. */
+const statusEveryMs = { resting: 800, normal: 250, urgent: 100 };
+/** Otherwise nodes are asked at least this often, because `ClusterView` ignores a status after a second. */
 const longestStatusEveryMs = 500;
 /** The pause between two looks while the run waits for its first leaders. */
 const idleMs = 20;
@@ -36,7 +37,12 @@ function withLabelsInCommand(decision: Decision): Decision {
   return command === null ? decision : { ...decision, command: { ...command, input: withLabels(command.input) } };
 }
 
-export function realRuntime(cluster: Cluster, system: System, directory: string, recording: Recording): Runtime {
+export function realRuntime(
+  cluster: Cluster,
+  { system, plan }: Pick<PreparedTest, "system" | "plan">,
+  directory: string,
+  recording: Recording,
+): Runtime {
   const { messages } = cluster;
   const addressesFile = join(directory, "addresses.json");
   const stop = new AbortController();
@@ -55,7 +61,7 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   return {
     nowMs: () => performance.now(),
     delay: delayWithTimer,
-    sample(take, isUrgent = () => false) {
+    sample(take, urgencyOf = () => "normal") {
       const client = Object.fromEntries(cluster.nodes.map((node) => [node, cluster.clientAddress(node)]));
       writeJson(addressesFile, { client } satisfies RunAddresses);
 
@@ -63,8 +69,9 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
         cluster,
         directory,
         everyMs() {
-          const wantedMs = system.timing.statusEveryMs ?? (isUrgent() ? statusEveryMs.urgent : statusEveryMs.normal);
-          return Math.min(longestStatusEveryMs, wantedMs);
+          const urgency = urgencyOf();
+          if (urgency === "resting") return statusEveryMs.resting;
+          return Math.min(longestStatusEveryMs, system.timing.statusEveryMs ?? statusEveryMs[urgency]);
         },
         signal: stop.signal,
         nowNs: () => clock(),
@@ -79,7 +86,7 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
       return system.maxValueBytes === undefined ? driver : withLargeValues(driver);
     },
     async drive(phases) {
-      lag = recordLag((record) => recording.record(record));
+      lag = recordLag((record) => recording.record(record), hasBursts(plan.nemesis));
       const { pids } = cluster.processes;
       const stopWaits =
         pids === undefined ? null : recordWaits(cluster.nodes, pids, (record) => recording.record(record));
@@ -91,6 +98,7 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
       stopWaits?.();
       lag.stop();
     },
+    isCongested: () => lag?.isCongested() === true,
     loadOver: () => lag?.loadOver(),
     async decisions(node, group, from) {
       const signal = AbortSignal.timeout(pageTimeoutMs);

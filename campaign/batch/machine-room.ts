@@ -1,0 +1,149 @@
+// Lets as many clusters run side by side as the machine has room for.
+//
+// A cluster under trials mostly waits: for a time-out, an election or a start. So two cores can carry a dozen small
+// clusters, or only one large one, and nobody knows in advance which it will be. This limit therefore measures what the
+// clusters under way cost, and lets one more start if the processors, the memory and the disk could carry that too:
+//
+//   5 clusters are under way     the processors are 60 % busy, which is 12 % for each
+//   would a sixth fit?           at least half of its 12 % is below the wanted 90 %, so it starts
+//
+// With too many clusters, heartbeats alone would use up the processors, and all runs would starve together. So some
+// processor time stays free, a cluster that ends is not replaced while it is short, and each run that has lagged makes
+// that reserve larger.
+import { statfsSync } from "node:fs";
+import { availableParallelism, cpus } from "node:os";
+import { runnerStrain, strengthOf } from "../../checker/index.js";
+import { orElse } from "../../common/index.js";
+import { isStarved, type Parallel } from "./parallel.js";
+import type { RunSummary } from "./run-summary.js";
+
+/** What a machine has left at one moment. */
+export interface MachineReading {
+  readonly atMs: number;
+  /** The time for which its processors have been busy since it started, divided by their number. */
+  readonly busyMs: number;
+  readonly freeMemoryBytes: number;
+  readonly freeDiskBytes: number;
+}
+
+/** The share of the processors' time that the clusters may use, and how far a run with much or little lag moves it. */
+const wantedBusyShare = { max: 0.9, min: 0.4, stepDown: 0.06, stepUp: 0.01 };
+/** A run has much lag if it has used this share of what its plan allows. */
+const strainedShare = 0.6;
+/**
+ * The cost of a cluster is the higher of two averages over these times. The short one soon shows a rise. The long one
+ * keeps a lull, in which all clusters happen to wait, from letting too many in.
+ */
+const averagesOverMs = [2_000, 15_000];
+/** Clusters start at least this far apart on each core, so that their costs show before too many have joined. */
+const startGapPerCoreMs = 1_000;
+const maxClustersPerCore = 16;
+
+const mebibyte = 2 ** 20;
+/** A cluster is taken to need at least this much memory, and as much space on the disk. */
+const minBytesPerCluster = 256 * mebibyte;
+/** Clusters grow while they run, so each is counted with this many times its present size. */
+const growthFactor = 1.5;
+const reservedBytes = 512 * mebibyte;
+
+export class MachineRoom implements Parallel {
+  /** The most clusters that the memory and the disk could carry. The processors may allow fewer. */
+  limit: number;
+  #wantedBusyShare = wantedBusyShare.max;
+  /** For each of `averagesOverMs`: the busy share of the processors, and the number of clusters that have caused it. */
+  readonly #averages = averagesOverMs.map((overMs) => ({ overMs, busyShare: 0, clusters: 0 }));
+  #latest: MachineReading;
+  /** The machine without any cluster of this batch. */
+  #empty: MachineReading;
+  #allowedMs = -Infinity;
+
+  constructor(
+    private readonly read: () => MachineReading,
+    private readonly cores = availableParallelism(),
+  ) {
+    this.#empty = read();
+    this.#latest = this.#empty;
+    this.limit = this.#limitBySpace(0);
+  }
+
+  allows(underWay: number, booting = 0): boolean {
+    this.#measure(underWay - booting / 2);
+    if (underWay === 0) {
+      this.#empty = this.#latest;
+      return true;
+    }
+
+    // Only a cluster that has booted shows what it costs, so the number of clusters at most doubles with each boot.
+    const booted = underWay - booting;
+    if (booting >= booted) return false;
+    this.limit = this.#limitBySpace(booted);
+
+    const sharePerCluster = Math.max(...this.#averages.map(({ busyShare, clusters }) => busyShare / clusters));
+    const busyShareWithNext = sharePerCluster * (underWay + 0.5);
+    const isTooSoon = this.#latest.atMs < this.#allowedMs + startGapPerCoreMs / this.cores;
+    if (underWay >= this.limit || busyShareWithNext > this.#wantedBusyShare || isTooSoon) return false;
+
+    this.#allowedMs = this.#latest.atMs;
+    return true;
+  }
+
+  ended(run: Partial<RunSummary>): void {
+    const { min, max, stepDown, stepUp } = wantedBusyShare;
+    const hasLagged = isStarved(run) || runnerStrain(strengthOf(run)) > strainedShare;
+    this.#wantedBusyShare = Math.min(max, Math.max(min, this.#wantedBusyShare + (hasLagged ? -stepDown : stepUp)));
+  }
+
+  #measure(clusters: number): void {
+    const reading = this.read();
+    const elapsedMs = reading.atMs - this.#latest.atMs;
+    if (elapsedMs <= 0) return;
+
+    const busyShare = (reading.busyMs - this.#latest.busyMs) / elapsedMs;
+    for (const average of this.#averages) {
+      const weight = 1 - Math.exp(-elapsedMs / average.overMs);
+      average.busyShare += weight * (busyShare - average.busyShare);
+      average.clusters += weight * (clusters - average.clusters);
+    }
+    this.#latest = reading;
+  }
+
+  #limitBySpace(booted: number): number {
+    const limits = (["freeMemoryBytes", "freeDiskBytes"] as const).map((space) => {
+      const bytesPerCluster = booted === 0 ? 0 : (this.#empty[space] - this.#latest[space]) / booted;
+      return (this.#empty[space] - reservedBytes) / (growthFactor * Math.max(minBytesPerCluster, bytesPerCluster));
+    });
+    return Math.max(1, Math.floor(Math.min(maxClustersPerCore * this.cores, ...limits)));
+  }
+}
+
+/** The room on this machine for runs whose files go below `folder`. */
+export const roomOfMachine = (folder: string): Parallel => new MachineRoom(() => readMachine(folder));
+
+/**
+ * How many repeats of a plan run at a time. A plan with bursts comes from a hunt, which has shown its failure beside
+ * other clusters. Any other plan may need the whole machine for its load or for its timing.
+ */
+export function roomForRepeats(trials: readonly unknown[], folder: string): Parallel | number {
+  return trials.some(hasBursts) ? roomOfMachine(folder) : 1;
+}
+
+/** `entry` is a trial of a plan file, or a loop of trials. */
+function hasBursts(entry: unknown): boolean {
+  const { load, faults } = (entry ?? {}) as { readonly load?: unknown; readonly faults?: unknown };
+  return load === "bursts" || (Array.isArray(faults) && faults.some(hasBursts));
+}
+
+function readMachine(folder: string): MachineReading {
+  const atMs = performance.now();
+  const processors = cpus();
+  const idleMs = processors.reduce((sum, { times }) => sum + times.idle, 0) / Math.max(1, processors.length);
+  const disk = orElse(null, () => statfsSync(folder));
+
+  return {
+    atMs,
+    busyMs: atMs - idleMs,
+    // `availableMemory` respects a container's memory limit.
+    freeMemoryBytes: process.availableMemory(),
+    freeDiskBytes: disk === null ? Number.MAX_SAFE_INTEGER : disk.bavail * disk.bsize,
+  };
+}

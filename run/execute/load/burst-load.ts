@@ -1,0 +1,79 @@
+// Makes any workload send bursts (`bursts.ts`), and rest between them.
+//
+// In a burst, each node gets one operation of the load. Half of these are writes of the first workload, whose keys the
+// background readers watch, and the other workloads share the rest. A node whose threads all hang in earlier
+// operations gets nothing, because it has enough in flight.
+import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/index.js";
+import type { RunningWorkload } from "../../prepare/sharing.js";
+import type { Bursts } from "./bursts.js";
+import type { Random } from "../../../common/index.js";
+
+type Lane = Pick<RunningWorkload, "ownsThread" | "rateShare">;
+
+/** An operation of the current burst that has yet to be chosen. */
+interface Demand {
+  readonly nodeIndex: number;
+  readonly workload: Lane | undefined;
+  readonly extra: NonNullable<GeneratorContext["extra"]>;
+}
+
+export class BurstLoad implements Generator {
+  /** The number of the burst to which `#demands` belong. */
+  #burstCount = 0;
+  #demands: Demand[] = [];
+  #demandCount = 0;
+
+  constructor(
+    private readonly load: Generator,
+    private readonly bursts: Pick<Bursts, "count" | "loadRests">,
+    private readonly workloads: readonly Lane[],
+    private readonly nodeCount: number,
+    private readonly random: Random,
+  ) {}
+
+  next(context: GeneratorContext): GeneratorStep {
+    const { count, loadRests } = this.bursts;
+    const ofLoad = loadRests ? { ...context, rests: true } : context;
+
+    // What the workload has to send anyway comes first, or it would take the place of an operation of the burst.
+    const step = this.load.next(ofLoad);
+    if (step.type !== "wait") return step;
+
+    if (count !== this.#burstCount) this.#demands = this.#demandsOf(count);
+    this.#burstCount = count;
+
+    for (let demand = this.#demands.shift(); demand !== undefined; demand = this.#demands.shift()) {
+      const { nodeIndex, workload, extra } = demand;
+      // The last thread of a workload is one that may write. Using the same one again saves a connection.
+      const thread = context.freeThreads.findLast(
+        (free) => free % this.nodeCount === nodeIndex && workload?.ownsThread(free) === true,
+      );
+      const ofBurst = thread === undefined ? null : this.load.next({ ...ofLoad, freeThreads: [thread], extra });
+      if (ofBurst?.type === "operation") return ofBurst;
+    }
+    return step;
+  }
+
+  #demandsOf(burstCount: number): Demand[] {
+    const [first, ...others] = this.workloads;
+    const weighted = (others.length > 0 ? others : this.workloads).map((lane) => [lane, lane.rateShare] as const);
+
+    // A single node gets two operations, so that they can compete.
+    return Array.from({ length: Math.max(2, this.nodeCount) }, (_, position): Demand => {
+      // Each burst begins at another node, so that no node always wins the races.
+      const nodeIndex = (burstCount + position) % this.nodeCount;
+      this.#demandCount += 1;
+      if (this.#demandCount % 2 === 1) return { nodeIndex, workload: first, extra: "write" };
+
+      return { nodeIndex, workload: this.random.pickWeighted(weighted), extra: "any" };
+    });
+  }
+
+  update(update: GeneratorUpdate): void {
+    this.load.update(update);
+  }
+
+  droppedArrivals(): number {
+    return this.load.droppedArrivals?.() ?? 0;
+  }
+}

@@ -1,0 +1,88 @@
+// When bursts come, and which operations they have, in virtual time.
+import { expect, test } from "vitest";
+import { createRandom } from "../../../common/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
+import type { TrialLoad } from "../../../nemesis/index.js";
+import type { Generator } from "../../../workloads/index.js";
+import { BurstLoad } from "./burst-load.js";
+import { Bursts } from "./bursts.js";
+
+type Action = readonly [atMs: number, act: (bursts: Bursts) => void];
+
+/** The times of the bursts in the first `forMs` of a trial with this load. */
+function burstTimesMs(load: TrialLoad, forMs: number, actions: readonly Action[] = []): number[] {
+  let nowNs = 0;
+  const timers = new Set<{ readonly dueNs: number; readonly act: () => void }>();
+  const at = (dueNs: number, act: () => void) => {
+    const timer = { dueNs, act };
+    timers.add(timer);
+    return () => void timers.delete(timer);
+  };
+
+  const bursts = new Bursts({ now: () => nowNs, at });
+  const timesMs: number[] = [];
+  bursts.onChange(() => {
+    if (bursts.count > timesMs.length) timesMs.push(nowNs / 1e6);
+  });
+  bursts.changeTo(load);
+  for (const [atMs, act] of actions) at(atMs * 1e6, () => act(bursts));
+
+  for (;;) {
+    const [next] = [...timers].toSorted((first, second) => first.dueNs - second.dueNs);
+    if (next === undefined || next.dueNs > forMs * 1e6) return timesMs;
+    timers.delete(next);
+    nowNs = next.dueNs;
+    next.act();
+  }
+}
+
+const requestAt = (atMs: number): Action => [atMs, (bursts) => bursts.request()];
+const eventAt = (atMs: number, event: object): Action => [atMs, (bursts) => bursts.see(event as HistoryEvent)];
+
+test("a resting load is never silent for long, a heavy one has bursts all the time, and a steady one has none", () => {
+  expect(burstTimesMs("bursts", 4_000)).toEqual([0, 1_500, 3_000]);
+  expect(burstTimesMs("heavy", 60)).toEqual([0, 20, 40, 60]);
+  expect(burstTimesMs("steady", 4_000, [requestAt(100)])).toEqual([]);
+});
+
+test("a step gets its burst at once, and steps right after it share the next one", () => {
+  expect(burstTimesMs("bursts", 1_000, [500, 505, 510].map(requestAt))).toEqual([0, 500, 525]);
+});
+
+test("a new leader gets a burst, and the final heal ends the bursts", () => {
+  const events = [
+    eventAt(700, { type: "node", what: "leader-change" }),
+    eventAt(900, { type: "phase", phase: "heal" }),
+  ];
+
+  expect(burstTimesMs("bursts", 9_000, events)).toEqual([0, 700]);
+});
+
+test("a fault that shows only under load gets bursts until it is confirmed", () => {
+  const fault = { type: "fault", fault: 0, kind: "left-behind", spec: {} };
+  const events = [eventAt(100, { ...fault, stage: "requested" }), eventAt(450, { ...fault, stage: "confirmed-on" })];
+
+  expect(burstTimesMs("bursts", 2_000, events)).toEqual([0, 100, 250, 400, 550]);
+});
+
+test("a burst sends one operation to each node that has a free thread, and then the load rests", () => {
+  const workload: Generator = {
+    next({ rests, extra, freeThreads: [thread = 0] }) {
+      if (rests === true && extra === undefined) return { type: "wait", untilMs: null };
+      const request = { function: "put", key: "a", input: 1 };
+      return { type: "operation", operation: { ...request, thread, intendedMs: 0, phase: "load" } };
+    },
+    update: () => undefined,
+  };
+  const lanes = [{ ownsThread: () => true, rateShare: 1 }];
+  const load = new BurstLoad(workload, { count: 1, loadRests: true }, lanes, 3, createRandom(1, "bursts"));
+  const context = { nowMs: 0, freeThreads: [0, 1, 3, 4] };
+
+  const steps = [1, 2, 3].map(() => load.next(context));
+
+  expect(steps.map((step) => (step.type === "operation" ? step.operation.thread % 3 : step.type))).toEqual([
+    1,
+    0,
+    "wait",
+  ]);
+});

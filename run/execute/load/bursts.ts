@@ -1,0 +1,137 @@
+// Decides when the clients of a trial with `load: "bursts"` send their operations.
+//
+// Most of a trial is waiting: for a time-out, an election or a start. A steady load spends its processor time there, and
+// may still have no operation in flight in the few milliseconds that matter. So such a load rests, and sends a few
+// operations to every node at each moment at which something changes:
+//
+//   fault         |------------ the leader is cut off ------------|
+//   the system                            new leader                    serves again
+//   bursts       ^^  ^          ^         ^                      ^^  ^  ^
+//                before, at and after     at a change            before, at and after the heal
+//
+// A burst also comes after a long silence, so that whatever waits for an operation gets one. A fault that shows only
+// under load, such as a crash at a write, gets several a second until it is confirmed. `burst-load.ts` chooses the
+// operations of a burst, and each background reader adds a read.
+import type { Driver } from "../../../cluster/index.js";
+import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
+import { needsLoad, type BurstOf, type TrialLoad } from "../../../nemesis/index.js";
+
+/** Steps that begin or end within this time share one burst. */
+const minGapMs = 25;
+/** The load is never silent for longer than this. A link without traffic for two seconds would count as unused. */
+const maxSilenceMs = 1_500;
+/** The moments before a step and after its confirmation need no burst if there was one within this time. */
+const recentMs = 140;
+/** While a fault waits for operations, a burst comes this often. */
+const unconfirmedEveryMs = 150;
+/** A heavy load has a burst this often, in addition to its steady rate. */
+const heavyEveryMs = 20;
+/** A step waits at most this long for the first answer to the burst before it. */
+const firstAnswerWithinMs = 15;
+
+export class Bursts {
+  /** How many bursts have been due. A generator sends its part of one whenever this number has grown. */
+  count = 0;
+  /** How many of them were for the background readers too. */
+  countWithReads = 0;
+  #areReadsDue = false;
+  #load: TrialLoad = "steady";
+  #lastBurstNs = -Infinity;
+  /** The faults that need operations until they are confirmed. */
+  readonly #unconfirmed = new Set<number>();
+  /** The faults that are on, without those of the background. */
+  readonly #openFaults = new Set<number>();
+  readonly #listeners = new Set<() => void>();
+  readonly #awaitingAnswer = new Set<() => void>();
+  #timer: { readonly dueNs: number; readonly cancel: () => void } | null = null;
+
+  constructor(private readonly clock: Pick<Driver, "now" | "at">) {}
+
+  /** Whether the clients send nothing but bursts now. */
+  get loadRests(): boolean {
+    return this.#load === "bursts";
+  }
+
+  /** A resting generator sets no timer. So its loop must ask it again whenever the listener is called. */
+  onChange(listener: () => void): void {
+    this.#listeners.add(listener);
+  }
+
+  /** Sets the load from now on. It stays through the checks of its trial, until the next trial or the final heal. */
+  changeTo(load: TrialLoad): void {
+    if (load === this.#load) return;
+    this.#load = load;
+    this.#fireAt(this.clock.now());
+  }
+
+  /** Asks for a burst, which comes at once unless there has just been one. A steady load has no bursts. */
+  request(of: BurstOf = "all"): void {
+    this.#areReadsDue ||= of === "all";
+    if (this.#load !== "steady") this.#fireAt(this.#lastBurstNs + minGapMs * 1e6);
+  }
+
+  /** Sends a burst and resolves at its first answer, so that the caller's next step meets operations that are half done. */
+  async untilFirstAnswer(): Promise<void> {
+    const isOfSameMoment = this.#openFaults.size > 0 && this.clock.now() < this.#lastBurstNs + recentMs * 1e6;
+    if (this.#load === "steady" || isOfSameMoment) return;
+
+    this.#areReadsDue = true;
+    this.#fire();
+    await new Promise<void>((resolve) => {
+      this.#awaitingAnswer.add(resolve);
+      this.clock.at(this.clock.now() + firstAnswerWithinMs * 1e6, resolve);
+    });
+  }
+
+  /** Takes each event of the history. */
+  see(event: HistoryEvent): void {
+    if (event.type === "ok") this.#seeAnswer();
+    else if (event.type === "fault") this.#seeFault(event);
+    else if (event.type === "node" && event.what === "leader-change") this.request();
+    else if (event.type === "phase" && event.phase === "heal") this.changeTo("steady");
+  }
+
+  #seeAnswer(): void {
+    if (this.#awaitingAnswer.size === 0) return;
+    for (const resolve of this.#awaitingAnswer) resolve();
+    this.#awaitingAnswer.clear();
+  }
+
+  #seeFault({ fault, stage, kind, spec }: FaultEvent): void {
+    if (stage === "requested" && spec.background !== true) this.#openFaults.add(fault);
+    if (stage === "heal-requested") this.#openFaults.delete(fault);
+
+    const beginsToWait = stage === "requested" && needsLoad(kind);
+    if (beginsToWait) this.#unconfirmed.add(fault);
+    else this.#unconfirmed.delete(fault);
+
+    const hasRested = this.clock.now() > this.#lastBurstNs + recentMs * 1e6;
+    if (beginsToWait || (stage === "confirmed-on" && hasRested)) this.request();
+  }
+
+  /** Moves the next burst forward to this time. Even a burst that is due needs a timer, as the recorder may be writing. */
+  #fireAt(dueNs: number): void {
+    if (this.#timer !== null && this.#timer.dueNs <= dueNs) return;
+    this.#timer?.cancel();
+    this.#timer = { dueNs, cancel: this.clock.at(Math.max(dueNs, this.clock.now()), () => this.#fire()) };
+  }
+
+  get #silenceMs(): number {
+    if (this.#load === "heavy") return heavyEveryMs;
+    return this.#unconfirmed.size > 0 ? unconfirmedEveryMs : maxSilenceMs;
+  }
+
+  #fire(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+
+    if (this.#load !== "steady") {
+      this.count += 1;
+      if (this.#areReadsDue || this.clock.now() >= this.#lastBurstNs + maxSilenceMs * 1e6) this.countWithReads += 1;
+      this.#areReadsDue = false;
+      this.#lastBurstNs = this.clock.now();
+      this.#fireAt(this.#lastBurstNs + 1e6 * this.#silenceMs);
+    }
+    for (const listener of this.#listeners) listener();
+  }
+}
