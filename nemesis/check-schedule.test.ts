@@ -1,6 +1,6 @@
 // The check refuses schedules that break a rule.
 import { describe, expect, test } from "vitest";
-import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
+import { checkSchedule, checkStep, type ScheduleLimits } from "./check-schedule.js";
 import { limitsOf, problemsOf, unable } from "./testing/schedule-limits.js";
 import type { ListedFault } from "./written-list.js";
 import type { Trial } from "./trial.js";
@@ -157,4 +157,13 @@ describe("the check of trials", () => {
     expect(problems({ ...trial, sequences: [{ exact: true, steps }] })).toEqual([]);
     expect(problems({ ...trial, sequences: [{ steps }] })).toEqual([expect.stringContaining('"exact: true"')]);
   });
+});
+
+test.each([
+  [{ linger_ms: 10 }, "name that event in the field until"],
+  [{ write_count: 3, until: "new-leader" }, "add until: writes"],
+] as const)("a step with %j is refused, because the field would do nothing", (fields, advice) => {
+  const step = { kind: "kill", target: { by: "leader", group: 0 }, for_ms: 1_500, ...fields } as const;
+
+  expect(checkStep(step, limitsOf())).toEqual([expect.stringContaining(advice)]);
 });

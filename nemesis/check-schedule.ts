@@ -139,6 +139,10 @@ export function checkStep(fault: Step, limits: ScheduleLimits): readonly string[
   const problems: string[] = [];
   if (fault.wait_ms !== undefined && fault.when === undefined)
     problems.push("wait_ms is the delay after an event: name that event in the field when");
+  if (fault.linger_ms !== undefined && fault.until === undefined)
+    problems.push("linger_ms is the time after the event that ends a step: name that event in the field until");
+  if (fault.write_count !== undefined && fault.until !== "writes")
+    problems.push("write_count is the number of writes that end a step: add until: writes");
 
   for (const name of needsOf(fault, limits.kinds)) {
     const capability = limits.capabilities[name];
