@@ -154,8 +154,9 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   const endedBefore = tally.runs === 0 ? "" : `, ${tally.runs} ended before`;
   const openEnded =
     untilMs < Infinity ? `runs for ${formatDuration(Math.max(0, untilMs - performance.now()))}` : "endless runs";
+  const atOnce = typeof workers === "number" ? `${workers} at a time` : "as many at a time as the machine can take";
   terminal.err(
-    `${total === null ? openEnded : plural(total, "run")}${part}${endedBefore}, ${parallelRuns()} at a time, in ${folder.directory}`,
+    `${total === null ? openEnded : plural(total, "run")}${part}${endedBefore}, ${atOnce}, in ${folder.directory}`,
   );
   const left = total === null ? null : total - tally.runs;
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });

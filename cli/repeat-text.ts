@@ -25,7 +25,6 @@ export async function showRepeats<T>(terminal: Terminal, work: (observer: Repeat
       timer = setInterval(showStatus, 1000);
     },
     onAttempt(attempt, number) {
-      clearInterval(timer);
       terminal.err(labelled(`run ${number}`, `${describeAttempt(attempt)}; ${timeLeft()} left`));
     },
   };

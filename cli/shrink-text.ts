@@ -101,7 +101,7 @@ export function shrinkLines(document: ShrinkDocument): readonly string[] {
   const notReproduced = `The failure did not come again. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
     ...(reproduced ? resultLines(document) : folded("not shrunk", notReproduced)),
-    ...folded("stats", `${plural(runs, "run")} in ${formatDuration(tookMs)}${endings[end]}`),
+    ...folded("stats", `${plural(runs, "run")}, together ${formatDuration(tookMs)}${endings[end]}`),
     ...(report === null ? [] : [labelled("report", fromHere(report))]),
     labelled("rerun", again),
     ...(reproduced ? [labelled("keep it", keep)] : []),

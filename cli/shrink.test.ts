@@ -49,8 +49,8 @@ test("the result gives the rate and the evidence for each fault, and sets unknow
                  needed: 30 clean trials without it
     fault 9      kill, in each of up to 16 trials
                  undecided: no trial was made without it
-    stats        21 runs in 10 min; the time is over, and the same command goes on
-                 from here
+    stats        21 runs, together 10 min; the time is over, and the same command
+                 goes on from here
     rerun        minos run --plan store/latest/shrink/plan.json
     keep it      minos ci add store/latest"
   `);

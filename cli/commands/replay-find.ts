@@ -74,7 +74,7 @@ export function replayedLines(replayed: Replayed, find: Pick<Find, "folder" | "p
   return [
     ...answerLines(replayed, find),
     ...(withBug === null ? [] : folded("with the bug", `it has failed in ${describeRate(withBug)}`)),
-    ...folded("stats", `${plural(attempts.length, "run")} in ${formatDuration(tookMs)}${notCounted}${ending}`),
+    ...folded("stats", `${plural(attempts.length, "run")}, together ${formatDuration(tookMs)}${notCounted}${ending}`),
     ...(violated?.report == null ? [] : [labelled("report", fromHere(violated.report))]),
   ];
 }
