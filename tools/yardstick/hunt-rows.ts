@@ -39,12 +39,8 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
 const missing: Readonly<Record<string, string>> = {
-  "etcd-20221":
-    "It needs a snapshot to reach a member whose watcher starts far in the future. A hunt has one or two such trials, and a high drawn threshold for snapshots can spoil them. Two hunts for other rows have shown its class of violation, an early event.",
-  "etcd-19179":
-    "It needs a kill at the right moment of a compaction that ends at a delete. A hunt has only two to four such kills. In the second hunt, watchers then read from exactly that revision, and got the delete.",
-  "etcd-15247":
-    "It needs a lease that is renewed while the disk of the leader stalls. In these hunts, the slow load let nearly all leases expire between two renewals. That is fixed.",
+  "etcd-17529":
+    "It needs a compaction while a watcher is far behind, which `slow-readers` draws only a few times in a hunt. Other bugs of that version end many of the runs with watchers early. A hunt with a steady load had found it after 252 s.",
   "zookeeper-4925":
     "It needs five nodes, of which two are behind at once. The first hunt had no such trial. Since then, the first cluster of five begins with those families, but that is still only two trials in five minutes.",
   "zookeeper-4712":
