@@ -9,7 +9,7 @@ export interface TrialCounts {
   operations: number;
   /** The trials that have begun. */
   begun: number;
-  /** Those of them whose run came to no verdict. */
+  /** The number of trials that have begun in a run that came to no verdict. */
   withoutVerdict: number;
   /** The sequences of the trials in `byFamily`. */
   sequences: number;

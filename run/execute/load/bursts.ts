@@ -32,7 +32,7 @@ const firstAnswerWithinMs = 15;
 export class Bursts {
   /** How many bursts have been due. A generator sends its part of one whenever this number has grown. */
   count = 0;
-  /** How many of them were for the background readers too. */
+  /** How many bursts were for the background readers too. */
   countWithReads = 0;
   #areReadsDue = false;
   #load: TrialLoad = "steady";
