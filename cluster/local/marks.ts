@@ -95,7 +95,7 @@ export function takeCensus(table: ProcessTable, run?: Mark["run"]): Census {
     // A process without a mark stays unrelated, unless it is a child of Minos. Such a child may get its mark later,
     // because it has Minos' environment until it executes its program.
     const knownRun = earlier?.process.mark?.run;
-    const isForeign = knownRun === undefined || knownRun !== (run ?? knownRun);
+    const isForeign = knownRun === undefined || (run !== undefined && knownRun !== run);
     const isUnrelated = earlier !== undefined && isForeign && earlier.process.parent !== process.pid;
     if (isUnrelated && nowMs - earlier.readAtMs < unmarkedCacheMs) {
       newCache.set(pid, earlier);

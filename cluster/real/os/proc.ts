@@ -269,7 +269,7 @@ function socketsByInode(onFound?: (pid: number, path: string) => void): (inode: 
 let finderThread: Worker | null = null;
 const inTurn = oneAtATime();
 
-/** What `SocketFinder` tells, for a machine on which that does not work. */
+/** Looks up the inode of each connection's socket in /proc, for a machine on which `SocketFinder` does not work. */
 export async function inodesInTables(connections: readonly TcpConnection[]): Promise<readonly string[]> {
   // A JVM dials 127.0.0.1 from an IPv6 socket, so each pattern also allows the prefix of an IPv4-mapped address.
   const patterns = connections.map(({ from, to }) => new RegExp(`${hexOf(from)} (?:0{16}FFFF0000)?${hexOf(to)} `));

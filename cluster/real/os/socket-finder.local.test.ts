@@ -6,6 +6,7 @@ import { connect, createServer, type AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { SocketFinder, socketsProgram } from "./socket-finder.js";
+import { inodesInTables } from "./proc.js";
 
 const loopback = (port: number) => ({ host: "127.0.0.1", port });
 
@@ -39,6 +40,7 @@ test.runIf(process.platform === "linux")("it finds the same socket as the list i
   const lines = readFileSync("/proc/net/tcp", "utf8").split("\n");
   const listed = lines.find((line) => line.includes(ends.join(" "))) ?? "";
   expect(inodes).toEqual([listed.trim().split(/ +/)[9], "0"]);
+  expect(await inodesInTables([{ from, to }])).toEqual(inodes?.slice(0, 1));
 });
 
 test("a program that cannot start gives no answer, so that the caller reads /proc", async () => {

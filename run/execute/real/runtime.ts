@@ -24,7 +24,7 @@ export interface RunAddresses {
  * leader, and `resting` while the load rests and nobody waits for a status.
  */
 const statusEveryMs = { resting: 800, normal: 250, urgent: 100 };
-/** Otherwise nodes are asked at least this often, because `ClusterView` ignores a status after a second. */
+/** Unless the load rests, nodes are asked at least this often, because `ClusterView` ignores a status after a second. */
 const longestStatusEveryMs = 500;
 /** The pause between two looks while the run waits for its first leaders. */
 const idleMs = 20;
