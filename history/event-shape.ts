@@ -94,6 +94,7 @@ const eventShapes: Readonly<Record<Timed["type"], Shape>> = {
       sequence: optional(isInteger),
       may_miss: optional(isBoolean),
       background: optional(isBoolean),
+      idle_ms: optional(isNumber),
     }),
     targets: listOf(isString),
     evidence: faultEvidenceShape,

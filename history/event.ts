@@ -141,6 +141,8 @@ export type FaultSpec = {
   readonly paced?: boolean;
   /** The fault only accompanies the other faults of its trial. */
   readonly background?: boolean;
+  /** The load has rested for this long before the fault's sequence. */
+  readonly idle_ms?: number;
 };
 
 /** One stage of one fault. */

@@ -17,7 +17,7 @@ export * from "./generators/index.js";
 export { toleratedKinds } from "./faults/clocks.js";
 export { ampleTimeLimitMs, drawSchedule, whyNoFaults, type HuntNemesis, type Nemesis } from "./generators/nemesis.js";
 export { timeForElectionMs } from "./families/candidates.js";
-export { minLargeGroup } from "./draw/trial-drawer.js";
+export { isFavourite } from "./families/common/favourites.js";
 export { familyNames } from "./families/index.js";
 export type { FaultFamily } from "./families/common/family.js";
 export { nodesRestartedBy } from "./families/restarts.js";

@@ -185,8 +185,8 @@ function deep({ system }: ScheduleLimits): Order {
     row("compactions", { weight: 8, drawsPerTrial: 6, draw: crashes.crashUnderWatchers }),
     // A run with a required fault at a crash point is unknown unless some fault meets its point.
     row("crash-points", { weight: 5, drawsPerTrial: 5, requires: "first" }),
-    row("recovery", { weight: 2.5, drawsPerTrial: 2 }),
-    row("admin-actions", { weight: 4, draw: crashes.crashesDuringAdminAction }),
+    row("recovery", { weight: 2.5, drawsPerTrial: 2, draw: crashes.crashDuringRecovery }),
+    row("admin-actions", { weight: 4, drawsPerTrial: 1, draw: crashes.crashesDuringAdminAction }),
   ];
   const connections = row("broken-connections", { weight: 0.4 });
   if (system.timing.leaseMs === undefined) return [...ofCrashes, row("failovers", { weight: 2 }), connections];

@@ -108,4 +108,5 @@ export function parseSchedule(written: WrittenSchedule, kinds: FaultKinds | null
 }
 
 /** Whether the load rests between bursts in some trial. */
-export const hasBursts = (schedule: Schedule): boolean => trialsIn(schedule).some(({ load }) => load === "bursts");
+export const hasBursts = (schedule: Schedule): boolean =>
+  trialsIn(schedule).some(({ load }) => load === "bursts" || load === "heavy");

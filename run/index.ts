@@ -38,6 +38,7 @@ export {
   withKindsLoaded,
   workloadOptionsOf,
 } from "./prepare/prepare.js";
+export { readThrottling } from "./execute/real/throttling.js";
 export { batchVariable, bootedMessage, progressLine, silentObserver, type RunObserver } from "./progress.js";
 export { frozenNote } from "./execute/real/freeze.js";
 export type { RunAddresses } from "./execute/real/runtime.js";

@@ -11,6 +11,7 @@ import type { MachineLoad } from "../reports/index.js";
 import { signaturesOf } from "../workloads/index.js";
 import { Execution } from "./execute/execution.js";
 import { limitInlining } from "./execute/real/compiler.js";
+import { widenTimerSlack } from "./execute/real/timer-slack.js";
 import { explainBootFailure } from "./failure.js";
 import type { FrozenReport } from "./frozen-report.js";
 import { untilInterrupted } from "./interrupt.js";
@@ -18,7 +19,7 @@ import type { Coverage } from "./judge/coverage.js";
 import { judgeRun, type AroundJudging } from "./judge/judge-run.js";
 import { withLoggedTimes } from "./judge/known-bugs.js";
 import { reachedBy, type Reached } from "./judge/reached.js";
-import { readMemory, remember, sizesOf, type Sizes } from "./judge/states.js";
+import { memoryFor, sizesOf, type Sizes } from "./judge/states.js";
 import { measureMachineLoad } from "./machine-load.js";
 import { clusterOptionsOf } from "./prepare/cluster-options.js";
 import type { Plan } from "./prepare/plan.js";
@@ -107,12 +108,15 @@ export async function runWith(
 
   const prepared = isPrepared(test) ? withKindsLoaded(test) : await prepare(test);
   const input: RunInput = { ...prepared, system: atSpeed(prepared.system, prepared.plan), ...completeOptions };
-  const restoreInlining = input.on.isVirtual === true ? null : limitInlining(input.plan);
-  return executeAndJudge(input, aroundJudging).finally(restoreInlining);
+  if (input.on.isVirtual === true) return executeAndJudge(input, aroundJudging);
+
+  const restoreInlining = limitInlining(input.plan);
+  const restoreSlack = widenTimerSlack(input.plan);
+  return executeAndJudge(input, aroundJudging).finally(restoreInlining).finally(restoreSlack);
 }
 
 async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): Promise<Run> {
-  const { plan, system, on, observer, memory } = input;
+  const { plan, system, on, observer } = input;
   const folder = new RunFolder(input);
   const { directory } = folder;
   for (const note of on.notes ?? []) observer.note(note);
@@ -121,7 +125,8 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
 
   const machineLoadSoFar = measureMachineLoad();
   observer.progress(noProgress(plan, "boot"));
-  const pointMemory = new PointMemory(memory === null ? undefined : readMemory(memory));
+  const memory = input.memory === null ? null : memoryFor(input.memory, plan.nodes);
+  const pointMemory = new PointMemory(memory?.read());
   const cluster = await createCluster(input, folder);
 
   const cpuBefore = process.cpuUsage();
@@ -145,7 +150,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const states = [...pointMemory.states];
   try {
     writeJson(directory.machineFile, machine, { durable: false });
-    if (memory !== null) remember(memory, [...states, ...pointMemory.misses]);
+    memory?.add([...states, ...pointMemory.misses]);
   } catch (error) {
     // These files are not essential, so an error such as a full disk must not keep the caller from getting the verdict.
     observer.note(`the machine's load or the run's states were not stored: ${messageOf(error)}`);

@@ -7,6 +7,7 @@ import { deterministicOf } from "../../plan/systems.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { batch, type BatchOptions, type RunRequest } from "./batch.js";
 import { loadBuild } from "../../plan/index.js";
+import { bootedMessage } from "../../run/index.js";
 
 const { signal } = new AbortController();
 
@@ -55,4 +56,33 @@ test("only a process whose exit code and document agree has a verdict", async ()
   expect(runs.map((run) => run.exit_code)).toEqual([0, 1, 255, 255, 255, 254]);
   expect(runs.map((run) => run.valid).slice(2)).not.toContain(true);
   expect(await all(requests, { executable, budgetMs: 0 })).toEqual([]);
+});
+
+/** A stub that boots and then waits. With the argument `judges`, it answers Ctrl-C with a violation. */
+const stuckRun = `
+  const [command, behaviour] = process.argv.slice(2);
+  if (command === "clean") process.exit(0);
+  process.on("SIGINT", () => {
+    if (behaviour === "judges") process.stdout.write('{"valid":false}', () => process.exit(1));
+  });
+  process.send(${JSON.stringify(bootedMessage)});
+  setInterval(() => undefined, 1000);
+`;
+
+test("a stuck process is ended, and keeps its violation if it can still tell of it", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "minos-batch-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const executable = join(folder, "minos.cjs");
+  writeFileSync(executable, stuckRun);
+  const requests = [
+    { args: ["ignores"], hangMs: 10 },
+    { args: ["judges"], hangMs: 4_000 },
+  ];
+
+  const runs = await all(requests, { executable });
+
+  expect(runs).toMatchObject([
+    { exit_code: 255, error: { code: "hung" } },
+    { exit_code: 1, valid: false },
+  ]);
 });

@@ -6,11 +6,12 @@ import { MachineRoom, roomForRepeats } from "./machine-room.js";
 const gibibyte = 2 ** 30;
 
 /** A machine with 16 GiB of memory and of disk, on which each cluster has these costs. */
-function machineWith({ busyShare = 0.01, memoryBytes = 0, diskBytes = 0 }) {
-  const state = { atMs: 0, busyMs: 0, clusters: 0 };
+function machineWith({ busyShare = 0.01, memoryBytes = 0, diskBytes = 0, quotaShare = Infinity }) {
+  const state = { atMs: 0, busyMs: 0, throttledMs: 0, clusters: 0 };
   const read = () => ({
     atMs: state.atMs,
     busyMs: state.busyMs,
+    throttledMs: state.throttledMs,
     freeMemoryBytes: 16 * gibibyte - state.clusters * memoryBytes,
     freeDiskBytes: 16 * gibibyte - state.clusters * diskBytes,
   });
@@ -20,7 +21,8 @@ function machineWith({ busyShare = 0.01, memoryBytes = 0, diskBytes = 0 }) {
   const fill = (): number => {
     for (let second = 0; second < 60; second += 1) {
       state.atMs += 1_000;
-      state.busyMs += 1_000 * Math.min(1, state.clusters * busyShare);
+      state.busyMs += 1_000 * Math.min(1, quotaShare, state.clusters * busyShare);
+      if (state.clusters * busyShare > quotaShare) state.throttledMs += 100;
       if (room.allows(state.clusters)) state.clusters += 1;
     }
     return state.clusters;
@@ -35,6 +37,10 @@ test.each([
   ["4 GiB of the disk", { diskBytes: 4 * gibibyte }, 2],
 ])("clusters that each take %s are added only while there is room", (_, costs, clusters) => {
   expect(machineWith(costs).fill()).toBe(clusters);
+});
+
+test("under a quota that carries three clusters, the idle processors of the machine let in only a few more", () => {
+  expect(machineWith({ busyShare: 0.05, quotaShare: 0.16 }).fill()).toBeLessThanOrEqual(6);
 });
 
 test("after starved runs, fewer clusters run side by side", () => {

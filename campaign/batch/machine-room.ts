@@ -5,7 +5,7 @@
 // clusters under way cost, and lets one more start if the processors, the memory and the disk could carry that too:
 //
 //   5 clusters are under way     the processors are 60 % busy, which is 12 % for each
-//   would a sixth fit?           at least half of its 12 % is below the wanted 90 %, so it starts
+//   would a sixth fit?           at least half of its 12 % is below the wanted 93 %, so it starts
 //
 // With too many clusters, heartbeats alone would use up the processors, and all runs would starve together. So some
 // processor time stays free, a cluster that ends is not replaced while it is short, and each run that has lagged makes
@@ -16,25 +16,30 @@ import { runnerStrain, strengthOf } from "../../checker/index.js";
 import { orElse } from "../../common/index.js";
 import { isStarved, type Parallel } from "./parallel.js";
 import type { RunSummary } from "./run-summary.js";
+import { readThrottling } from "../../run/index.js";
 
 /** What a machine has left at one moment. */
 export interface MachineReading {
   readonly atMs: number;
   /** The time for which its processors have been busy since it started, divided by their number. */
   readonly busyMs: number;
+  /** The time for which a quota of processor time, such as a container's, has held Minos back since it started. */
+  readonly throttledMs: number;
   readonly freeMemoryBytes: number;
   readonly freeDiskBytes: number;
 }
 
 /** The share of the processors' time that the clusters may use, and how far a run with much or little lag moves it. */
-const wantedBusyShare = { max: 0.9, min: 0.4, stepDown: 0.06, stepUp: 0.01 };
+const wantedBusyShare = { max: 0.93, min: 0.4, stepDown: 0.06, stepUp: 0.01 };
 /** A run has much lag if it has used this share of what its plan allows. */
-const strainedShare = 0.6;
+const strainedShare = 0.8;
 /**
  * The cost of a cluster is the higher of two averages over these times. The short one soon shows a rise. The long one
  * keeps a lull, in which all clusters happen to wait, from letting too many in.
  */
-const averagesOverMs = [2_000, 15_000];
+const averagesOverMs = [2_000, 10_000];
+/** A boot takes all the processor time that it gets, and says little about the trials. So its time counts this much. */
+const weightOfBoot = 0.1;
 /** Clusters start at least this far apart on each core, so that their costs show before too many have joined. */
 const startGapPerCoreMs = 1_000;
 const maxClustersPerCore = 16;
@@ -67,15 +72,16 @@ export class MachineRoom implements Parallel {
   }
 
   allows(underWay: number, booting = 0): boolean {
-    this.#measure(underWay - booting / 2);
+    this.#measure(underWay, booting > 0 ? weightOfBoot : 1);
     if (underWay === 0) {
       this.#empty = this.#latest;
       return true;
     }
 
     // Only a cluster that has booted shows what it costs, so the number of clusters at most doubles with each boot.
+    // And a boot keeps about two cores busy, so more boots at once would only starve the clusters under way.
     const booted = underWay - booting;
-    if (booting >= booted) return false;
+    if (booting >= Math.min(booted, this.cores / 2)) return false;
     this.limit = this.#limitBySpace(booted);
 
     const sharePerCluster = Math.max(...this.#averages.map(({ busyShare, clusters }) => busyShare / clusters));
@@ -93,14 +99,16 @@ export class MachineRoom implements Parallel {
     this.#wantedBusyShare = Math.min(max, Math.max(min, this.#wantedBusyShare + (hasLagged ? -stepDown : stepUp)));
   }
 
-  #measure(clusters: number): void {
+  #measure(clusters: number, weightOfTime: number): void {
     const reading = this.read();
     const elapsedMs = reading.atMs - this.#latest.atMs;
     if (elapsedMs <= 0) return;
 
-    const busyShare = (reading.busyMs - this.#latest.busyMs) / elapsedMs;
+    // Processors that a quota withholds look idle, but they are of no use to a further cluster.
+    const isThrottled = reading.throttledMs > this.#latest.throttledMs;
+    const busyShare = isThrottled ? 1 : (reading.busyMs - this.#latest.busyMs) / elapsedMs;
     for (const average of this.#averages) {
-      const weight = 1 - Math.exp(-elapsedMs / average.overMs);
+      const weight = 1 - Math.exp((-weightOfTime * elapsedMs) / average.overMs);
       average.busyShare += weight * (busyShare - average.busyShare);
       average.clusters += weight * (clusters - average.clusters);
     }
@@ -130,7 +138,7 @@ export function roomForRepeats(trials: readonly unknown[], folder: string): Para
 /** `entry` is a trial of a plan file, or a loop of trials. */
 function hasBursts(entry: unknown): boolean {
   const { load, faults } = (entry ?? {}) as { readonly load?: unknown; readonly faults?: unknown };
-  return load === "bursts" || (Array.isArray(faults) && faults.some(hasBursts));
+  return load === "bursts" || load === "heavy" || (Array.isArray(faults) && faults.some(hasBursts));
 }
 
 function readMachine(folder: string): MachineReading {
@@ -142,6 +150,7 @@ function readMachine(folder: string): MachineReading {
   return {
     atMs,
     busyMs: atMs - idleMs,
+    throttledMs: readThrottling()?.ms ?? 0,
     // `availableMemory` respects a container's memory limit.
     freeMemoryBytes: process.availableMemory(),
     freeDiskBytes: disk === null ? Number.MAX_SAFE_INTEGER : disk.bavail * disk.bsize,

@@ -3,15 +3,18 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { packageInfo } from "../../common/index.js";
+import { formatDuration, packageInfo } from "../../common/index.js";
 import { batchVariable, bootedMessage, exitCodeOf, exitCodes, parsedJson, type ExitCode } from "../../run/index.js";
 import { withLogTail, type RunSummary } from "./run-summary.js";
+import { ProcessDeadline } from "./process-deadline.js";
 
 export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
   readonly args: readonly string[];
   /** The run's working directory. Default: that of this process. */
   readonly cwd?: string;
+  /** A run that goes on for this long after its boot is stuck, and is ended. Default: it may take any time. */
+  readonly hangMs?: number;
 }
 
 export interface ProcessOptions {
@@ -99,12 +102,33 @@ export function runMinosCommand(
 }
 
 /** Makes one run. Resolves to null if the signal ended the process during its start, so that nothing ran. */
-export async function runInProcess({ args, cwd }: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
+export async function runInProcess(request: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
+  const { args, cwd, hangMs = Infinity } = request;
   const startedMs = performance.now();
-  const answer = await runMinosCommand(["run", ...args], options, cwd);
+  const deadline = new ProcessDeadline(hangMs);
+  const hooks = {
+    onStart(pid: number) {
+      deadline.pid = pid;
+      options.onStart?.(pid);
+    },
+    onBooted() {
+      deadline.start();
+      options.onBooted?.();
+    },
+  };
+
+  const answer = await runMinosCommand(["run", ...args], { ...options, ...hooks }, cwd);
+  deadline.cancel();
   const { document } = answer;
   if (options.signal?.aborted === true && (document === null || document.error?.code === "interrupted")) return null;
-  return summaryOfAnswer(answer, performance.now() - startedMs);
+
+  const summary = summaryOfAnswer(answer, performance.now() - startedMs);
+  if (!deadline.hasPassed || summary.valid !== undefined) return summary;
+
+  // The nodes of a killed run would go on taking the machine from the other runs.
+  await runMinosCommand(["clean", "--keep-images"], { executable: options.executable });
+  const message = `the run was stuck ${formatDuration(hangMs)} after its boot, so Minos ended it; a resume looks for a violation in what it has recorded`;
+  return { ...summary, exit_code: exitCodes.crash, summary: message, error: { code: "hung", message } };
 }
 
 /**

@@ -9,6 +9,7 @@ import {
   timeForElectionMs,
   familiesOf as familiesOfTrial,
   isBackToBack,
+  isFavourite,
   trialsIn,
 } from "../../nemesis/index.js";
 import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
@@ -68,6 +69,7 @@ export interface RealHunt {
 const minTimeLimitMs = 20_000;
 /** In this time, a fast system gets through several trials of each of its run's families. */
 const usualTimeLimitMs = 100_000;
+const singleNodeTimeLimitMs = 45_000;
 const maxTimeLimitMs = 180_000;
 /** A run lasts at least this many election timeouts, so that a slow system gets through some trials too. */
 const electionTimeoutsPerRun = 24;
@@ -93,6 +95,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
   const refusal = outcomes.find((outcome) => outcome.status === "rejected");
   if (choices.length === 0) throw refusal?.reason;
 
+  const familiesByName = new Map(choices.flatMap(({ families }) => families.map((family) => [family.name, family])));
   return {
     prepared,
     choices,
@@ -101,7 +104,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
       nemesis: options.nemesis !== undefined,
       speed: options.speed !== undefined,
     },
-    families: [...new Set(choices.flatMap(({ families }) => families))],
+    families: [...familiesByName.values()],
     speed,
     isSpeedPromised,
     timeLimits,
@@ -127,7 +130,7 @@ function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: num
     defaultMs: Math.max(usualTimeLimitMs, neededMs, forLeasesMs),
     maxMs: Math.max(maxTimeLimitMs, forLeasesMs),
     // A single node has no elections to wait for, and few families.
-    singleNodeMs: Math.max(minTimeLimitMs, forLeasesMs),
+    singleNodeMs: Math.max(singleNodeTimeLimitMs, forLeasesMs),
   };
 }
 
@@ -166,13 +169,22 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
   const familiesByWorkload = new Map(
     accepted.flatMap(([workload, families]) => partsOf(workload).map(({ name }) => [name, families] as const)),
   );
-  const choiceOf = (workload: Workload, ofSet: readonly Family[]) => {
+  const choiceOf = (workload: Workload, ofSet: readonly OfferedFamily[]) => {
     const isOfSet = ({ name }: Family): boolean => ofSet.some((family) => family.name === name);
     const pairsOf = ({ name }: Workload): readonly Pair[] =>
       (familiesByWorkload.get(name) ?? []).filter(isOfSet).map((family) => ({ workload: name, family: family.name }));
     const weights = weightsOf(partsOf(workload));
     const workloadWeights = new Map(partsOf(workload).map(({ name }, index) => [name, weights[index] ?? 1]));
-    return { size, nodes, weight, workloadWeights, pairs: partsOf(workload).flatMap(pairsOf), families: ofSet };
+    const favourites = ofSet.filter((family) => family.isFavourite === true).map(({ name }) => name);
+    return {
+      size,
+      nodes,
+      weight,
+      workloadWeights,
+      favourites,
+      pairs: partsOf(workload).flatMap(pairsOf),
+      families: ofSet,
+    };
   };
   const alone = (workload: Workload) => choiceOf(workload, familiesByWorkload.get(workload.name) ?? []);
 
@@ -186,9 +198,14 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
   return (await Promise.all(ofSets)).flat();
 }
 
+type OfferedFamily = Family & { readonly isFavourite?: boolean };
+
 /** The families from which the hunt may choose for a test, or else those that the user's nemesis has. */
-async function familiesOf(test: PreparedTest, options: OptionValues): Promise<readonly Family[]> {
-  if (options.nemesis === undefined) return exploredFamilies(await scheduleLimits(test));
+async function familiesOf(test: PreparedTest, options: OptionValues): Promise<readonly OfferedFamily[]> {
+  if (options.nemesis === undefined) {
+    const limits = await scheduleLimits(test);
+    return exploredFamilies(limits).map((family) => ({ ...family, isFavourite: isFavourite(family, limits) }));
+  }
 
   const { nemesis } = test.plan;
   const planned = new Set(trialsIn(nemesis).flatMap(familiesOfTrial));
@@ -222,11 +239,11 @@ export function workloadsSupportedBy(
 
 /**
  * The share of the runs that each number of nodes gets. Five nodes let two fall behind at once, and a group of four can
- * split in half. Systems often handle a single node with special code, and such a run is short.
+ * split in half. Systems often handle a single node with special code, and such a run is cheap.
  */
 const weightsBySize: ReadonlyMap<number, number> = new Map([
-  [5, 2],
-  [1, 1.25],
+  [5, 1.6],
+  [1, 1.5],
   [4, 0.5],
 ]);
 /** The system's default size gets this weight, on top of any that it has above. */

@@ -168,21 +168,49 @@ describe("a run", () => {
   /** A stale read of the workload `set` under the family `churn`. */
   const staleReadInChurn = (cell: Cell): RunSummary => staleRead({ ...cell, nemesis: "recovery,churn,stale-leaders" });
 
-  test("never has both the family and the workload that have just failed for the second time", () => {
+  const failureInChurn =
+    (className: string) =>
+    (cell: Cell): RunSummary => {
+      const result = staleReadInChurn(cell);
+      return {
+        ...result,
+        violations: (result.violations ?? []).map((violation) => ({ ...violation, class: className })),
+      };
+    };
+
+  test("goes on after violations once, with only the pair that has failed twice in the same way", () => {
+    const { make, begin } = sessionOf();
+    const missedEvent = failureInChurn("missed event");
+
+    const cells = [make(missedEvent), make(missedEvent), begin(), begin()];
+
+    expect(cells.map((cell) => cell?.on_violation)).toEqual([undefined, undefined, "continue", undefined]);
+    expect(cells[2]).toMatchObject({ nemesis: "churn", workload: "set" });
+  });
+
+  test("never goes on after a loss of data, which would explain all that follows", () => {
     const { make } = sessionOf();
-    make(staleReadInChurn);
-    const second = make(staleReadInChurn);
+    const lostWrite = failureInChurn("lost write");
+
+    const cells = [make(lostWrite), make(lostWrite), make(lostWrite)];
+
+    expect(cells.filter((cell) => cell.on_violation !== undefined)).toEqual([]);
+  });
+
+  test("never has both the family and the workload that have just failed for the fourth time", () => {
+    const { make } = sessionOf();
+    for (let failures = 0; failures < 3; failures += 1) make(staleReadInChurn);
+    const fourth = make(staleReadInChurn);
 
     const later = [make(validAfter(3)), make(validAfter(3))];
 
     const hasBoth = (cell: Cell) => cell.workload === "register,set" && familiesOf(cell).includes("churn");
-    expect([second, ...later].map(hasBoth)).toEqual([true, false, false]);
+    expect([fourth, ...later].map(hasBoth)).toEqual([true, false, false]);
   });
 
-  test("lacks the family of two violations if the user has pinned the workloads", () => {
+  test("lacks the family of four violations if the user has pinned the workloads", () => {
     const { make } = sessionOf({ ...smallHunt, pinned: { ...smallHunt.pinned, workload: true } });
-    make(staleReadInChurn);
-    make(staleReadInChurn);
+    for (let failures = 0; failures < 4; failures += 1) make(staleReadInChurn);
 
     const later = [make(validAfter(3)), make(validAfter(3))];
 
@@ -206,7 +234,7 @@ describe("a run", () => {
   });
 
   test("is short on a single node", () => {
-    expect(sessionOf({ ...smallHunt, choices: [choiceOf(1)] }).begin()?.time_limit_ms).toBe(20_000);
+    expect(sessionOf({ ...smallHunt, choices: [choiceOf(1)] }).begin()?.time_limit_ms).toBe(45_000);
   });
 
   test("is shortened to the time that is left, and does not start if that is too short, unless it is the first", () => {

@@ -112,18 +112,20 @@ test.each(["slowsRun", "interceptsFiles"])("the families with %s share runs that
 const manyFamilies = Array.from({ length: 24 }, (_, index) => `f${index}`);
 const withManyFamilies = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, manyFamilies) }];
 
-test("a run has nine families, and nearly each has the one with a high weight", () => {
+test("a run has nine untried families or six tried ones, and nearly each has the one with a high weight", () => {
   const runs = hunt({ runs: 13, choices: withManyFamilies, families: [{ name: "f5", weight: 8 }] });
 
-  expect(new Set(runs.map((run) => run.families.length))).toEqual(new Set([9]));
+  expect(new Set(runs.map((run) => run.families.length))).toEqual(new Set([9, 6]));
   expect(runs.filter((run) => run.families.includes("f5")).length).toBeGreaterThanOrEqual(10);
   expect(new Set(runs.slice(0, 3).flatMap((run) => run.families)).size).toBe(24);
 });
 
 test("a run with few untried families left also gets the valuable tried ones, after those", () => {
-  const runs = hunt({ runs: 3, choices: withManyFamilies, families: [{ name: "f5", weight: 100 }] });
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, manyFamilies.slice(0, 20)) }];
 
-  expect(runs[2]?.families.indexOf("f5")).toBe(6);
+  const runs = hunt({ runs: 3, choices, families: [{ name: "f5", weight: 100 }] });
+
+  expect(runs[2]?.families.indexOf("f5")).toBe(2);
 });
 
 test("a run has four workloads, and the others meet its families in the next runs", () => {
@@ -155,18 +157,29 @@ const withBug = (blamed: EndedTurn["blamed"]) => (turn: Turn) => {
   return position >= 0 && turn.workloads.includes("watch") ? { ...after(turn, position + 1), blamed } : after(turn);
 };
 
+test("a family that has found something comes last in its runs, and gets more of them", () => {
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, ["c", ...manyFamilies]) }];
+  const runsWithFamily = (end: (turn: Turn) => EndedTurn) =>
+    hunt({ runs: 8, choices, end }).filter((run) => run.families.includes("c"));
+
+  const failing = runsWithFamily(withBug({ workload: "watch", family: "c" }));
+
+  expect(failing.slice(1, 4).map((run) => run.families.at(-1))).toEqual(["c", "c", "c"]);
+  expect(failing.length).toBeGreaterThan(runsWithFamily(after).length);
+});
+
 test("after repeated failures, their workload and their family both go on, but seldom in one run", () => {
   const runs = hunt({ runs: 30, end: withBug({ workload: "watch", family: "c" }) });
 
   const triesOf = (key: string): number => triedIn(runs).filter((tried) => tried === key).length;
-  expect(triesOf("watch c")).toBe(6);
+  expect(triesOf("watch c")).toBe(8);
   expect(Math.min(triesOf("register c"), triesOf("watch a"), triesOf("watch f"))).toBeGreaterThan(12);
 });
 
-test("the run after a second failure lacks its workload, and so can have its family", () => {
-  const third = hunt({ runs: 3, end: withBug({ workload: "watch", family: "c" }) }).at(-1);
+test("the run after a fourth failure lacks its workload, and so can have its family", () => {
+  const fifth = hunt({ runs: 5, end: withBug({ workload: "watch", family: "c" }) }).at(-1);
 
-  expect([third?.workloads, third?.families.toSorted()]).toEqual([["register", "set"], families]);
+  expect([fifth?.workloads, fifth?.families.toSorted()]).toEqual([["register", "set"], families]);
 });
 
 test("the first run mostly begins with the family that has a high weight", () => {
@@ -178,17 +191,17 @@ test("the first run mostly begins with the family that has a high weight", () =>
   expect(new Set(firsts).size).toBeGreaterThan(1);
 });
 
-test("a second failure that points to no workload leaves its family out for two runs, and no longer", () => {
-  const runs = hunt({ runs: 5, end: withBug({ workload: null, family: "c" }) });
+test("a fourth failure that points to no workload leaves its family out for two runs, and no longer", () => {
+  const runs = hunt({ runs: 7, end: withBug({ workload: null, family: "c" }) });
 
-  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, true, false, false, true]);
+  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, true, true, true, false, false, true]);
   expect(runs.map(({ workloads }) => workloads)).toEqual(runs.map(() => keyValue));
 });
 
-test("a second failure that points to no family leaves only its workload out", () => {
-  const third = hunt({ runs: 3, end: withBug({ workload: "watch", family: null }) }).at(-1);
+test("a fourth failure that points to no family leaves only its workload out", () => {
+  const fifth = hunt({ runs: 5, end: withBug({ workload: "watch", family: null }) }).at(-1);
 
-  expect([third?.workloads, third?.families.toSorted()]).toEqual([["register", "set"], families]);
+  expect([fifth?.workloads, fifth?.families.toSorted()]).toEqual([["register", "set"], families]);
 });
 
 test("a hunt whose only pair fails goes on with it", () => {
@@ -217,12 +230,35 @@ test("after a run without one workload, new families come before those that only
   expect(next.families.slice(-2)).toEqual(ended[0]?.begunFamilies);
 });
 
-test("the first large cluster begins with the family that overlaps outages, although a small one has tried it", () => {
-  const choices = [...oneSet, { nodes: 5, weight: 1, pairs: pairsOf(keyValue, families) }];
-  const overlapping = { name: "c", weight: 1, overlapsOutages: true } as const;
+test("each cluster of a rare size begins with its favourite, and gets only a few other families", () => {
+  const choices = [...oneSet, { nodes: 5, weight: 1, pairs: pairsOf(keyValue, families), favourites: ["c"] }];
 
-  const [small, large] = hunt({ runs: 2, choices, families: [overlapping] });
+  const large = hunt({ runs: 8, choices }).filter(({ nodes }) => nodes === 5);
 
-  expect(small).toMatchObject({ nodes: 3, begunFamilies: expect.arrayContaining(["c"]) as string[] });
-  expect([large?.nodes, large?.families[0]]).toEqual([5, "c"]);
+  expect(large.map((run) => run.families[0])).toEqual(["c", "c", "c", "c"]);
+  expect(Math.max(...large.map((run) => run.families.length))).toBe(4);
+});
+
+test("the favourite of the only size stays out of the runs of slow families, whose faults it might exclude", () => {
+  const choices = oneSet.map((choice) => ({ ...choice, favourites: ["c"] }));
+
+  const runs = hunt({ runs: 6, choices, families: [{ name: "e", weight: 1, slowsRun: true }] });
+
+  expect(new Set(runs.map((run) => run.families[0]))).toEqual(new Set(["c", "e"]));
+});
+
+test("a favourite that keeps failing is left out like any other family", () => {
+  const choices = oneSet.map((choice) => ({ ...choice, favourites: ["c"] }));
+
+  const runs = hunt({ runs: 6, choices, end: withBug({ workload: null, family: "c" }) });
+
+  expect(runs.map((run) => run.families.includes("c"))).toEqual([true, true, true, true, false, false]);
+});
+
+test("every family gets its trial even if the favourites would fill each run", () => {
+  const choices = oneSet.map((choice) => ({ ...choice, favourites: ["a", "b"] }));
+
+  const runs = hunt({ runs: 6, choices, end: afterTwoTrials });
+
+  expect(new Set(runs.flatMap(({ begunFamilies }) => begunFamilies))).toEqual(new Set(families));
 });

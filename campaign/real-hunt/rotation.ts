@@ -12,11 +12,12 @@
 // enters the circle at its own point, so the shards begin with different pairs although they share no results.
 //
 // A run ends at its first violation, so a frequent bug would hide all others. But where one bug is, there are often
-// more. So a pair is left out only when it has led to a second failure, and then for some runs. Its workload and its
-// family both go on, but in different runs. The very next run does without a workload that has failed again, because a
-// bug that only watchers see, for example, often shows under many families.
+// more. So a family that has led to a failure gets more runs than before, and comes last in each, when the others have
+// had their trials. A pair is left out only when it has failed several times, and then for some runs. Its workload and
+// its family both go on, but in different runs. The very next run does without a workload that has failed as often,
+// because a bug that only watchers see, for example, often shows under many families.
 import { createRandom } from "../../common/index.js";
-import { minLargeGroup, type FaultFamily } from "../../nemesis/index.js";
+import type { FaultFamily } from "../../nemesis/index.js";
 import { keyOfPair, type Pair } from "../record/reach.js";
 import type { Shard } from "../record/shards.js";
 
@@ -29,6 +30,8 @@ export interface Choice {
   readonly pairs: readonly Pair[];
   /** How valuable each workload is, relative to the others. Default: 1. */
   readonly workloadWeights?: ReadonlyMap<string, number>;
+  /** The families under which such a cluster is at its weakest. Each of its runs begins with them. Default: none. */
+  readonly favourites?: readonly string[];
 }
 
 /** What the rotation gives a run. The families are in the order of their first trials. */
@@ -51,7 +54,7 @@ export interface EndedTurn extends Turn {
   readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
 }
 
-export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "interceptsFiles" | "overlapsOutages">;
+export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "interceptsFiles">;
 
 export interface Rotation<C extends Choice> {
   readonly choices: readonly C[];
@@ -65,7 +68,11 @@ export interface Rotation<C extends Choice> {
   readonly families: readonly Family[];
 }
 
-/** A pair is left out for this many runs after its second failure, and for as many more after each further one. */
+/** Up to this many failures, a family counts as promising. With more, it probably shows the same bug again and again. */
+const promisingFailures = 3;
+/** A promising family has this many times its usual weight. */
+const promisingFactor = 3;
+/** With each further failure, a pair is left out for this many runs more. */
 const runsLeftOutPerFailure = 2;
 /** The limit of that number. The blame may have hit an innocent pair, or the pair may show another bug too. */
 const maxRunsLeftOut = 12;
@@ -75,6 +82,9 @@ const maxRunsLeftOut = 12;
  * it would end before a valuable one had its second trial.
  */
 const familiesPerRun = 9;
+/** Families that were tried before fill a run only up to this number, so that their weights decide on their time. */
+const familiesPerRepeat = 6;
+const familiesBesideFavourites = 3;
 /** A burst has only a few operations. With more workloads than this, most would have none at the steps of a trial. */
 const workloadsPerRun = 4;
 
@@ -91,8 +101,9 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const circle = circleOf(rotation);
   const allowed = circle.filter((pair) => !isLeftOut(pair, rotation.ended));
   const lastBlamed = rotation.ended.at(-1)?.blamed?.workload;
-  const hasFailedAgain = rotation.ended.filter(({ blamed }) => blamed?.workload === lastBlamed).length > 1;
-  const ofOtherWorkloads = allowed.filter(({ workload }) => workload !== lastBlamed || !hasFailedAgain);
+  const hasFailedOften =
+    rotation.ended.filter(({ blamed }) => blamed?.workload === lastBlamed).length > promisingFailures;
+  const ofOtherWorkloads = allowed.filter(({ workload }) => workload !== lastBlamed || !hasFailedOften);
   // If every pair has led to a failure, nothing is left to hide.
   const candidates = [ofOtherWorkloads, allowed].find(({ length }) => length > 0) ?? circle;
   const queue = queueOf(candidates, rotation);
@@ -121,10 +132,8 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const isOfRun = (pair: Pair): boolean => workloads.includes(pair.workload) && includesPair(choice.pairs, pair);
   const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
   const due = queue.filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family));
-  // If all clusters are large, as with a compose file of many services, every run has room for these families.
-  const isRareSize = choice.nodes >= minLargeGroup && rotation.choices.some(({ nodes }) => nodes < minLargeGroup);
-  const forLargeGroup = isRareSize ? untriedInLargeGroup(familiesIn(due), rotation) : [];
-  const families = distinct([...forLargeGroup, ...familiesOfRun(due, rotation)]);
+  const ordered = inOrderOfTrials(familiesOfRun(due, rotation), familiesIn(due), choice, rotation);
+  const families = isPassedOver(head.family, rotation) ? distinct([head.family, ...ordered]) : ordered;
   return { choice, nodes: choice.nodes, workloads: fewOf(workloads, families, choice, rotation), families };
 }
 
@@ -138,7 +147,8 @@ function fewOf(
   choice: Choice,
   rotation: Rotation<Choice>,
 ): readonly string[] {
-  const earlier = [...rotation.ended, ...rotation.underWay];
+  const ended = rotation.ended.map((turn) => ({ ...turn, families: turn.begunFamilies }));
+  const earlier = [...ended, ...rotation.underWay];
   const rankOf = (workload: string): number => {
     const metFamilies = earlier.filter((turn) => turn.workloads.includes(workload)).flatMap((turn) => turn.families);
     const meetings = metFamilies.filter((family) => families.includes(family)).length;
@@ -154,16 +164,30 @@ function fewOf(
 }
 
 /**
- * The families that a large cluster is there for, and that none has had yet. They come first, even if a small cluster
- * has tried them, because only in a large one can two nodes fall behind at once.
+ * Puts the favourites of a choice before the families of its run, as far as they are `allowed`, and the families with
+ * the most failures last. A size that is not the usual one gets few runs, and is there mainly for its favourites. So it
+ * gets only a few other families.
  */
-function untriedInLargeGroup(names: readonly string[], rotation: Rotation<Choice>): readonly string[] {
-  const isLarge = ({ nodes }: Turn): boolean => nodes >= minLargeGroup;
-  const begun = rotation.ended.filter(isLarge).flatMap(({ begunFamilies }) => begunFamilies);
-  const planned = rotation.underWay.filter(isLarge).flatMap(({ families }) => families);
+function inOrderOfTrials(
+  families: readonly string[],
+  allowed: readonly string[],
+  choice: Choice,
+  rotation: Rotation<Choice>,
+): readonly string[] {
+  const isUsualSize = choice.nodes === rotation.choices[0]?.nodes;
+  // The faults of a favourite may exclude those of a slow family, which would then never have its turn.
+  const isForSlowFamilies = isUsualSize && families.some((name) => isSlow(name, rotation));
+  const favourites = isForSlowFamilies ? [] : allowed.filter((name) => choice.favourites?.includes(name));
 
-  const tried = new Set([...begun, ...planned]);
-  return names.filter((name) => familyNamed(name, rotation).overlapsOutages === true && !tried.has(name));
+  const others = isUsualSize || favourites.length === 0 ? families : families.slice(0, familiesBesideFavourites);
+  const failingLast = others.toSorted((first, second) => failuresOf(first, rotation) - failuresOf(second, rotation));
+  return distinct([...favourites, ...failingLast]);
+}
+
+/** Whether the last two runs with this family have ended before its trial. In a slow system, that could go on for ever. */
+function isPassedOver(family: string, { ended }: Rotation<Choice>): boolean {
+  const lastTwo = ended.filter(({ families }) => families.includes(family)).slice(-2);
+  return lastTwo.length === 2 && lastTwo.every(({ begunFamilies }) => !begunFamilies.includes(family));
 }
 
 /** A pair with its place in the queue. */
@@ -191,9 +215,11 @@ function familiesOfRun(due: readonly QueuedPair[], rotation: Rotation<Choice>): 
     family.slowsRun === first?.slowsRun &&
     (first?.slowsRun === true || family.interceptsFiles === first?.interceptsFiles);
 
+  const untried = familiesIn(due.filter(({ place }) => place < 1));
+
   return all
     .filter(hasSameCosts)
-    .slice(0, familiesPerRun)
+    .filter(({ name }, position) => position < (untried.includes(name) ? familiesPerRun : familiesPerRepeat))
     .map(({ name }) => name);
 }
 
@@ -280,8 +306,15 @@ function placeOf(pair: Pair, rotation: Rotation<Choice>): number {
     spentMs === undefined
       ? (lengthMs * weight) / totalWeightOf(families, rotation.families)
       : (spentMs.get(pair.family) ?? 0);
-  return [...ended, ...underWay].filter(hasPair).reduce((place, turn) => place + timeMsIn(turn) / weight, firstPlace);
+  const timeMs = [...ended, ...underWay].filter(hasPair).reduce((sum, turn) => sum + timeMsIn(turn), 0);
+
+  const failures = failuresOf(pair.family, rotation);
+  const isPromising = failures > 0 && failures <= promisingFailures;
+  return firstPlace + timeMs / (weight * (isPromising ? promisingFactor : 1));
 }
+
+const failuresOf = (family: string, { ended }: Rotation<Choice>): number =>
+  ended.filter(({ blamed }) => blamed?.family === family).length;
 
 /** The sum of the weights of the families with these names. */
 export const totalWeightOf = (names: readonly string[], families: readonly Family[]): number =>
@@ -296,7 +329,7 @@ function isLeftOut(pair: Pair, ended: readonly EndedTurn[]): boolean {
 
   const failures = ended.filter(blamesPair).length;
   const runsSince = ended.length - 1 - ended.findLastIndex(blamesPair);
-  return runsSince < Math.min(maxRunsLeftOut, (failures - 1) * runsLeftOutPerFailure);
+  return runsSince < Math.min(maxRunsLeftOut, (failures - promisingFailures) * runsLeftOutPerFailure);
 }
 
 /**

@@ -1,8 +1,9 @@
 // Makes the runs of a hunt on real nodes. Starting a run is left to a campaign's runner; this one says what it gets.
 //
-// A find that counts only at normal speed is followed up first (`../record/finds-at-speed.ts`). Any other run gets the
-// next turn of the rotation (`rotation.ts`), at the speed that suits the machine (`machine-fit.ts`). Both
-// decisions read only the hunt's record, so a resumed hunt goes on where it has stopped.
+// A find that counts only at normal speed is followed up first (`../record/finds-at-speed.ts`), and then a failure that
+// may hide others (`frequent-failures.ts`). Any other run gets the next turn of the rotation (`rotation.ts`), at the
+// speed that suits the machine (`machine-fit.ts`). These decisions read only the hunt's record, so a resumed hunt goes on
+// where it has stopped.
 import { unknownReason } from "../../checker/index.js";
 import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
 import { exitCodes, minBackToBackRatePerS, trimData } from "../../run/index.js";
@@ -10,12 +11,13 @@ import { isOnlySmall, type RunSummary } from "../batch/run-summary.js";
 import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
 import type { Cell } from "../record/header.js";
 import { findAtSpeedOf, originOf } from "../record/origin.js";
-import { triedPairsOf } from "../record/reach.js";
+import { keyOfPair, triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner, Session } from "../record/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
+import { frequentlyFailingPairs } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";
 import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
 
@@ -28,7 +30,7 @@ const maxRunsKeepingData = 2;
 const loadPerOverhead = 3;
 /** A run whose families have less than this share of all weights is shorter in proportion, down to `minShareOfLength`. */
 const shareForFullLength = 0.25;
-const minShareOfLength = 0.4;
+const minShareOfLength = { usual: 0.4, withFavourite: 0.7 };
 /** Each key is read after each restart, so a run with several workloads gives each of them only this many. */
 const keysPerWorkload = 4;
 
@@ -57,8 +59,9 @@ export function realHuntRunner(
 
       const seed = tally.cellOf(run).seed ?? run;
       const others = [...underWay.values()];
+      const next = { seed, underWay: others, machine };
       const chosen =
-        followUpCell(hunt, tally, others) ?? rotatedCell(hunt, record, { seed, underWay: others, machine });
+        followUpCell(hunt, tally, others) ?? continuingCell(hunt, tally, next) ?? rotatedCell(hunt, record, next);
       const wantedMs = wantedLengthMs(hunt, tally, chosen, machine.overheadMs);
       const timeLimitMs = fittedLengthMs(hunt, wantedMs, loadLeftMs, machine.overheadMs);
 
@@ -66,7 +69,7 @@ export function realHuntRunner(
       record.drew(run, cell);
       const request = campaignRunner.requestOf(run, leftMs);
       underWay.set(run, cell);
-      return request;
+      return request && { ...request, hangMs: hangMsOf(hunt, timeLimitMs) };
     },
 
     collect(run, summary) {
@@ -105,6 +108,18 @@ function withoutBlameForUsage({ error: _error, ...result }: RunSummary): RunSumm
   return { ...result, exit_code: exitCodes.unknown, valid: "unknown", summary, unknown };
 }
 
+/** The end of a run waits at most this many times for a boot, a recovery or a lease. A backlog of effects takes ten. */
+const maxWaitsAtEnd = 16;
+/** A run calls its checkers several times, and each call has the plan's time limit. */
+const maxChecks = 4;
+
+/** After this time, a run has exceeded all of its own time limits. */
+function hangMsOf({ prepared: { plan, system } }: RealHunt, timeLimitMs: number): number {
+  const { bootTimeoutMs, leaseMs = 0 } = system.timing;
+  const longestWaitMs = Math.max(bootTimeoutMs, plan.recovery_bound_ms, 2 * leaseMs);
+  return timeLimitMs + maxWaitsAtEnd * longestWaitMs + maxChecks * plan.checker.time_ms;
+}
+
 const wholeSecondsOf = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
 /** A run ends with the hunt if it would be too long, or if the time after it would be too short for another run. */
@@ -116,7 +131,7 @@ function fittedLengthMs({ timeLimits }: RealHunt, wantedMs: number, leftMs: numb
 
 /** How long the load of a run should last, if the hunt has time enough. */
 function wantedLengthMs(
-  { timeLimits, families }: RealHunt,
+  { timeLimits, families, choices }: RealHunt,
   tally: Tally,
   { nodes, nemesis }: Cell,
   overheadMs: number,
@@ -125,8 +140,11 @@ function wantedLengthMs(
     families.map(({ name }) => name),
     families,
   );
-  const shareOfWeights = nemesis === null ? 1 : totalWeightOf(nemesis.split(","), families) / allWeights;
-  const shareOfLength = Math.min(1, Math.max(minShareOfLength, shareOfWeights / shareForFullLength));
+  const names = nemesis?.split(",") ?? [];
+  const hasFavourite = choices.some((choice) => choice.nodes === nodes && choice.favourites?.includes(names[0] ?? ""));
+  const shareOfWeights = nemesis === null ? 1 : totalWeightOf(names, families) / allWeights;
+  const minShare = hasFavourite ? minShareOfLength.withFavourite : minShareOfLength.usual;
+  const shareOfLength = Math.min(1, Math.max(minShare, shareOfWeights / shareForFullLength));
   const ownMs = Math.max(timeLimits.minMs, wholeSecondsOf(shareOfLength * timeLimits.defaultMs));
 
   const usualMs = nodes === 1 ? timeLimits.singleNodeMs : Math.max(ownMs, wholeSecondsOf(loadPerOverhead * overheadMs));
@@ -226,6 +244,21 @@ function rotatedCell(
 
   const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn);
   return cellOfTurn(hunt, choice, turn, speed);
+}
+
+/** The run that looks behind a frequent failure, on the most usual size that allows its pair. Null if none is due. */
+function continuingCell(hunt: RealHunt, tally: Tally, { underWay, machine }: NextRun): Cell | null {
+  if (hunt.pinned.nemesis) return null;
+
+  for (const failing of frequentlyFailingPairs(tally.endedRuns, underWay)) {
+    const choice = hunt.choices.find(({ pairs }) => pairs.map(keyOfPair).includes(keyOfPair(failing)));
+    if (choice === undefined) continue;
+
+    const turn = { nodes: choice.nodes, workloads: [failing.workload], families: [failing.family] };
+    const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn);
+    return { ...cellOfTurn(hunt, choice, turn, speed), on_violation: "continue" };
+  }
+  return null;
 }
 
 /**

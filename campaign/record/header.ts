@@ -44,6 +44,8 @@ export const cellSchema = v.object({
   ...v.entriesFromList(sizeOptions, v.exactOptional(number)),
   /** In such a hunt, the run (counted from 1) whose find this one tries at normal speed (`finds-at-speed.ts`). */
   follows_up: v.exactOptional(runNumber),
+  /** Set in a run of a hunt that looks behind a frequent failure, and so must not end at it. */
+  on_violation: v.exactOptional(v.literal("continue")),
 });
 
 /** One run of a campaign: the options in which it differs from its plan. `minos run` gets them as flags. */
@@ -72,7 +74,16 @@ export function cellTitle(cell: Cell): string {
 /** The arguments of `minos run` for a cell, without the flags that `existingArgs` already has. */
 export function cellFlags(cell: Cell, existingArgs: readonly string[] = []): readonly string[] {
   const args: string[] = [];
-  for (const name of ["workload", "nemesis", ...sizeOptions, "settings", "seed", "on", "canary"] as const) {
+  for (const name of [
+    "workload",
+    "nemesis",
+    ...sizeOptions,
+    "settings",
+    "seed",
+    "on",
+    "on_violation",
+    "canary",
+  ] as const) {
     const { flag, type } = optionNamed(name);
     const value = cell[name];
     if (value != null && !existingArgs.includes(`--${flag}`)) args.push(`--${flag}`, type.format(value));

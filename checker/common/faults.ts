@@ -32,6 +32,8 @@ export interface FaultSpan {
   readonly mayMiss?: true;
   /** The fault only accompanies the other faults of its trial, and gives way to them. */
   readonly isBackground?: true;
+  /** The fault is meant to meet an idle system, so the load has rested before it. */
+  readonly followsRest?: true;
   /**
    * This field and the next three are the moments in the picture above. Each is null if the fault never got that far.
    */
@@ -113,6 +115,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     ...(first?.spec.sequence === undefined ? {} : { sequence: first.spec.sequence }),
     ...(first?.spec.may_miss === true ? { mayMiss: true } : {}),
     ...(first?.spec.background === true ? { isBackground: true } : {}),
+    ...(first?.spec.idle_ms === undefined ? {} : { followsRest: true }),
     requested: timeOf("requested"),
     confirmedOn: timeOf("confirmed-on"),
     healRequested: timeOf("heal-requested"),

@@ -94,6 +94,26 @@ export function fewestInFlight({ history, faults }: MeasuredRun): number {
   return minOfBest(startsNs.map((startNs) => inFlightAt(history, startNs)));
 }
 
+/** An operation meets the start or the heal of a fault if it is in flight within this time of it. */
+const nearStepNs = 250e6;
+
+/**
+ * The share of the starts and heals of confirmed faults that an operation has met, or 1 if there are none. Those at which
+ * the plan wants no load are left out.
+ */
+export function loadedStepShare({ history, faults }: MeasuredRun): number {
+  const pauses = faults.filter(({ kind }) => kind === "load-pause");
+  const isPausedAt = (timeNs: TimeNs): boolean =>
+    pauses.some((pause) => startOf(pause) <= timeNs && timeNs <= (pause.healRequested ?? Infinity));
+
+  const stepsNs = faults
+    .filter(({ confirmedOn, isBackground, followsRest }) => confirmedOn !== null && !isBackground && !followsRest)
+    .flatMap(({ requested, healRequested }) => [requested, healRequested].filter((timeNs) => timeNs !== null))
+    .filter((timeNs) => !isPausedAt(timeNs));
+  const loaded = stepsNs.filter((timeNs) => history.openBetween(timeNs - nearStepNs, timeNs + nearStepNs) > 0);
+  return stepsNs.length === 0 ? 1 : roundedRatio(loaded.length, stepsNs.length);
+}
+
 /** The number of leader changes that put operations at risk. */
 export function leaderChangesUnderLoad({ history, faults }: MeasuredRun): number {
   const changes = leaderChanges(history.others);

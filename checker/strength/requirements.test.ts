@@ -98,6 +98,7 @@ const figures: readonly (readonly [RequirementName, number])[] = [
   ["in_flight_at_fault", 0],
   // Two during the first, one during the second.
   ["called_during_fault", 1],
+  ["loaded_step_share", 1],
   // No fault was seen to end.
   ["reads_after_fault", 0],
   ["leader_changes_open", 1],
@@ -243,11 +244,11 @@ test("only undelivered bytes or a refused attempt prove a cut", () => {
   expect(reported?.value).toBe(0.4);
 });
 
-test("without faults, leaders, nodes and operations every figure is 0, and no cut is without proof", () => {
+test("without faults, leaders, nodes and operations every figure is 0, and no cut lacks its proof or its load", () => {
   const none = { history: History.of([header]), faults: [], nodes: [] };
   const all = Object.fromEntries(measured.map((name) => [name, 1]));
   expect(measureRequirements(all, {}, none).map(({ value }) => value)).toEqual(
-    measured.map((name) => (name === "cut_links_proved" ? 1 : 0)),
+    measured.map((name) => (name === "cut_links_proved" || name === "loaded_step_share" ? 1 : 0)),
   );
 });
 

@@ -329,6 +329,16 @@ export const optionalRequirements = {
     cause: "faults-met-no-load",
     isOfPresets: true,
   },
+  loaded_step_share: {
+    description: [
+      "share",
+      "share of the faults' starts and heals that met an operation",
+      "a load of bursts tests only these moments; an operation counts if it is in flight within 250 ms of one",
+    ],
+    measure: measure.loadedStepShare,
+    default: ({ hasBursts }) => (hasBursts ? 0.75 : undefined),
+    cause: "faults-met-no-load",
+  },
   reads_after_fault: {
     description: [
       "operations",

@@ -60,7 +60,9 @@ export function registerBisect(command: Command, session: Session): void {
     )
     .addOption(durationOption("--budget <duration>", "Start no new run after this time.", "10m"))
     .addOption(
-      parallelOption("The number of simulated runs at a time. Runs on real nodes are always made one after another."),
+      parallelOption(
+        "The number of simulated runs at a time. Runs on real nodes overlap only for a hunt's find with a compose file or a client command, as far as the machine has room, and never with 1.",
+      ),
     )
     .addOption(
       numberOption("--seed <n>", "The seed of the first new run. (default: the seed of the failed run, plus 1)", [

@@ -102,8 +102,12 @@ export class PrivateDisk extends LoopDisk {
     this.#isLinked = false;
     const target = join(this.#directory, "data");
     await unlink(target);
-    if (existsSync(this.dataDirectory))
-      await promisify(execFile)("cp", ["-a", this.dataDirectory, target], { timeout: copyWithinMs });
+    if (!existsSync(this.dataDirectory)) return;
+
+    const copy = (...flags: string[]) =>
+      promisify(execFile)("cp", ["-aT", ...flags, this.dataDirectory, target], { timeout: copyWithinMs });
+    // Many systems reserve large logs, whose zeros need not be written. The `cp` of BusyBox lacks that option.
+    await copy("--sparse=always").catch(() => copy());
   }
 }
 

@@ -25,6 +25,7 @@ import { drawGapMs, spacedTrialCount } from "../families/common/spacing.js";
 import { requiredFaults, TrialDrawer, type Drawn } from "./trial-drawer.js";
 import { drawTrialLoad } from "./trial-load.js";
 import { sparingInterceptor } from "./interceptor.js";
+import { favouriteFactor, isFavourite } from "../families/common/favourites.js";
 
 /** A plan keeps this much room for the faults of its last trials. */
 const reservedFaults = 200;
@@ -181,17 +182,28 @@ class Rotation {
       }
 
       const tookMs = gapMsOf(drawn, this.limits) + estimatedMsOf(drawn.sequences, this.limits);
-      this.#served.set(family, (this.#served.get(family) ?? 0) + tookMs / family.weight);
+      this.#served.set(family, (this.#served.get(family) ?? 0) + tookMs / this.#weightOf(family));
       this.#previous = family;
       return drawn;
     }
     return null;
   }
 
-  /** The families, beginning with the one that has had the least time for its weight. The previous one comes last. */
+  #isFavoured(family: ChosenFamily): boolean {
+    return family.isRandomised === true && isFavourite(family, this.limits);
+  }
+
+  #weightOf(family: ChosenFamily): number {
+    return family.weight * (this.#isFavoured(family) ? favouriteFactor : 1);
+  }
+
+  /**
+   * The families, beginning with the one that has had the least time for its weight. The previous one comes last, unless
+   * it is a favourite.
+   */
   #queue(): readonly ChosenFamily[] {
     const rankOf = ([family, servedMs]: readonly [ChosenFamily, number]): number =>
-      family === this.#previous ? Infinity : servedMs;
+      family === this.#previous && !this.#isFavoured(family) ? Infinity : servedMs;
     return [...this.#served].toSorted((one, other) => rankOf(one) - rankOf(other)).map(([family]) => family);
   }
 }

@@ -7,7 +7,8 @@ import { namesOf } from "../faults/roles.js";
 import { defineFault } from "../faults/user-defined.js";
 import { drawn, limitsOf, problemsOfDrawn, systemWith, unable, type DrawnFault } from "../testing/schedule-limits.js";
 import { families, familyNames } from "../families/index.js";
-import { exploredFamilies } from "./mix.js";
+import { exploredFamilies, mixOf } from "./mix.js";
+import { trialsIn } from "../schedule.js";
 
 const limits = limitsOf(5, 5, 20_000);
 const ownKind = defineFault({ kind: "freeze", start: () => ({ seenOn: () => true, heal() {}, seenOff: () => true }) });
@@ -72,17 +73,55 @@ test("a system with slow elections gets fewer repetitions of a sequence in one t
   expect([100, 10_000].map(sequencesInFirstTrial)).toEqual([3, 1]);
 });
 
-test.each([1, 2, 3])(
-  "with seed %i, the trials of compactions alternate between a catch-up and several kills",
-  (seed) => {
-    const faults = drawn({ ...takingAll, seed, nemesis: "compactions" });
+test("a trial of forced-snapshots leaves a node behind, and one of compactions has several kills", () => {
+  const faults = drawn({ ...takingAll, seed: 1, nemesis: "forced-snapshots,compactions" });
 
-    const kindsOf = (wanted: number) =>
-      faults.filter(({ trial, background }) => trial === wanted && background !== true).map(({ kind }) => kind);
+  const kindsOf = (wanted: number) =>
+    faults.filter(({ trial, background }) => trial === wanted && background !== true).map(({ kind }) => kind);
 
-    expect([kindsOf(1), kindsOf(2)]).toEqual([["left-behind"], Array.from({ length: 6 }, () => "kill-after")]);
-  },
-);
+  expect([kindsOf(1), kindsOf(2)]).toEqual([["left-behind"], Array.from({ length: 6 }, () => "kill-after")]);
+});
+
+test("five nodes give a larger share of their faults to churn than three nodes do", () => {
+  const faultsPerOtherFault = (nodes: number): number => {
+    const faults = drawn({ ...limitsOf(nodes, nodes, 60_000), seed: 1, nemesis: "churn,orderly-stops,restarts" });
+    const ofChurn = faults.filter(({ family }) => family === "churn").length;
+    return ofChurn / (faults.length - ofChurn);
+  };
+
+  expect(faultsPerOtherFault(5)).toBeGreaterThan(2 * faultsPerOtherFault(3));
+});
+
+/** The loads that the trials of a family get in a long run. */
+function loadsOf(family: string, other: ScheduleLimits): readonly string[] {
+  return trialsIn(mixOf([family]).draw(1, other)).map(({ load = "steady" }) => load);
+}
+
+test("most trials get bursts, and some a steady or a heavy load", () => {
+  const loads = loadsOf("restarts", takingAll);
+
+  expect(new Set(loads)).toEqual(new Set(["bursts", "steady", "heavy"]));
+  expect(loads.filter((load) => load === "bursts").length).toBeGreaterThan(0.7 * loads.length);
+});
+
+test.for([
+  ["a family that needs a backlog", "slow-readers", takingAll],
+  ["an application", "restarts", application],
+  ["a simulation", "restarts", { ...takingAll, isVirtual: true }],
+] as const)("%s always gets a steady load", ([, family, other]) => {
+  expect(new Set(loadsOf(family, other))).toEqual(new Set(["steady"]));
+});
+
+test("only a few runs pay for the interceptor if none of their families needs it", () => {
+  const seeds = Array.from({ length: 20 }, (_, seed) => seed);
+
+  const withSlowDisk = seeds.filter((seed) =>
+    drawn({ ...limits, seed, nemesis: "catch-ups" }).some(({ kind }) => kind === "slow-call"),
+  );
+
+  expect(withSlowDisk.length).toBeGreaterThan(0);
+  expect(withSlowDisk.length).toBeLessThan(seeds.length / 2);
+});
 
 test("a restart across which the load rests gets no pause of the load, whose end could not be seen", () => {
   const faults = drawn({ ...takingAll, seed: 1, nemesis: "restarts" });

@@ -10,6 +10,7 @@ import { tiersOf } from "../faults/view.js";
 import { stepsOf, type FaultsOfTrial, type Sequence, type Step } from "../trial.js";
 import { estimatedMsOf } from "./estimates.js";
 import { single, type Background, type ChosenFamily, type TrialContext } from "../families/common/family.js";
+import { isFavourite } from "../families/common/favourites.js";
 import { isPromised, KindsOfRun, problemsOf } from "../families/common/fit.js";
 import { scopesOf, wholeGroup, type Scope } from "./tiers.js";
 
@@ -17,10 +18,8 @@ import { scopesOf, wholeGroup, type Scope } from "./tiers.js";
 const maxEmptyTurns = 24;
 /** The first turn is drawn below this number, which the usual numbers of variants divide. */
 const firstTurns = 5_040;
-/** A group with this many members still has a majority while two of them are out. */
-export const minLargeGroup = 5;
-/** A large group is costly and gets few runs, so a family with `overlapsOutages` gets this many draws in each trial. */
-const drawsInLargeGroup = 3;
+/** The trial of a favourite gets at least this many draws, as far as they fit into `enoughRandomisedMs`. */
+const drawsOfFavourite = 3;
 /** A hunt has many families to try, so a trial that repeats its faults does that only for about this long. */
 const enoughRandomisedMs = 15_000;
 /** The trials with this many first faults take place even after the time limit, so that a slow system gets some too. */
@@ -81,8 +80,8 @@ export class TrialDrawer {
         : [wholeGroup(limits, group)];
 
     // A trial of quick faults reaches each tier, because a slow system may get no second one.
-    const isOfLargeGroup = family.overlapsOutages === true && group.members.length >= minLargeGroup;
-    const wantedDraws = isOfLargeGroup ? drawsInLargeGroup : family.drawsPerTrial;
+    const isFavoured = family.isRandomised === true && isFavourite(family, limits);
+    const wantedDraws = isFavoured ? Math.max(drawsOfFavourite, family.drawsPerTrial ?? 1) : family.drawsPerTrial;
     const drawCount = wantedDraws === undefined ? 1 : Math.max(wantedDraws, scopes.length);
     const enoughMs = Math.min(limits.timeLimitMs, family.isRandomised === true ? enoughRandomisedMs : Infinity);
     // A preset with a fixed order counts on its first faults, such as the three outages of a leader with a long lease.

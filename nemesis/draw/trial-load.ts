@@ -8,15 +8,15 @@ import type { Drawn } from "./trial-drawer.js";
 
 /** A heavy load is costly, so only a trial of brief faults can get it. */
 const maxHeavyMs = 1_000;
-const heavyChance = 0.08;
-const steadyChance = 0.07;
+const heavyChance = 0.12;
+const steadyChance = 0.04;
 
 export function drawTrialLoad(drawn: Drawn, limits: ScheduleLimits, random: Random): TrialLoad {
   const { family } = drawn;
   if (family.isRandomised !== true || !suitsBursts(limits)) return "steady";
 
-  if (plannedMsOf(drawn) <= maxHeavyMs && random.chance(heavyChance)) return "heavy";
-  return family.needsSteadyLoad === true || random.chance(steadyChance) ? "steady" : "bursts";
+  if (family.needsSteadyLoad === true || random.chance(steadyChance)) return "steady";
+  return plannedMsOf(drawn) <= maxHeavyMs && random.chance(heavyChance) ? "heavy" : "bursts";
 }
 
 /**

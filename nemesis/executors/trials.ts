@@ -50,6 +50,8 @@ export interface TrialHooks {
   beforeChange?(): Promise<void>;
   /** Called when a fault has just been injected or healed, and when a step waits for a write. */
   requestBurst?(of?: BurstOf): void;
+  /** Called when a node is in a state that only many operations within this time can expose. */
+  requestHeavyLoad?(forMs: number): void;
   /** Checks the system after a trial. Returns false if no further fault shall begin. */
   endTrial?(trial: TrialMark, time: TimeForChecks): Promise<boolean>;
 }

@@ -71,6 +71,13 @@ export function crashDuringRecovery(context: TrialContext): readonly Sequence[] 
   return inTurn(variants, context)?.() ?? [];
 }
 
+/** The variants of `crashDuringRecovery` that aim at a crash point. */
+export const crashAtPointOfRecovery = (context: TrialContext): readonly Sequence[] =>
+  crashDuringRecovery(context).filter(({ steps }) => steps.some(({ kind }) => kind === "crash-point"));
+
+/** The variant of `crashDuringRecovery` that needs no crash point, and so no interceptor. */
+export const crashLoop = (context: TrialContext): readonly Sequence[] => [repeatedKillOfGroup(context)];
+
 /** Kills all members three times in a row, each time before they can have elected a leader. */
 function repeatedKillOfGroup({ limits, group, random }: TrialContext): Sequence {
   const percentOfTimeout = random.integer(50, 75);
@@ -103,10 +110,11 @@ export function crashesDuringAdminAction(context: TrialContext): readonly Sequen
   return [whenLeaderCanChange({ kind: "operation", ...instant, target, name }, context), ...crashes];
 }
 
-/** A short form of `crashesDuringAdminAction`: the undisturbed action, and one of its crashes. */
+/** A short form of `crashesDuringAdminAction`: the undisturbed action, its first crash, and one of the others. */
 export function crashDuringAdminAction(context: TrialContext): readonly Sequence[] {
-  const [undisturbed, ...crashes] = crashesDuringAdminAction(context);
-  return undisturbed === undefined ? [] : [undisturbed, context.random.pick(crashes)];
+  const sequences = crashesDuringAdminAction(context);
+  const furtherCrashes = context.random.shuffle(sequences.slice(2));
+  return [...sequences.slice(0, 2), ...furtherCrashes.slice(0, 1)];
 }
 
 /** Among the faults against watchers, one in this many is a catch-up from a snapshot. */
@@ -133,16 +141,18 @@ export function crashUnderWatchers(context: TrialContext, missedWrites = 300): r
 /** Watchers that share a run with other workloads need about this long to read what a fault has left. */
 const timeToRereadMs = 400;
 
-/** A trial of `crashesUnderWatchers` has this many kills after a compaction. */
+/** The catch-up from a snapshot of `crashUnderWatchers`. */
+export const snapshotUnderWatchers = (context: TrialContext): readonly Sequence[] =>
+  crashUnderWatchers({ ...context, turn: 0 }, context.random.pick([70, 70, 250]));
+
+/** A trial of `compactionsUnderWatchers` has this many kills after a compaction. */
 const compactionsPerTrial = 6;
 
 /**
- * The faults of `crashUnderWatchers`: a catch-up from a snapshot in one trial, and several compactions in the next. Each
- * compaction would hide what the fault before it has damaged, so the watchers first get their time.
+ * Several compactions of `crashUnderWatchers`. Each would hide what the fault before it has damaged, so the watchers
+ * first get their time.
  */
-export function crashesUnderWatchers(context: TrialContext): readonly Sequence[] {
-  if (context.turn % 2 === 0) return crashUnderWatchers({ ...context, turn: 0 }, context.random.pick([70, 70, 250]));
-
+export function compactionsUnderWatchers(context: TrialContext): readonly Sequence[] {
   return Array.from({ length: compactionsPerTrial })
     .flatMap(() => crashUnderWatchers({ ...context, turn: 1 }))
     .map((sequence, index) => (index === 0 ? sequence : { ...sequence, quiet_before_ms: timeToRereadMs }));

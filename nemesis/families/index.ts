@@ -5,11 +5,13 @@ import { wrongClocks } from "./clocks.js";
 import type { Family } from "./common/family.js";
 import { brokenConnections, brokenServiceConnections } from "./connections.js";
 import {
+  compactionsUnderWatchers,
+  crashAtPointOfRecovery,
   crashDuringAdminAction,
-  crashDuringRecovery,
-  crashesUnderWatchers,
+  crashLoop,
   crashWhileServing,
   leaderOutage,
+  snapshotUnderWatchers,
 } from "./crashes.js";
 import { lastingDamage } from "./damage.js";
 import { flappingNodes } from "./flapping.js";
@@ -43,19 +45,28 @@ import {
 
 export const families: readonly Family[] = [
   { name: "stale-leaders", weight: 16, drawsPerTrial: 3, draw: withMinority(staleLeader) },
-  { name: "churn", weight: 8, overlapsOutages: true, draw: withMinority(churn) },
+  { name: "churn", weight: 8, favouriteOf: ["large-group"], draw: withMinority(churn) },
   { name: "isolated-leaders", weight: 10, drawsPerTrial: 2, draw: withMinority(isolatedLeader) },
   { name: "stalled-leaders", weight: 6, interceptsFiles: true, drawsPerTrial: 2, draw: withMinority(stalledLeader) },
-  { name: "crash-points", weight: 10, interceptsFiles: true, drawsPerTrial: 4, draw: crashWhileServing },
-  { name: "recovery", weight: 8, interceptsFiles: true, drawsPerTrial: 2, draw: crashDuringRecovery },
+  {
+    name: "crash-points",
+    weight: 10,
+    favouriteOf: ["single-node"],
+    interceptsFiles: true,
+    drawsPerTrial: 4,
+    draw: crashWhileServing,
+  },
+  { name: "recovery", weight: 8, interceptsFiles: true, drawsPerTrial: 2, draw: crashAtPointOfRecovery },
+  { name: "crash-loops", weight: 4, draw: crashLoop },
   { name: "restarts", weight: 3, draw: restartOfAll },
   { name: "disk-errors", weight: 1, interceptsFiles: true, draw: writesAfterDiskError },
-  { name: "admin-actions", weight: 6, interceptsFiles: true, draw: crashDuringAdminAction },
-  { name: "compactions", weight: 12, draw: crashesUnderWatchers },
-  { name: "failovers", weight: 1, draw: leaderOutage },
+  { name: "admin-actions", weight: 12, interceptsFiles: true, drawsPerTrial: 2, draw: crashDuringAdminAction },
+  { name: "compactions", weight: 10, draw: compactionsUnderWatchers },
+  { name: "forced-snapshots", weight: 5, draw: snapshotUnderWatchers },
+  { name: "failovers", weight: 1, favouriteOf: ["leader-lease"], draw: leaderOutage },
   {
     name: "slow-readers",
-    weight: 3,
+    weight: 4,
     needsSteadyLoad: true,
     draw: slowReaders,
     drawBackground: backgroundOfSlowReaders,
@@ -69,7 +80,7 @@ export const families: readonly Family[] = [
   { name: "snapshot-transfers", weight: 6, draw: duringSnapshotTransfer },
   { name: "starts", weight: 2, draw: duringStart },
   { name: "shutdowns", weight: 2, draw: duringShutdown },
-  { name: "successive-leaders", weight: 3, overlapsOutages: true, draw: successiveLeaders },
+  { name: "successive-leaders", weight: 3, favouriteOf: ["leader-lease"], draw: successiveLeaders },
   { name: "leader-changes", weight: 1, draw: leaderChanges },
   { name: "lost-messages", weight: 0.5, draw: lostMessages },
   { name: "flapping", weight: 0.5, draw: flappingNodes },

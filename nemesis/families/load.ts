@@ -96,17 +96,18 @@ export const loadBackgrounds: readonly Background[] = [
 ];
 
 /** The slow readers fall behind for about this long before the first fault of their trial. */
-const fallBehindMs = { min: 2_500, max: 4_500 };
+const fallBehindMs = { min: 2_500, max: 4_000 };
 /** The slow readers then read on for about this long before each further fault. */
-const betweenFaultsMs = { min: 300, max: 1_000 };
+const betweenFaultsMs = { min: 500, max: 1_000 };
 const actionsPerTrial = 1;
 
 /** The large values and the slow clients of `slowReaders`. */
 export function backgroundOfSlowReaders(context: TrialContext): readonly Step[] {
-  const largeValues = largeValuesOf(context, 512, 4_096);
+  // The values must first fill the buffers of the connection, even if a busy machine allows few writes.
+  const largeValues = largeValuesOf(context, 2_048, 8_192);
   // A reader is furthest from the main path if it still makes progress, but only by a few values a second.
   const valueBytes = largeValues[0]?.bytes ?? 100;
-  const slowClients = slowClientsOf(valueBytes * logUniform(context.random, 0.25, 8));
+  const slowClients = slowClientsOf(valueBytes * logUniform(context.random, 2, 16));
   return [...largeValues, slowClients];
 }
 

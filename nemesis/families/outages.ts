@@ -261,6 +261,10 @@ export function churn(sequence: SequenceBuilder): readonly Sequence[] {
   return overlappingOutages(sequence, kinds);
 }
 
+/** If elections are slow, `successiveElections` has only those that fit into this time, or it would fill a whole run. */
+const enoughSuccessiveMs = 30_000;
+const minSuccessiveElections = 3;
+
 /**
  * Forces six to ten elections in a row. Each leader is out only until it is replaced. As soon as it begins to catch
  * up, a random node is taken out, and then the new leader. So nodes vote and lead with logs that are half repaired.
@@ -275,7 +279,8 @@ function successiveElections(sequence: SequenceBuilder, kinds: readonly OutageKi
   // A group of five can elect a leader while two nodes are out, so the second outage may last longer there.
   const canMissElection = roles.length >= 5;
   const canReset = sequence.supported([["reset", 1]]).length > 0;
-  const electionCount = random.integer(6, 10);
+  const fittingCount = Math.max(minSuccessiveElections, Math.floor(enoughSuccessiveMs / sequence.toMs(1)));
+  const electionCount = Math.min(fittingCount, random.integer(6, 10));
 
   let startAt = 0;
   for (let election = 0; election < electionCount; election += 1) {

@@ -188,7 +188,7 @@ export function duringShutdown(context: TrialContext): readonly Sequence[] {
 /** The outages of `successiveLeaders`. Those in which only a part of the node stands still matter most with leases. */
 const repeatedOutages = (hasLeases: boolean): WeightedOutages => [
   ...leaderOutages,
-  ["pause-program", hasLeases ? 12 : 1],
+  ["pause-program", hasLeases ? 60 : 1],
   ["slow-call", hasLeases ? 3 : 1],
 ];
 
@@ -207,8 +207,9 @@ export function successiveLeaders(context: TrialContext): readonly Sequence[] {
   const hasLeases = limits.system.timing.leaseMs !== undefined;
 
   const outage = sequence.outageStep(sequence.drawOutageKind(repeatedOutages(hasLeases)), currentLeader);
-  const overlaps = random.chance(hasLeases ? 0.7 : 0.25);
-  const leaderCount = overlaps ? random.integer(2, 3) : random.integer(3, 5);
+  const overlaps = random.chance(hasLeases ? 0.9 : 0.25);
+  // A change of the leader that waits for a lease is so slow that a further trial is worth more than a third outage.
+  const leaderCount = overlaps ? random.integer(2, hasLeases ? 2 : 3) : random.integer(3, 5);
   const length = Math.max(sequence.between(1.8, 2.8), fromMs(sequence, 2 * (limits.system.timing.leaseMs ?? 0)));
 
   for (let count = 0; count < leaderCount; count += 1) {

@@ -39,6 +39,9 @@ import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.j
 import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 import { seedOfCut, unsynced } from "./power-cut.js";
 
+/** A resting load writes heavily for at most this much of `behind_ms`. */
+const maxHeavyLoadMs = 600;
+
 const notAPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
 /** Matches the name of a crash point or a pattern: a call or `*`, a space, and the name of a file or a log line. */
 const callAndName = new RegExp(`^(?:${pointCalls.join("|")}|\\*) .{1,250}$`);
@@ -185,6 +188,8 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
       const absent = spec.starting === true ? targeted : behind;
       const killedAfterAbsence = spec.starting === true ? behind : [];
       await allOrFirstError(absent.map((node) => control.stopAndWait(node, "kill")));
+      // The nodes that are down fall behind only if the others write meanwhile.
+      control.requestHeavyLoad(Math.min(spec.behind_ms ?? 0, maxHeavyLoadMs));
       await control.wait((spec.behind_ms ?? 0) + (spec.absent_ms ?? 0));
       await killAll(cluster, killedAfterAbsence);
 

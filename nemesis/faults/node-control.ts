@@ -38,7 +38,7 @@ export interface NodeControlOptions
   /** The clients of the load. With null, no fault that needs them can be carried out. */
   readonly clients: ClientControl | null;
   /** Lets the run choose the writes that follow an error of a disk, and wakes a resting load. */
-  readonly hooks?: Pick<TrialHooks, "aroundDiskError" | "requestBurst"> | undefined;
+  readonly hooks?: Pick<TrialHooks, "aroundDiskError" | "requestBurst" | "requestHeavyLoad"> | undefined;
   /**
    * Called when work on a membership change begins. Returns the function that tells whether its time is up. By
    * default, a change may take most of the time limit of an action's `begin` or `end`.
@@ -95,6 +95,11 @@ export class NodeControl {
   /** Makes a load that rests between bursts send some operations now. Call it while a fault waits for operations. */
   requestBurst(of?: BurstOf): void {
     this.options.hooks?.requestBurst?.(of);
+  }
+
+  /** Asks for one burst after the other for this long, if the load rests. */
+  requestHeavyLoad(forMs: number): void {
+    this.options.hooks?.requestHeavyLoad?.(forMs);
   }
 
   /** Sends SIGKILL, or the system's own stop signal. */

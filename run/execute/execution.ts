@@ -61,6 +61,7 @@ import { watchPrefix } from "./watch-prefix.js";
 import type { WrittenOnce } from "./between-trials/written-once.js";
 import { BurstLoad } from "./load/burst-load.js";
 import { Bursts } from "./load/bursts.js";
+import { limitEndAfterViolation } from "./end-after-violation.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
   /** Interrupts the run, which then heals its faults and stops its nodes. */
@@ -361,6 +362,17 @@ export class Execution {
     const waitForFirstWrite = () => untilFirstWrite(this.input, recorder, recording, runtime);
     this.#collectors.beforeLoad();
 
+    const { electionTimeoutMs } = system.timing;
+    const cancelLimit = hasBursts(plan.nemesis)
+      ? limitEndAfterViolation({
+          recorder,
+          recording,
+          driver,
+          electionTimeoutMs,
+          mayBeAccepted: () => this.#mayAcceptViolation(),
+        })
+      : null;
+
     const signatures = signaturesOf(this.input.workload);
     const end = await performPhases({
       plan,
@@ -384,6 +396,7 @@ export class Execution {
       writtenOnce,
     }).finally(() => {
       writtenOnce?.over.abort();
+      cancelLimit?.();
       stopProgress();
       stopChecks?.();
       transitionsOver.abort();
@@ -393,6 +406,14 @@ export class Execution {
     if (end === null) return;
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
     await this.#collectors.afterFinalReads({ groups: end.groups, heal: this.#heal, history: recorder.history });
+  }
+
+  /** Whether the violation that has ended the run could turn out to be a known bug or a documented weakness. */
+  #mayAcceptViolation(): boolean {
+    const { bugs = [], system } = this.input;
+    // Only the statuses of the replicas end a run without setting `#seenLive`.
+    const seenClass = this.#seenLive?.class ?? "replica divergence";
+    return bugs.length > 0 || (system.documentedWeaknesses ?? []).some(({ classes }) => classes.includes(seenClass));
   }
 
   #removedNodes(): readonly NodeName[] {

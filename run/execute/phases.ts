@@ -69,7 +69,7 @@ export interface PhasesResult {
   readonly caughtUp: boolean;
 }
 
-/** Performs all phases. Returns null if the run ended before its final reads. */
+/** Performs all phases. Returns null if the run ended before its final reads were done. */
 export async function performPhases(options: PhasesOptions): Promise<PhasesResult | null> {
   const { recorder, recording, run, groups, statusOf, nowNs, interrupted, writtenOnce } = options;
   const declared = run.setup?.declared;
@@ -112,7 +112,7 @@ export async function performPhases(options: PhasesOptions): Promise<PhasesResul
     pause: () => pause(options),
     signal: interrupted,
   });
-  return { groups: servingGroups, caughtUp };
+  return recording.decided.signal.aborted ? null : { groups: servingGroups, caughtUp };
 }
 
 /**

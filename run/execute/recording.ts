@@ -161,6 +161,12 @@ export class Recording {
     this.stopLoad.abort();
   }
 
+  /** Ends a run that a violation has stopped, without its remaining waits. The checkers then require no recovery. */
+  abandon(reason: string): void {
+    this.#cutShort = { reason, cause: "interrupted" };
+    this.decide(reason);
+  }
+
   /** Ends the run because of an error of the machine, of a client, or of Minos' own files. */
   cutByError(error: unknown): void {
     const reason = messageOf(error);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { readMemory, remember } from "./states.js";
+import { memoryFor, readMemory, remember } from "./states.js";
 
 function newFile(): string {
   const folder = mkdtempSync(join(tmpdir(), "minos-memory-"));
@@ -26,4 +26,13 @@ test("a full memory forgets what came longest ago", () => {
   remember(file, ["again", "old", ...Array.from({ length: 19_999 }, (_, at) => `log ${at}`), "again"]);
   const memory = readMemory(file);
   expect([memory.size, memory.get("again"), memory.has("old")]).toEqual([20_000, 2, false]);
+});
+
+test("what a group has tried is still untried on a single node, and the other way round", () => {
+  const file = newFile();
+
+  memoryFor(file, 3).add(["hang"]);
+  memoryFor(file, 1).add(["hold"]);
+
+  expect([5, 1].map((nodeCount) => [...memoryFor(file, nodeCount).read().keys()])).toEqual([["hang"], ["hold"]]);
 });

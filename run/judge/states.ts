@@ -63,3 +63,26 @@ export function remember(file: string, states: readonly string[]): void {
   makeFolder(dirname(file));
   writeJson(file, Object.fromEntries([...counts].slice(-maxStatesInMemory)), { durable: false });
 }
+
+/** The states of a single node have this prefix in the file. */
+const singleNodePrefix = "single node, ";
+
+/**
+ * The part of a file of states that is for clusters of this size. Peers hide most of what one node loses, so a fault that
+ * a group has survived is still untried on a single node.
+ */
+export function memoryFor(file: string, nodeCount: number) {
+  const isSingleNode = nodeCount === 1;
+  const prefix = isSingleNode ? singleNodePrefix : "";
+  return {
+    read(): Map<string, number> {
+      const own = [...readMemory(file)].filter(([state]) => state.startsWith(singleNodePrefix) === isSingleNode);
+      return new Map(own.map(([state, count]) => [state.slice(prefix.length), count]));
+    },
+    add: (states: readonly string[]): void =>
+      remember(
+        file,
+        states.map((state) => prefix + state),
+      ),
+  };
+}

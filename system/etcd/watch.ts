@@ -28,12 +28,19 @@ export const leanDirectories = (channel: Channel, address: Address): Directories
   watch: (key, from, sink) => watch(address, prefixOf(key), from, sink),
 });
 
+/**
+ * A member that is told to stop waits up to 7 s for its open watches. A watcher reads on for only this long, so that it
+ * sees the start of the shutdown, and does not make each orderly stop take all that time.
+ */
+const afterGoAwayMs = 300;
+
 /** A watcher has a connection of its own, and ends by closing it. */
 async function watch(address: Address, prefix: string, from: number, sink: EventSink): Promise<void> {
   const channel = await Channel.open(address, sink.closed);
   const close = (): void => void channel.socket.destroy();
   sink.closed.addEventListener("abort", close);
   if (sink.closed.aborted) close();
+  channel.onGoAway = () => void setTimeout(close, afterGoAwayMs).unref();
 
   // etcd watches a prefix as a range of keys. "0" is the character after "/", so the range from `a/` up to `a0` holds
   // exactly the keys that begin with `a/`.

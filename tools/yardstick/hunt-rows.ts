@@ -47,6 +47,9 @@ const missing: Readonly<Record<string, string>> = {
     "It needs a follower with a slow disk to lose its leader, and all nodes to restart before a snapshot repairs it. The family `slow-followers` does that and reaches the faulty code, but no run has shown damage.",
   "nats-6944":
     "It needs four leaders in a row. `successive-leaders` and `churn` can draw that, but five minutes on a slow machine have room for only about one trial of each.",
+  "etcd-17780":
+    "It needs several kills after compactions, and another bug of that version mostly ends the run at the first ones.",
+  "nats-6888": "Other violations end most runs of that version within their first trials.",
   "nats-6943":
     "It needs an old leader to answer a catch-up. Only some of the faults inside a catch-up depose its source.",
   "patroni-2787":

@@ -44,6 +44,8 @@ function* replay(thread: number, watchers: Watchers, directories: readonly Direc
   }
 }
 
+const maxAskEveryMs = 250;
+
 interface ThreadState {
   readonly steps: Steps;
   /** Whether the last request succeeded. */
@@ -92,7 +94,9 @@ export function finalWatches(
       const state = threads.get(operation.thread);
       if (state === undefined) return;
       state.isOk = reply.outcome === "ok";
-      state.dueMs = nowMs + (state.isOk ? askEveryMs : retryAfterMs);
+      // A watcher that is stuck is asked until the bound, so it is asked less and less often.
+      const askAgainMs = Math.max(askEveryMs, Math.min(maxAskEveryMs, nowMs / 20));
+      state.dueMs = nowMs + (state.isOk ? askAgainMs : retryAfterMs);
     },
   };
 }

@@ -23,6 +23,9 @@ const maxEnded = 8;
  * before it treats that watcher as slow, and a load that shares its rate with other workloads would not get that far.
  */
 const furtherWriteEveryMs = 8;
+/** After this many further writes, the queues are full, and a write in `refillEveryMs` keeps them so. */
+const writesToFillQueues = 500;
+const refillEveryMs = 60;
 /**
  * Each watching thread sends a request at least this often, however low the rate is. A watcher ends with its
  * connection, and its thread learns of that only from its next request. If that came seconds later, a node would have
@@ -69,6 +72,8 @@ export class WatchLoad implements Generator {
   /** While clients read slowly, no watcher ends of old age. A slow one needs seconds to fall behind. */
   #watchersStayOpen = false;
   #furtherWriteDueMs = 0;
+  /** How many further writes were sent since the clients became slow. */
+  #furtherWriteCount = 0;
 
   constructor(
     private readonly loadContext: LoadContext,
@@ -89,6 +94,7 @@ export class WatchLoad implements Generator {
   next(context: GeneratorContext): GeneratorStep {
     const { nowMs, writesRest = false, slowClients = null } = context;
     this.#watchersStayOpen = slowClients !== null;
+    if (slowClients !== "slow") this.#furtherWriteCount = 0;
     if (writesRest) this.#lastWrites ??= [...this.#drawDirectory().putAndDelete()];
     else this.#lastWrites = null;
 
@@ -133,7 +139,9 @@ export class WatchLoad implements Generator {
     if (watcher !== undefined) return { ...this.#nextWatchRequest(watcher, nowMs), thread: watcher, ...timing };
 
     if (writer === undefined || slowClients !== "slow" || nowMs < this.#furtherWriteDueMs) return null;
-    this.#furtherWriteDueMs = nowMs + furtherWriteEveryMs;
+    this.#furtherWriteCount += 1;
+    this.#furtherWriteDueMs =
+      nowMs + (this.#furtherWriteCount < writesToFillQueues ? furtherWriteEveryMs : refillEveryMs);
     return { ...this.#nextWrite(context), thread: writer, ...timing };
   }
 

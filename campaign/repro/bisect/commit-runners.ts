@@ -21,6 +21,7 @@ import { huntPlan, loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
 import { huntNemesisName, storedSchedule, trialsIn } from "../../../nemesis/index.js";
 import { Untestable, type AtCommit, type CommitRunner } from "./bisect.js";
 import { withSystemAt, type Checkout, type SystemAtCommitInput } from "./system-at-commit.js";
+import { roomForRepeats } from "../../batch/machine-room.js";
 
 /** A simulated run takes hundredths of a second; one that takes this long hangs. */
 const simulatedLimitMs = 180_000;
@@ -30,7 +31,7 @@ const simulatedLimitMs = 180_000;
 const realGraceMs = 300_000;
 
 interface RunnersInput extends Omit<SystemAtCommitInput, "commit"> {
-  /** How many simulated runs are made at a time. */
+  /** How many simulated runs are made at a time. With 1, real runs never overlap either. */
   readonly threads: number;
   /** The `minos` program's file. */
   readonly executable: string;
@@ -74,21 +75,26 @@ const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRu
  * Runs each seed as a process in the commit's checkout. The paths in a compose file or in a client's command start at
  * the working directory, which a thread cannot change. All seeds get the recorded schedule of faults.
  */
-const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner<RunSummary> =>
+const checkoutRunner = (
+  { cwd, paths }: Checkout,
+  { executable, signal, threads }: RunnersInput,
+): CommitRunner<RunSummary> =>
   async function* (plan, seeds) {
     const folder = scratchFolder("bisect");
     const planFile = join(folder, "plan.json");
-    const results = join(folder, "store");
     const requests = function* () {
       for (const seed of seeds) {
+        const results = join(folder, `seed-${seed}`);
         const args = ["--plan", planFile, "--allow-code", "--seed", String(seed ?? plan.seed), "--results", results];
-        yield { seed, cwd, args };
+        yield { seed, results, cwd, args };
       }
     };
 
     try {
-      writeJson(planFile, { ...plan, ...paths, requirements: lenientRequirements, on_violation: "end" });
-      for await (const [{ seed }, run] of batch(requests(), { workers: 1, executable, signal })) {
+      const workers = threads === 1 ? 1 : roomForRepeats(trialsIn(plan.nemesis), folder);
+      const requirements = workers === 1 ? lenientRequirements : requirementsSideBySide;
+      writeJson(planFile, { ...plan, ...paths, requirements, on_violation: "end" });
+      for await (const [{ seed, results }, run] of batch(requests(), { workers, executable, signal })) {
         removeFolderOfRuns(results);
         if (run.exit_code === exitCodes.usage) throw new Untestable(run.summary);
         yield [seed, run];
@@ -103,6 +109,8 @@ const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: Runner
  * and lets a busy machine delay clients and faults by up to ten minutes.
  */
 const lenientRequirements: Plan["requirements"] = { ...noRequirements, max_runner_lag_ms: 600_000 };
+/** A run that other runs have starved must not count as clean, and tells its batch to run fewer at a time. */
+const requirementsSideBySide: Plan["requirements"] = { ...lenientRequirements, max_runner_lag_p99_ms: 500 };
 
 /**
  * Returns a function that gives the plan for a seed on this system, or the recorded plan for `null`. Whatever the

@@ -9,6 +9,7 @@ import type { Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { FaultsOfTrial, Sequence, Step } from "../../trial.js";
+import type { ClusterTrait } from "./favourites.js";
 import { SequenceBuilder } from "./sequence-builder.js";
 
 /** The inputs for drawing faults of one trial. */
@@ -42,11 +43,8 @@ export interface FaultFamily {
    * puts these families into the same runs.
    */
   readonly interceptsFiles?: true;
-  /**
-   * Set if the family takes a second node out while the first still recovers. Only a large group keeps serving then,
-   * and so leaves both nodes behind. There, each trial gets several draws.
-   */
-  readonly overlapsOutages?: true;
+  /** The sorts of clusters that are at their weakest under this family (`favourites.ts`). */
+  readonly favouriteOf?: readonly ClusterTrait[];
   /**
    * The family gets one trial, which is the last of its run: its damage lasts, or a later fault would repair it. That
    * trial comes even after the time limit.

@@ -51,6 +51,8 @@ export class PointMemory {
   readonly states = new Set<string>();
   /** An entry for each untried point and occasion that this run has awaited in vain. */
   readonly misses: string[] = [];
+  /** Whether this run has crashed a node that was starting after it had fallen behind. */
+  #hasCrashedCatchUp = false;
 
   /**
    * `earlier` gives, for each state and each miss, the number of earlier runs that had it. Without `earlier`, this
@@ -67,6 +69,7 @@ export class PointMemory {
   /** Notes that a fault with this failure mode was injected at the point. */
   noteFault(spec: PointSpec, point: Point): void {
     this.states.add(`fault: ${point}`).add(failureModeName(spec)).add(triedStateOf(spec, point));
+    this.#hasCrashedCatchUp ||= spec.behind_ms !== undefined && spec.starting === true;
   }
 
   /** Whether this run or an earlier one has injected the fault's mode at the point, on the fault's occasion. */
@@ -85,8 +88,8 @@ export class PointMemory {
     const prefix = `${occasionOf(spec)}: `;
 
     // A fault that also kills the rest of the group (`behind_ms`) should hit the busy files, which hold the data. So it
-    // is not steered to rare points, unless it strikes during a start.
-    const keepsToDataFiles = spec.behind_ms !== undefined && spec.starting !== true;
+    // is not steered to rare points, unless it strikes during a start, and this run has already had such a fault.
+    const keepsToDataFiles = spec.behind_ms !== undefined && (spec.starting !== true || !this.#hasCrashedCatchUp);
     const maySteer = earlier !== undefined && !isExactPoint(spec.point) && !keepsToDataFiles;
     const states = new Set(maySteer ? [...this.states, ...earlier.keys()] : []);
 
@@ -117,12 +120,13 @@ export class PointMemory {
   /**
    * Returns the fault with the fields that lead it to an untried point, or unchanged if there is no such point. A fault
    * that only kills its target may be moved to the most promising occasion: serving, a start, or an admin action that
-   * needs no leader.
+   * needs no leader. A fault that names an admin action stays there, because the points of an action that no fault has
+   * met are not known yet.
    */
   steer(spec: PointSpec, { adminActions }: Cluster, node = "", tier?: string): PointSpec {
     const variants = [spec];
     const isPlainKill = !isCallError(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
-    if (isPlainKill) {
+    if (isPlainKill && spec.operation === undefined) {
       const whileServing = { ...spec, starting: undefined, operation: undefined };
       variants.push(whileServing, { ...whileServing, starting: true });
       for (const { name, on, nodes } of adminActions?.offered ?? []) {

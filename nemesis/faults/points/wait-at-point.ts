@@ -185,6 +185,8 @@ export class PointWait {
     const point = await this.#reachPoint();
     if (point === null) return null;
 
+    // What the node acknowledges or shows while the call is held may be just what the crash then loses.
+    if (!isCallError(how)) this.control.requestHeavyLoad(heldMs / 2);
     const isAlive = !isCallError(how) || (await this.#failCall(how, point));
     if (isAlive) await this.control.wait(heldMs);
     return point;
@@ -226,6 +228,9 @@ export class PointWait {
     const point = await this.#reachPoint();
     if (point === null) return null;
 
+    // Only operations can queue up behind the call, and be half done at the crash.
+    control.requestHeavyLoad(heldMs + releaseMs);
+
     // Without an admin action there is nothing to request. `allAnswered` then never resolves, so each wait below takes
     // its full time.
     const allAnswered =
@@ -246,8 +251,10 @@ export class PointWait {
 
   async #repeatAdminAction(done: AbortSignal): Promise<void> {
     while (this.spec.operation !== undefined && !done.aborted) {
-      await this.#performAdminAction();
+      // The action should find writes that the node has applied, and has not stored yet.
+      this.control.requestHeavyLoad(2 * adminActionGapMs);
       await this.control.wait(adminActionGapMs);
+      if (!done.aborted) await this.#performAdminAction();
     }
   }
 

@@ -136,6 +136,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     },
     beforeChange: () => bursts.untilFirstAnswer(),
     requestBurst: (of) => bursts.request(of),
+    requestHeavyLoad: (forMs) => bursts.requestHeavy(forMs),
     async endTrial(detail, time) {
       const ofLoad = waits.wasUnasked ? tooFewRequests : null;
       const obstacle = noSweeps ?? (waits.wasCutShort ? nextFaultWasDue : ofLoad);

@@ -39,10 +39,17 @@ function burstTimesMs(load: TrialLoad, forMs: number, actions: readonly Action[]
 const requestAt = (atMs: number): Action => [atMs, (bursts) => bursts.request()];
 const eventAt = (atMs: number, event: object): Action => [atMs, (bursts) => bursts.see(event as HistoryEvent)];
 
-test("a resting load is never silent for long, a heavy one has bursts all the time, and a steady one has none", () => {
+test("a resting load is never silent for long, and a steady one has none", () => {
   expect(burstTimesMs("bursts", 4_000)).toEqual([0, 1_500, 3_000]);
-  expect(burstTimesMs("heavy", 60)).toEqual([0, 20, 40, 60]);
   expect(burstTimesMs("steady", 4_000, [requestAt(100)])).toEqual([]);
+});
+
+test("a heavy load has many bursts after a step, and rests before and after that", () => {
+  const heal = eventAt(1_000, { type: "fault", fault: 0, kind: "kill", stage: "heal-requested", spec: {} });
+
+  const timesMs = burstTimesMs("heavy", 2_500, [heal]).filter((timeMs) => timeMs > 500);
+
+  expect([timesMs.length, timesMs[0], timesMs.at(-1)]).toEqual([21, 1_000, 1_400]);
 });
 
 test("a step gets its burst at once, and steps right after it share the next one", () => {

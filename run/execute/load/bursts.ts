@@ -24,8 +24,9 @@ const maxSilenceMs = 1_500;
 const recentMs = 140;
 /** While a fault waits for operations, a burst comes this often. */
 const unconfirmedEveryMs = 150;
-/** A heavy load has a burst this often, in addition to its steady rate. */
+/** A heavy load has a burst this often, for `heavyForMs` from the start and the heal of each fault. */
 const heavyEveryMs = 20;
+const heavyForMs = 400;
 /** A step waits at most this long for the first answer to the burst before it. */
 const firstAnswerWithinMs = 15;
 
@@ -37,6 +38,8 @@ export class Bursts {
   #areReadsDue = false;
   #load: TrialLoad = "steady";
   #lastBurstNs = -Infinity;
+  /** Until this time, one burst follows the other. */
+  #heavyUntilNs = -Infinity;
   /** The faults that need operations until they are confirmed. */
   readonly #unconfirmed = new Set<number>();
   /** The faults that are on, without those of the background. */
@@ -49,7 +52,7 @@ export class Bursts {
 
   /** Whether the clients send nothing but bursts now. */
   get loadRests(): boolean {
-    return this.#load === "bursts";
+    return this.#load !== "steady";
   }
 
   /** A resting generator sets no timer. So its loop must ask it again whenever the listener is called. */
@@ -68,6 +71,12 @@ export class Bursts {
   request(of: BurstOf = "all"): void {
     this.#areReadsDue ||= of === "all";
     if (this.#load !== "steady") this.#fireAt(this.#lastBurstNs + minGapMs * 1e6);
+  }
+
+  /** Asks for one burst after the other for this long. */
+  requestHeavy(forMs: number): void {
+    this.#heavyUntilNs = Math.max(this.#heavyUntilNs, this.clock.now() + forMs * 1e6);
+    this.request();
   }
 
   /** Sends a burst and resolves at its first answer, so that the caller's next step meets operations that are half done. */
@@ -100,6 +109,7 @@ export class Bursts {
   #seeFault({ fault, stage, kind, spec }: FaultEvent): void {
     if (stage === "requested" && spec.background !== true) this.#openFaults.add(fault);
     if (stage === "heal-requested") this.#openFaults.delete(fault);
+    if (this.#load === "heavy" && (stage === "requested" || stage === "heal-requested")) this.requestHeavy(heavyForMs);
 
     const beginsToWait = stage === "requested" && needsLoad(kind);
     if (beginsToWait) this.#unconfirmed.add(fault);
@@ -117,7 +127,7 @@ export class Bursts {
   }
 
   get #silenceMs(): number {
-    if (this.#load === "heavy") return heavyEveryMs;
+    if (this.clock.now() < this.#heavyUntilNs) return heavyEveryMs;
     return this.#unconfirmed.size > 0 ? unconfirmedEveryMs : maxSilenceMs;
   }
 

@@ -84,6 +84,8 @@ export class Channel {
   #pingAnsweredAtMs = 0;
   /** The server has sent GOAWAY: it finishes the accepted calls, and takes no new ones. */
   #isGoingAway = false;
+  /** Called at each GOAWAY. The owner of a call that never ends by itself, such as a watch, may then hang up. */
+  onGoAway = (): void => undefined;
   /** Called when the server's SETTINGS arrive, for which `open` waits. */
   #onSettings = (): void => undefined;
 
@@ -334,6 +336,7 @@ export class Channel {
 
   #goAway(lastAcceptedStream: number): void {
     this.#isGoingAway = true;
+    this.onGoAway();
     for (const call of this.#calls.values())
       if (call.stream > lastAcceptedStream) this.#end(call, new Error("Connection dropped: GOAWAY"));
     if (this.#calls.size === 0) this.socket.destroy();

@@ -1,0 +1,36 @@
+// Ends the process of a run that is stuck, so that its batch does not wait for it for ever.
+//
+// The process first gets the signal of Ctrl-C. If it can still act, it then heals its faults and judges its history so
+// far, so a violation is not lost. Only if that does not end it either, it is killed.
+import { sendSignal } from "../../cluster/index.js";
+import { longestTimerMs } from "./threads.js";
+
+/** After the first signal, the process gets this share of its time limit once more. */
+const shareForCleanEnd = 0.25;
+
+export class ProcessDeadline {
+  /** The id of the process, once it has started. */
+  pid: number | null = null;
+  hasPassed = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly limitMs: number) {}
+
+  /** Lets the time limit count from now. */
+  start(): void {
+    const { pid, limitMs } = this;
+    this.cancel();
+    if (pid === null || limitMs > longestTimerMs) return;
+
+    this.#timer = setTimeout(() => {
+      this.hasPassed = true;
+      sendSignal({ pid }, "SIGINT");
+      this.#timer = setTimeout(() => sendSignal({ pid }, "SIGKILL"), shareForCleanEnd * limitMs);
+    }, limitMs);
+  }
+
+  /** Call this when the process has ended, because its id may then go to another one. */
+  cancel(): void {
+    clearTimeout(this.#timer);
+  }
+}

@@ -1,0 +1,26 @@
+// Some clusters are at their weakest under a few families, which are called their *favourites*. A hunt begins each run
+// of such a cluster with them, and gives them more of its time. Otherwise a costly cluster of five nodes, for example,
+// would mostly get trials that three nodes can take as well.
+import type { ScheduleLimits } from "../../check-schedule.js";
+
+/** A group with this many members still has a majority while two of them are out. */
+const minLargeGroup = 5;
+/** A favourite has this many times its usual weight. */
+export const favouriteFactor = 4;
+
+const clusterTraits = {
+  /** No peer repairs what the only node has lost in a crash. */
+  "single-node": ({ groups }) => groups.length === 1 && groups.every(({ members }) => members.length === 1),
+  /** Two members can fall behind at once, and one of them can then lead the other. */
+  "large-group": ({ groups, system }) =>
+    system.electsLeaders === true && groups.some(({ members }) => members.length >= minLargeGroup),
+  /** Safety rests on a leader that notices the end of its lease. */
+  "leader-lease": ({ system }) => system.electsLeaders === true && system.timing.leaseMs !== undefined,
+} as const satisfies Record<string, (limits: ScheduleLimits) => boolean>;
+
+export type ClusterTrait = keyof typeof clusterTraits;
+
+export const isFavourite = (
+  { favouriteOf = [] }: { readonly favouriteOf?: readonly ClusterTrait[] },
+  limits: ScheduleLimits,
+): boolean => favouriteOf.some((trait) => clusterTraits[trait](limits));
