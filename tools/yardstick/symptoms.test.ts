@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { systemViolation, type Violation } from "../../checker/index.js";
 import { huntRows } from "./hunt-rows.js";
-import type { Evidence } from "./symptoms.js";
+import { skippedWrite, type Evidence } from "./symptoms.js";
 
 /** The rows of `deep` are left out, because their symptoms only tell the bugs of one version apart. */
 const ownRows = huntRows.filter(({ table }) => table !== "hunted-deep");
@@ -138,6 +138,16 @@ test.each<readonly [string, Evidence]>([
   ["a lock that is taken back without a pause", { ...runs["patroni-2787"], faults: [] }],
 ])("%s is none of them", (_, run) => {
   expect(bugsIn(run)).toEqual([]);
+});
+
+test("replicas that differ are not taken for etcd 13766 if a compaction or a defragmentation explains that", () => {
+  const divergence = violation("replica divergence");
+  const afterCompaction = runWith(divergence, ["compaction encountered error: required revision is a future revision"]);
+  const faultsBefore = () => [fault("crash-point", "n1", { operation: "defragment" })];
+
+  expect(skippedWrite.isReproduced(runWith(divergence, []))).toBe(true);
+  expect(skippedWrite.isReproduced(afterCompaction)).toBe(false);
+  expect(skippedWrite.isReproduced(runWith(divergence, [], { faultsBefore }))).toBe(false);
 });
 
 test("a server that skips the end of an epoch has ZOOKEEPER-4925 too", () => {

@@ -49,9 +49,17 @@ function recentFaults({ faults }: Evidence): readonly SeenFault[] {
   return faults.filter((fault) => trialOf(fault) >= lastTrial - 1);
 }
 
-/** The members that were asked to defragment during a fault at a crash point. */
-const defragmented = ({ faults }: Evidence): readonly string[] =>
-  faults.flatMap((event) => (faultOfKind(event, "crash-point")?.operation === "defragment" ? event.targets : []));
+/**
+ * The members that were asked to defragment during a fault at a crash point. If replicas differ, all faults up to that
+ * moment count, because another bug may have shown long before.
+ */
+function defragmented(seen: Evidence): readonly string[] {
+  const divergedNs = seen.verdict.violations.find((violation) => violation.class === "replica divergence")?.timeNs;
+  const faults = divergedNs == null ? seen.faults : (seen.faultsBefore?.(divergedNs) ?? seen.faults);
+  return faults.flatMap((event) =>
+    faultOfKind(event, "crash-point")?.operation === "defragment" ? event.targets : [],
+  );
+}
 
 type Node = Evidence["nodes"][number];
 const atOnceNs = 20e6;
@@ -65,8 +73,10 @@ function isAhead({ samples }: Node, other: Node): boolean {
 
 // A later cas can make up for one skipped revision, so the last revisions do not tell.
 export const skippedWrite: Symptom = {
-  description: "members have different data at one revision, before any fault during a defragmentation",
-  isReproduced: (seen) => has(seen, /^replica divergence$/) && defragmented(seen).length === 0,
+  description:
+    "members have different data at one revision, before any fault during a defragmentation, and none has restarted below its own compaction",
+  isReproduced: (seen) =>
+    has(seen, /^replica divergence$/) && defragmented(seen).length === 0 && !revisionCompactedAway.isReproduced(seen),
 };
 
 export const appliedTwice: Symptom = {
