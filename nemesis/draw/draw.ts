@@ -25,7 +25,7 @@ import { drawGapMs, spacedTrialCount } from "../families/common/spacing.js";
 import { requiredFaults, TrialDrawer, type Drawn } from "./trial-drawer.js";
 import { drawTrialLoad } from "./trial-load.js";
 import { sparingInterceptor } from "./interceptor.js";
-import { favouriteFactor, isFavourite } from "../families/common/favourites.js";
+import { favouriteFactor, isFavoured } from "../families/common/favourites.js";
 
 /** A plan keeps this much room for the faults of its last trials. */
 const reservedFaults = 200;
@@ -189,12 +189,8 @@ class Rotation {
     return null;
   }
 
-  #isFavoured(family: ChosenFamily): boolean {
-    return family.isRandomised === true && isFavourite(family, this.limits);
-  }
-
   #weightOf(family: ChosenFamily): number {
-    return family.weight * (this.#isFavoured(family) ? favouriteFactor : 1);
+    return family.weight * (isFavoured(family, this.limits) ? favouriteFactor : 1);
   }
 
   /**
@@ -203,7 +199,7 @@ class Rotation {
    */
   #queue(): readonly ChosenFamily[] {
     const rankOf = ([family, servedMs]: readonly [ChosenFamily, number]): number =>
-      family === this.#previous && !this.#isFavoured(family) ? Infinity : servedMs;
+      family === this.#previous && !isFavoured(family, this.limits) ? Infinity : servedMs;
     return [...this.#served].toSorted((one, other) => rankOf(one) - rankOf(other)).map(([family]) => family);
   }
 }

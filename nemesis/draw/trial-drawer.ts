@@ -10,7 +10,7 @@ import { tiersOf } from "../faults/view.js";
 import { stepsOf, type FaultsOfTrial, type Sequence, type Step } from "../trial.js";
 import { estimatedMsOf } from "./estimates.js";
 import { single, type Background, type ChosenFamily, type TrialContext } from "../families/common/family.js";
-import { isFavourite } from "../families/common/favourites.js";
+import { isFavoured } from "../families/common/favourites.js";
 import { isPromised, KindsOfRun, problemsOf } from "../families/common/fit.js";
 import { scopesOf, wholeGroup, type Scope } from "./tiers.js";
 
@@ -80,8 +80,9 @@ export class TrialDrawer {
         : [wholeGroup(limits, group)];
 
     // A trial of quick faults reaches each tier, because a slow system may get no second one.
-    const isFavoured = family.isRandomised === true && isFavourite(family, limits);
-    const wantedDraws = isFavoured ? Math.max(drawsOfFavourite, family.drawsPerTrial ?? 1) : family.drawsPerTrial;
+    const wantedDraws = isFavoured(family, limits)
+      ? Math.max(drawsOfFavourite, family.drawsPerTrial ?? 1)
+      : family.drawsPerTrial;
     const drawCount = wantedDraws === undefined ? 1 : Math.max(wantedDraws, scopes.length);
     const enoughMs = Math.min(limits.timeLimitMs, family.isRandomised === true ? enoughRandomisedMs : Infinity);
     // A preset with a fixed order counts on its first faults, such as the three outages of a leader with a long lease.

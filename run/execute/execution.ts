@@ -312,7 +312,7 @@ export class Execution {
       recordsSessions: !this.#isVirtual || hasSessions(plan.consistency),
     });
     const { changes } = loop;
-    const bursts = new Bursts(driver);
+    const bursts = new Bursts(driver, hasBursts(plan.nemesis) ? runtime.isOverloaded : undefined);
     this.#bursts = bursts;
     bursts.onChange(loop.wake);
     recorder.subscribe((event) => bursts.see(event));

@@ -24,3 +24,9 @@ export const isFavourite = (
   { favouriteOf = [] }: { readonly favouriteOf?: readonly ClusterTrait[] },
   limits: ScheduleLimits,
 ): boolean => favouriteOf.some((trait) => clusterTraits[trait](limits));
+
+/** Whether a run gives a family more time. A preset with a fixed order keeps its own weights. */
+export const isFavoured = (
+  family: Parameters<typeof isFavourite>[0] & { readonly isRandomised?: boolean | undefined },
+  limits: ScheduleLimits,
+): boolean => family.isRandomised === true && isFavourite(family, limits);

@@ -10,7 +10,12 @@ import { Bursts } from "./bursts.js";
 type Action = readonly [atMs: number, act: (bursts: Bursts) => void];
 
 /** The times of the bursts in the first `forMs` of a trial with this load. */
-function burstTimesMs(load: TrialLoad, forMs: number, actions: readonly Action[] = []): number[] {
+function burstTimesMs(
+  load: TrialLoad,
+  forMs: number,
+  actions: readonly Action[] = [],
+  isOverloadedAt = (_ms: number) => false,
+): number[] {
   let nowNs = 0;
   const timers = new Set<{ readonly dueNs: number; readonly act: () => void }>();
   const at = (dueNs: number, act: () => void) => {
@@ -19,7 +24,7 @@ function burstTimesMs(load: TrialLoad, forMs: number, actions: readonly Action[]
     return () => void timers.delete(timer);
   };
 
-  const bursts = new Bursts({ now: () => nowNs, at });
+  const bursts = new Bursts({ now: () => nowNs, at }, () => isOverloadedAt(nowNs / 1e6));
   const timesMs: number[] = [];
   bursts.onChange(() => {
     if (bursts.count > timesMs.length) timesMs.push(nowNs / 1e6);
@@ -50,6 +55,20 @@ test("a heavy load has many bursts after a step, and rests before and after that
   const timesMs = burstTimesMs("heavy", 2_500, [heal]).filter((timeMs) => timeMs > 500);
 
   expect([timesMs.length, timesMs[0], timesMs.at(-1)]).toEqual([21, 1_000, 1_400]);
+});
+
+test("a steady load turns into bursts while the machine is overloaded, and only then", () => {
+  const calls = [500, 1_000, 3_000].map((atMs) => eventAt(atMs, { type: "invoke" }));
+
+  const timesMs = burstTimesMs("steady", 6_000, calls, (ms) => ms >= 1_000 && ms < 3_000);
+
+  expect(timesMs).toEqual([1_000, 2_500]);
+});
+
+test("the load after the final heal is never shed, because the recovery is judged by it", () => {
+  const events = [eventAt(100, { type: "phase", phase: "heal" }), eventAt(1_000, { type: "invoke" })];
+
+  expect(burstTimesMs("steady", 4_000, events, (ms) => ms >= 500)).toEqual([]);
 });
 
 test("a step gets its burst at once, and steps right after it share the next one", () => {

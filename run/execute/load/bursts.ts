@@ -12,6 +12,10 @@
 // A burst also comes after a long silence, so that whatever waits for an operation gets one. A fault that shows only
 // under load, such as a crash at a write, gets several a second until it is confirmed. `burst-load.ts` chooses the
 // operations of a burst, and each background reader adds a read.
+//
+// On an overloaded machine, a steady or a heavy load would keep itself going: its operations time out, so the system
+// never seems to serve, and the trial never ends. Such a trial therefore *sheds* its load, and sends only bursts until
+// the machine has recovered.
 import type { Driver } from "../../../cluster/index.js";
 import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
 import { needsLoad, type BurstOf, type TrialLoad } from "../../../nemesis/index.js";
@@ -36,6 +40,8 @@ export class Bursts {
   /** How many bursts were for the background readers too. */
   countWithReads = 0;
   #areReadsDue = false;
+  /** The load that the current trial asks for. Null before the first trial and after the final heal. */
+  #loadOfTrial: TrialLoad | null = null;
   #load: TrialLoad = "steady";
   #lastBurstNs = -Infinity;
   /** Until this time, one burst follows the other. */
@@ -48,7 +54,10 @@ export class Bursts {
   readonly #awaitingAnswer = new Set<() => void>();
   #timer: { readonly dueNs: number; readonly cancel: () => void } | null = null;
 
-  constructor(private readonly clock: Pick<Driver, "now" | "at">) {}
+  constructor(
+    private readonly clock: Pick<Driver, "now" | "at">,
+    private readonly mustShedLoad: () => boolean = () => false,
+  ) {}
 
   /** Whether the clients send nothing but bursts now. */
   get loadRests(): boolean {
@@ -61,8 +70,12 @@ export class Bursts {
   }
 
   /** Sets the load from now on. It stays through the checks of its trial, until the next trial or the final heal. */
-  changeTo(load: TrialLoad): void {
+  changeTo(loadOfTrial: TrialLoad | null): void {
+    this.#loadOfTrial = loadOfTrial;
+    const isShed = loadOfTrial !== null && this.mustShedLoad();
+    const load = isShed ? "bursts" : (loadOfTrial ?? "steady");
     if (load === this.#load) return;
+
     this.#load = load;
     this.#fireAt(this.clock.now());
   }
@@ -94,10 +107,12 @@ export class Bursts {
 
   /** Takes each event of the history. */
   see(event: HistoryEvent): void {
-    if (event.type === "ok") this.#seeAnswer();
+    // Even a resting load makes calls, so they are the moments at which shedding begins and ends.
+    if (event.type === "invoke") this.changeTo(this.#loadOfTrial);
+    else if (event.type === "ok") this.#seeAnswer();
     else if (event.type === "fault") this.#seeFault(event);
     else if (event.type === "node" && event.what === "leader-change") this.request();
-    else if (event.type === "phase" && event.phase === "heal") this.changeTo("steady");
+    else if (event.type === "phase" && event.phase === "heal") this.changeTo(null);
   }
 
   #seeAnswer(): void {
@@ -127,7 +142,7 @@ export class Bursts {
   }
 
   get #silenceMs(): number {
-    if (this.clock.now() < this.#heavyUntilNs) return heavyEveryMs;
+    if (this.clock.now() < this.#heavyUntilNs && !this.mustShedLoad()) return heavyEveryMs;
     return this.#unconfirmed.size > 0 ? unconfirmedEveryMs : maxSilenceMs;
   }
 

@@ -18,6 +18,8 @@ const periodsMs = { usual: 50, resting: 200 };
 const recentMs = 1_200;
 /** If timers have lately been this late on average, the machine has more work than it can do. */
 const congestedFromMs = 20;
+/** From this average on, single delays come near the time limit of an operation. */
+const overloadedFromMs = 50;
 
 /** Calls `report` for each delay of at least `thresholdMs`. */
 export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void, everyMs = periodsMs.usual) {
@@ -91,6 +93,7 @@ export function recordLag(record: (record: OtherRecord) => void, loadRests = fal
 
   return {
     isCongested: () => lag.recentMs >= congestedFromMs,
+    isOverloaded: () => lag.recentMs >= overloadedFromMs,
     loadOver: () => {
       const detail: RunnerDetails["runner-load"] = {
         lag_p99_ms: Math.round(lag.p99Ms * 1000) / 1000,

@@ -99,6 +99,7 @@ export function realRuntime(
       lag.stop();
     },
     isCongested: () => lag?.isCongested() === true,
+    isOverloaded: () => lag?.isOverloaded() === true,
     loadOver: () => lag?.loadOver(),
     async decisions(node, group, from) {
       const signal = AbortSignal.timeout(pageTimeoutMs);
