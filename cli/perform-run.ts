@@ -49,6 +49,12 @@ const progressEveryMs = 5000;
 /** Other parents, such as a test runner, use the channel to their child for messages of their own. */
 const isChildOfBatch = process.env[batchVariable] === String(process.ppid);
 
+/**
+ * A user who presses Ctrl-C during a long check wants to end that check. A batch, however, sends the signal to all of its
+ * runs and waits for their verdicts. One that is being judged just then would lose all its trials.
+ */
+const aroundJudging: typeof endedBySignals = isChildOfBatch ? async (work) => work() : endedBySignals;
+
 function observerFor(terminal: Terminal): RunObserver {
   let lastLineMs = performance.now();
   let hasBooted = false;
@@ -102,7 +108,7 @@ export async function performRun(
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);
     const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun };
-    const result = await runWith(endedBySignals, prepared, options);
+    const result = await runWith(aroundJudging, prepared, options);
     // A signal may have come while the report was written. Handled any later, it would end the process without a
     // result.
     await handlePendingSignals();

@@ -133,7 +133,8 @@ class ConfirmingExecutor implements Executor {
 
     const clients = options.clients ?? null;
     this.#polling = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
-    this.#control = new NodeControl({ ...options, clients, ...this.#limits, ...this.#polling });
+    const isRunOver = (): boolean => this.#hasUserWaitedEnough();
+    this.#control = new NodeControl({ ...options, clients, isRunOver, ...this.#limits, ...this.#polling });
     this.#observer = this.#control.observer;
   }
 

@@ -44,6 +44,8 @@ export interface NodeControlOptions
    * default, a change may take most of the time limit of an action's `begin` or `end`.
    */
   readonly deadline?: () => IsPastDeadline;
+  /** Whether the run is over, by Ctrl-C or by a crash, so that no wait for the system is worth its time limit. */
+  readonly isRunOver?: () => boolean;
 }
 
 export class NodeControl {
@@ -136,10 +138,14 @@ export class NodeControl {
     const { nowMs, deadline } = this.options;
     // Give up one `callTimeoutMs` before the executor would, so that the error can say which step has failed.
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
-    const isPastDeadline = deadline?.() ?? (() => nowMs() >= giveUpMs);
+    const isPastDeadline = deadline?.() ?? (() => this.#mustGiveUp(giveUpMs));
     const { confirmed, evidence } = await work(this.members, isPastDeadline);
     if (!confirmed) throw new Error(`the members did not change: ${JSON.stringify(evidence)}`);
     return evidence;
+  }
+
+  #mustGiveUp(giveUpMs: number): boolean {
+    return this.options.nowMs() >= giveUpMs || this.options.isRunOver?.() === true;
   }
 
   /** Completes and undoes the changes that faults have left open. Returns the problem, or null. */
@@ -252,7 +258,7 @@ export class NodeControl {
     const giveUpMs = this.options.nowMs() + limitMs;
     for (;;) {
       if (await condition()) return true;
-      if (this.options.nowMs() >= giveUpMs) return false;
+      if (this.#mustGiveUp(giveUpMs)) return false;
       await this.wait(everyMs);
     }
   }
@@ -287,7 +293,7 @@ export class NodeControl {
     };
 
     let giveUpMs = nowMs() + bootMs + resolveMs;
-    while (nowMs() < giveUpMs) {
+    while (!this.#mustGiveUp(giveUpMs)) {
       const statuses = await statusesOf(this.cluster, nodes);
       const readyStatuses = statuses.filter(({ ready }) => ready);
 
