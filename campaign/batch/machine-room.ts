@@ -12,9 +12,8 @@
 // that reserve larger.
 import { statfsSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
-import { runnerStrain, strengthOf } from "../../checker/index.js";
 import { orElse } from "../../common/index.js";
-import { isStarved, type Parallel } from "./parallel.js";
+import { hasMuchLag, type Parallel } from "./parallel.js";
 import type { RunSummary } from "./run-summary.js";
 import { readThrottling } from "../../run/index.js";
 
@@ -31,8 +30,6 @@ export interface MachineReading {
 
 /** The share of the processors' time that the clusters may use, and how far a run with much or little lag moves it. */
 const wantedBusyShare = { max: 0.93, min: 0.4, stepDown: 0.06, stepUp: 0.01 };
-/** A run has much lag if it has used this share of what its plan allows. */
-const strainedShare = 0.8;
 /**
  * The cost of a cluster is the higher of two averages over these times. The short one soon shows a rise. The long one
  * keeps a lull, in which all clusters happen to wait, from letting too many in.
@@ -95,8 +92,8 @@ export class MachineRoom implements Parallel {
 
   ended(run: Partial<RunSummary>): void {
     const { min, max, stepDown, stepUp } = wantedBusyShare;
-    const hasLagged = isStarved(run) || runnerStrain(strengthOf(run)) > strainedShare;
-    this.#wantedBusyShare = Math.min(max, Math.max(min, this.#wantedBusyShare + (hasLagged ? -stepDown : stepUp)));
+    const step = hasMuchLag(run) ? -stepDown : stepUp;
+    this.#wantedBusyShare = Math.min(max, Math.max(min, this.#wantedBusyShare + step));
   }
 
   #measure(clusters: number, weightOfTime: number): void {

@@ -69,7 +69,7 @@ export function fixedParallel(limit: number): Parallel {
   return { limit, allows: (underWay) => underWay < limit, ended: () => undefined };
 }
 
-/** If a run's lag exceeds this share of the allowed lag, the limit falls by one. */
+/** A run whose lag exceeds this share of the allowed lag has "much lag". */
 const strainedShare = 0.5;
 /** A run whose lag stays within this share of the allowed lag has "little lag". */
 const lowLagShare = 0.25;
@@ -79,6 +79,10 @@ const lowLagRuns = 3;
 const maxBusyShare = 0.9;
 /** While fewer cores than this are idle, no run starts beside those that are under way. */
 const minIdleCores = 0.6;
+
+/** Whether a run has starved, or has come so near to it that fewer should run at a time. */
+export const hasMuchLag = (run: Partial<RunSummary>): boolean =>
+  isStarved(run) || runnerStrain(strengthOf(run)) > strainedShare;
 
 /** The limit that follows the lag of the runs, as the head of this file describes. */
 export class AdaptiveParallel implements Parallel {
@@ -103,9 +107,8 @@ export class AdaptiveParallel implements Parallel {
   }
 
   ended(run: Partial<RunSummary>): void {
-    // The runner's lag as a share of the allowed lag. A starved run counts as the worst case.
-    const lagShare = isStarved(run) ? Infinity : runnerStrain(strengthOf(run));
-    if (lagShare > strainedShare) {
+    const lagShare = runnerStrain(strengthOf(run));
+    if (hasMuchLag(run)) {
       this.limit = Math.max(1, this.limit - 1);
       this.#lowLagCount = 0;
     } else if (lagShare > lowLagShare || !this.#hasRoomForAnother(run)) this.#lowLagCount = 0;

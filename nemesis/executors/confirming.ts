@@ -212,7 +212,7 @@ class ConfirmingExecutor implements Executor {
         if (step !== null) this.#backgrounds.begin(step, this.#isOfClients(spec));
       },
       undoLastingChanges: ({ trial }) => this.#lastingChanges.undoAfter(trial, nowMs() >= timeLimitMs),
-      patienceMs: Math.min(this.#limits.resolveMs, this.#limits.recoveryMs / 2),
+      patienceMs: Math.min(this.#limits.patienceMs, this.#limits.recoveryMs / 2),
       delay: this.#delay,
       stopped,
     }).catch((error: unknown) => this.#fail(error));

@@ -37,6 +37,8 @@ export const defaultExecutorLimits = {
   observationMs: 150,
   /** Longest wait for a fault's target to exist, such as a leader. After that, the fault is skipped. */
   resolveMs: 3_000,
+  /** Longest wait for the system under background faults. After that, they are ended, and the wait goes on. */
+  patienceMs: 3_000,
   /** Longest wait of a step for the catch-up of a node that is back and ready. After that, none is expected. */
   catchUpMs: 3_000,
   /**
@@ -65,7 +67,9 @@ export function limitsOf(timing: SystemTiming): Partial<ExecutorLimits> {
   const resolveMs = Math.max(defaultExecutorLimits.resolveMs, 4 * electionTimeoutMs);
   // A leader finds a node that is back within a few heartbeats, so this wait follows the speed of the run.
   const catchUpMs = Math.max(minCatchUpMs, 2 * timing.electionTimeoutMs);
-  return { bootMs: bootTimeoutMs, stopMs: stopTimeoutMs, settleMs, resolveMs, catchUpMs };
+  // Ending a background fault gives up on nothing, so this wait may follow the speed too.
+  const patienceMs = Math.max(defaultExecutorLimits.patienceMs, 4 * timing.electionTimeoutMs);
+  return { bootMs: bootTimeoutMs, stopMs: stopTimeoutMs, settleMs, resolveMs, catchUpMs, patienceMs };
 }
 
 export interface ExecutorOptions {

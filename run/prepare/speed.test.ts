@@ -69,8 +69,8 @@ test("speed shortens the election timeout, and no limit that protects a slow mac
   });
 
   const slowElections = { ...system, timing: { ...system.timing, electionTimeoutMs: 5_000 } };
-  // Giving up the wait for a catch-up only skips one step, so that limit may follow the speed.
-  const expected = { ...limitsOf(slowElections.timing), catchUpMs: 2_500 };
+  // These two limits only skip a step or end a background fault, so they may follow the speed.
+  const expected = { ...limitsOf(slowElections.timing), catchUpMs: 2_500, patienceMs: 5_000 };
   expect(limitsOf(atSpeed(slowElections, { speed: 4 }).timing)).toEqual(expected);
 });
 
