@@ -19,7 +19,8 @@ import {
   type Run,
   type RunDirectory,
   batchVariable,
-  bootedMessage,
+  heartbeatOf,
+  type Heartbeat,
   type RunObserver,
   type RunOptions,
 } from "../run/index.js";
@@ -55,15 +56,17 @@ const isChildOfBatch = process.env[batchVariable] === String(process.ppid);
  */
 const aroundJudging: typeof endedBySignals = isChildOfBatch ? async (work) => work() : endedBySignals;
 
-function observerFor(terminal: Terminal): RunObserver {
+function observerFor(terminal: Terminal, heartbeat: Heartbeat): RunObserver {
   let lastLineMs = performance.now();
-  let hasBooted = false;
+  let faultsAtHeartbeat: number | null = null;
   return {
     note: (text) => terminal.err(terminal.colors.dim(text)),
     progress: (progress) => {
-      // Without a callback, sending to a parent that is gone would raise an unhandled error.
-      if (!hasBooted && progress.phase !== "boot" && isChildOfBatch) process.send?.(bootedMessage, () => undefined);
-      hasBooted = progress.phase !== "boot";
+      if (isChildOfBatch && progress.phase !== "boot" && progress.faultsConfirmed !== faultsAtHeartbeat) {
+        faultsAtHeartbeat = progress.faultsConfirmed;
+        // Without a callback, sending to a parent that is gone would raise an unhandled error.
+        process.send?.(heartbeat, () => undefined);
+      }
 
       const line = progressLine(progress);
       if (terminal.live) terminal.status(line);
@@ -106,7 +109,7 @@ export async function performRun(
     // options that the user has given. `memory` is the file of --crash-point-file.
     const { plan, provenance, freezeForMs = null, memory = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
-    const observer = observerFor(terminal);
+    const observer = observerFor(terminal, heartbeatOf(prepared, freezeForMs));
     const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun };
     const result = await runWith(aroundJudging, prepared, options);
     // A signal may have come while the report was written. Handled any later, it would end the process without a

@@ -152,6 +152,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   "dropped-arrivals": object<RunnerDetails["dropped-arrivals"]>({ count: isInteger }),
   "trial-begin": object<RunnerDetails["trial-begin"]>({ trial: isInteger, family: isString }),
   "trial-end": object<RunnerDetails["trial-end"]>({ trial: isInteger, family: isString }),
+  "shed-load": object<RunnerDetails["shed-load"]>({ trial: isInteger, family: isString }),
   "no-write": object<RunnerDetails["no-write"]>({ waited_ms: isNumber }),
   "not-settled": object<RunnerDetails["not-settled"]>({
     nodes: listOf(isString),

@@ -145,6 +145,8 @@ export interface RunnerDetails {
   readonly "trial-begin": TrialMark;
   /** The trial's faults have ended, the system has served again, and Minos has looked at the result. */
   readonly "trial-end": TrialMark;
+  /** The machine was overloaded, so this trial had only bursts in place of much of its steady load. */
+  readonly "shed-load": TrialMark;
   /** The faults wait for the first acknowledged write. None came within `waited_ms`, so no fault began. */
   readonly "no-write": { readonly waited_ms: number };
   /** After a fault was over, these nodes gave no answer and these groups accepted no write for this long. */

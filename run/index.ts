@@ -39,7 +39,8 @@ export {
   workloadOptionsOf,
 } from "./prepare/prepare.js";
 export { readThrottling } from "./execute/real/throttling.js";
-export { batchVariable, bootedMessage, progressLine, silentObserver, type RunObserver } from "./progress.js";
+export { batchVariable, heartbeatOf, isHeartbeat, type Heartbeat } from "./heartbeat.js";
+export { progressLine, silentObserver, type RunObserver } from "./progress.js";
 export { frozenNote } from "./execute/real/freeze.js";
 export type { RunAddresses } from "./execute/real/runtime.js";
 export { runIdOf } from "./run-folder.js";

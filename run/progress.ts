@@ -30,11 +30,6 @@ export interface RunObserver {
   progress(progress: Progress): void;
 }
 
-/** A run in a child process sends this to its parent when the load begins. The parent then knows what the run costs. */
-export const bootedMessage = "minos: booted";
-/** A parent that wants that message gives its own pid to the child in this environment variable. */
-export const batchVariable = "MINOS_BATCH_PID";
-
 export const silentObserver: RunObserver = { note: () => undefined, progress: () => undefined };
 
 /** Progress of a plan that has not done anything yet. */

@@ -1,5 +1,5 @@
 // Tests a batch with real threads, and with processes of a stub that stands for `minos`.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -7,7 +7,7 @@ import { deterministicOf } from "../../plan/systems.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { batch, type BatchOptions, type RunRequest } from "./batch.js";
 import { loadBuild } from "../../plan/index.js";
-import { bootedMessage } from "../../run/index.js";
+import { runInProcess } from "./process.js";
 
 const { signal } = new AbortController();
 
@@ -60,24 +60,41 @@ test("only a process whose exit code and document agree has a verdict", async ()
 
 /** A stub that boots and then waits. With the argument `judges`, it answers Ctrl-C with a violation. */
 const stuckRun = `
-  const [command, behaviour] = process.argv.slice(2);
-  if (command === "clean") process.exit(0);
+  const [command, behaviour, stuckAfterMs] = process.argv.slice(2);
+  if (command === "clean") {
+    require("node:fs").writeFileSync(__filename + ".cleaned", "");
+    process.exit(0);
+  }
   process.on("SIGINT", () => {
     if (behaviour === "judges") process.stdout.write('{"valid":false}', () => process.exit(1));
+    if (behaviour === "dies") process.kill(process.pid, "SIGKILL");
   });
-  process.send(${JSON.stringify(bootedMessage)});
+  process.send({ stuckAfterMs: Number(stuckAfterMs) });
   setInterval(() => undefined, 1000);
 `;
 
-test("a stuck process is ended, and keeps its violation if it can still tell of it", async () => {
+function writeStuckRun(): string {
   const folder = mkdtempSync(join(tmpdir(), "minos-batch-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const executable = join(folder, "minos.cjs");
   writeFileSync(executable, stuckRun);
-  const requests = [
-    { args: ["ignores"], hangMs: 10 },
-    { args: ["judges"], hangMs: 4_000 },
-  ];
+  return executable;
+}
+
+test("a run that dies after its boot and after Ctrl-C still counts, and its nodes are removed", async () => {
+  const executable = writeStuckRun();
+  const stop = new AbortController();
+  const options = { executable, signal: stop.signal, onHeartbeat: () => stop.abort() };
+
+  const run = await runInProcess({ args: ["dies", "60000"] }, options);
+
+  expect(run?.error?.code).toBe("killed");
+  expect(existsSync(`${executable}.cleaned`)).toBe(true);
+});
+
+test("a stuck process is ended, and keeps its violation if it can still tell of it", async () => {
+  const executable = writeStuckRun();
+  const requests = [{ args: ["ignores", "10"] }, { args: ["judges", "4000"] }];
 
   const runs = await all(requests, { executable });
 

@@ -8,6 +8,7 @@ import { fixedParallel, type Parallel } from "./parallel.js";
 import { runInProcess, type ProcessOptions, type ProcessRequest } from "./process.js";
 import type { RunSummary } from "./run-summary.js";
 import { Threads, type ThreadRequest } from "./threads.js";
+import { requireFullLoad } from "./shed-load.js";
 
 /**
  * One run to make. With `args` it is a `minos run` in a process of its own, and keeps its files. With a `plan` it goes
@@ -25,6 +26,8 @@ export interface BatchOptions<O> {
   readonly budgetMs?: number;
   /** A run in a thread that takes longer ends as a crash with the error code `hung`. */
   readonly hangMs?: number;
+  /** Whether a run stays valid if one of its trials has shed its load. Only a search should allow that. */
+  readonly mayShedLoad?: boolean;
   /** The file of the `minos` program. Default: the built one. */
   readonly executable?: ProcessOptions["executable"];
   /** Called when a run starts. `pid` is that of the run's process, or null if it runs in a thread. */
@@ -64,11 +67,11 @@ export async function* batch<O extends RunRequest>(
     }
     booting.add(request);
     const hooks = {
-      onBooted: () => void booting.delete(request),
+      onHeartbeat: () => void booting.delete(request),
       onStart: (pid: number) => onStart?.(request, pid),
       onLine: (line: string) => onLine?.(request, line),
     };
-    return runInProcess(request, { executable, signal, ...hooks }).finally(hooks.onBooted);
+    return runInProcess(request, { executable, signal, ...hooks }).finally(hooks.onHeartbeat);
   };
 
   const pending = requests[Symbol.iterator]();
@@ -86,8 +89,9 @@ export async function* batch<O extends RunRequest>(
     while (hasMore || underWay.size + ended.length > 0) {
       const [request, result] = ended.shift() ?? [];
       if (request !== undefined && result !== undefined) {
-        const run = await result;
-        if (run === null) continue;
+        const summary = await result;
+        if (summary === null) continue;
+        const run = options.mayShedLoad === true ? summary : requireFullLoad(summary);
         parallel.ended(run);
         yield [request, run];
       } else if (hasMore && parallel.allows(underWay.size, booting.size)) {

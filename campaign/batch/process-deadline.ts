@@ -11,14 +11,17 @@ const shareForCleanEnd = 0.25;
 export class ProcessDeadline {
   /** The id of the process, once it has started. */
   pid: number | null = null;
+  /** The latest time limit. Null until the process has had one. */
+  limitMs: number | null = null;
   hasPassed = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(private readonly limitMs: number) {}
+  /** Lets a new time limit count from now, unless the process has already been told to end. */
+  renew(limitMs: number): void {
+    const { pid } = this;
+    if (this.hasPassed) return;
 
-  /** Lets the time limit count from now. */
-  start(): void {
-    const { pid, limitMs } = this;
+    this.limitMs = limitMs;
     this.cancel();
     if (pid === null || limitMs > longestTimerMs) return;
 

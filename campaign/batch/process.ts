@@ -4,7 +4,15 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { formatDuration, packageInfo } from "../../common/index.js";
-import { batchVariable, bootedMessage, exitCodeOf, exitCodes, parsedJson, type ExitCode } from "../../run/index.js";
+import {
+  batchVariable,
+  exitCodeOf,
+  exitCodes,
+  isHeartbeat,
+  type Heartbeat,
+  parsedJson,
+  type ExitCode,
+} from "../../run/index.js";
 import { withLogTail, type RunSummary } from "./run-summary.js";
 import { ProcessDeadline } from "./process-deadline.js";
 
@@ -13,8 +21,6 @@ export interface ProcessRequest {
   readonly args: readonly string[];
   /** The run's working directory. Default: that of this process. */
   readonly cwd?: string;
-  /** A run that goes on for this long after its boot is stuck, and is ended. Default: it may take any time. */
-  readonly hangMs?: number;
 }
 
 export interface ProcessOptions {
@@ -23,8 +29,8 @@ export interface ProcessOptions {
   readonly signal?: AbortSignal;
   /** Called with the id of the process when it has started. */
   onStart?(pid: number): void;
-  /** Called when the cluster of a run has booted, and its load begins. */
-  onBooted?(): void;
+  /** Called when the cluster of a run has booted, and again after each fault. */
+  onHeartbeat?(heartbeat: Heartbeat): void;
   /** Receives each line that the command prints on standard error, such as its progress. */
   onLine?(line: string): void;
 }
@@ -51,7 +57,7 @@ export function runMinosCommand(
   options: ProcessOptions,
   cwd?: string,
 ): Promise<CommandResult> {
-  const { executable, signal, onStart, onBooted, onLine } = options;
+  const { executable, signal, onStart, onHeartbeat, onLine } = options;
   // The child gets the flags of this Node.js, except for the debugger's, whose port is already in use.
   const nodeArgs =
     executable === undefined
@@ -84,7 +90,7 @@ export function runMinosCommand(
     if (child.stderr !== null && onLine !== undefined) createInterface({ input: child.stderr }).on("line", onLine);
 
     child.on("message", (message) => {
-      if (message === bootedMessage) onBooted?.();
+      if (isHeartbeat(message)) onHeartbeat?.(message);
     });
 
     const onAbort = (): void => void child.kill("SIGINT");
@@ -103,31 +109,35 @@ export function runMinosCommand(
 
 /** Makes one run. Resolves to null if the signal ended the process during its start, so that nothing ran. */
 export async function runInProcess(request: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
-  const { args, cwd, hangMs = Infinity } = request;
+  const { args, cwd } = request;
   const startedMs = performance.now();
-  const deadline = new ProcessDeadline(hangMs);
+  const deadline = new ProcessDeadline();
   const hooks = {
     onStart(pid: number) {
       deadline.pid = pid;
       options.onStart?.(pid);
     },
-    onBooted() {
-      deadline.start();
-      options.onBooted?.();
+    onHeartbeat(heartbeat: Heartbeat) {
+      deadline.renew(heartbeat.stuckAfterMs);
+      options.onHeartbeat?.(heartbeat);
     },
   };
 
   const answer = await runMinosCommand(["run", ...args], { ...options, ...hooks }, cwd);
   deadline.cancel();
   const { document } = answer;
-  if (options.signal?.aborted === true && (document === null || document.error?.code === "interrupted")) return null;
+  const { limitMs, hasPassed } = deadline;
+  const hasBooted = limitMs !== null;
+  const hasNoResult = document === null || document.error?.code === "interrupted";
+  if (options.signal?.aborted === true && hasNoResult && !hasBooted) return null;
 
+  // The nodes of a process that has died would go on taking the machine from the other runs.
   const summary = summaryOfAnswer(answer, performance.now() - startedMs);
-  if (!deadline.hasPassed || summary.valid !== undefined) return summary;
+  if (document === null && hasBooted)
+    await runMinosCommand(["clean", "--keep-images"], { executable: options.executable });
+  if (!hasBooted || !hasPassed || summary.valid !== undefined) return summary;
 
-  // The nodes of a killed run would go on taking the machine from the other runs.
-  await runMinosCommand(["clean", "--keep-images"], { executable: options.executable });
-  const message = `the run was stuck ${formatDuration(hangMs)} after its boot, so Minos ended it; a resume looks for a violation in what it has recorded`;
+  const message = `the run was stuck for ${formatDuration(limitMs)}, so Minos ended it; a resume looks for a violation in what it has recorded`;
   return { ...summary, exit_code: exitCodes.crash, summary: message, error: { code: "hung", message } };
 }
 

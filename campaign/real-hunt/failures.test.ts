@@ -88,6 +88,17 @@ test.each([true, false])("a known bug gets a command to shrink it only if it is 
   expect(finds?.map(({ shrink }) => shrink === undefined)).toEqual([isAccepted]);
 });
 
+test("a run that a resume has drawn anew is listed with the options of the attempt that has ended", () => {
+  const record = newRecord(newResultsFolder(), work);
+  const cell = record.tally.cellOf(0);
+  record.drew(0, { ...cell, nemesis: "churn" });
+  record.ended(0, resultOf(2), false);
+
+  record.drew(0, { ...cell, nemesis: "restarts" });
+
+  expect(summarise(record.tally, null).results.map(({ nemesis }) => nemesis)).toEqual(["churn"]);
+});
+
 test("a violation that a resume has recovered joins the runs with the same failure", async () => {
   const record = newRecord(newResultsFolder(), work);
   record.ended(0, violation("crash", "the log has a gap"), true);

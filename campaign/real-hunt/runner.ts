@@ -69,7 +69,7 @@ export function realHuntRunner(
       record.drew(run, cell);
       const request = campaignRunner.requestOf(run, leftMs);
       underWay.set(run, cell);
-      return request && { ...request, hangMs: hangMsOf(hunt, timeLimitMs) };
+      return request;
     },
 
     collect(run, summary) {
@@ -106,18 +106,6 @@ function withoutBlameForUsage({ error: _error, ...result }: RunSummary): RunSumm
   const summary = `${result.summary}. The hunt goes on at normal speed`;
   const unknown = [unknownReason("needs-normal-speed", summary)];
   return { ...result, exit_code: exitCodes.unknown, valid: "unknown", summary, unknown };
-}
-
-/** The end of a run waits at most this many times for a boot, a recovery or a lease. A backlog of effects takes ten. */
-const maxWaitsAtEnd = 16;
-/** A run calls its checkers several times, and each call has the plan's time limit. */
-const maxChecks = 4;
-
-/** After this time, a run has exceeded all of its own time limits. */
-function hangMsOf({ prepared: { plan, system } }: RealHunt, timeLimitMs: number): number {
-  const { bootTimeoutMs, leaseMs = 0 } = system.timing;
-  const longestWaitMs = Math.max(bootTimeoutMs, plan.recovery_bound_ms, 2 * leaseMs);
-  return timeLimitMs + maxWaitsAtEnd * longestWaitMs + maxChecks * plan.checker.time_ms;
 }
 
 const wholeSecondsOf = (ms: number): number => Math.floor(ms / 1000) * 1000;

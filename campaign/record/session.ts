@@ -183,6 +183,7 @@ export async function performRuns(
   });
   for await (const [{ run }, summary] of batch(requests(), {
     ...options,
+    mayShedLoad: true,
     signal: cutOff === null ? signal : AbortSignal.any([signal, cutOff]),
     onStart: ({ run }, pid) => {
       if (pid !== null) record.started(run, pid);

@@ -130,9 +130,10 @@ export interface Summary {
 
 function rowOf(tally: Tally, run: number): SummaryRow {
   const { work } = tally.header;
-  const cell = tally.cellOf(run);
-  const { workload, nemesis, settings, seed, on = null } = cell;
   const { last, attempts, starvedBefore } = tally.state(run);
+  // A hunt draws a run anew for each attempt, so the options must be those of the attempt that has the result.
+  const cell = tally.endedRuns.find(({ result }) => result === last)?.cell ?? tally.cellOf(run);
+  const { workload, nemesis, settings, seed, on = null } = cell;
   const loadArgs = work.kind === "hunt" ? work.load_words : [];
   const command = isSimulatedHunt(tally.header)
     ? [`hunt --seed ${seed} --runs 1`]

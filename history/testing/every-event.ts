@@ -34,6 +34,7 @@ const runnerDetails: RunnerDetails = {
   "dropped-arrivals": { count: 12 },
   "trial-begin": { trial: 14, family: "churn" },
   "trial-end": { trial: 14, family: "churn" },
+  "shed-load": { trial: 14, family: "churn" },
   "no-write": { waited_ms: 60_000 },
   "not-settled": { nodes: ["n2"], groups: [0], waited_ms: 5_000 },
   "unreadable-keys": { node: "n2", keys: ["once7"], tries: 50, tried_ms: 5_000, error: "checksum mismatch" },

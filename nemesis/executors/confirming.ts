@@ -133,7 +133,7 @@ class ConfirmingExecutor implements Executor {
 
     const clients = options.clients ?? null;
     this.#polling = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
-    const isRunOver = (): boolean => this.#hasUserWaitedEnough();
+    const isRunOver = (): boolean => this.#isRunOver();
     this.#control = new NodeControl({ ...options, clients, isRunOver, ...this.#limits, ...this.#polling });
     this.#observer = this.#control.observer;
   }
@@ -522,20 +522,20 @@ class ConfirmingExecutor implements Executor {
 
   /** Waits for a confirmation, for at most `confirmMs` or `timeoutMs`, whichever is longer. */
   #confirm(confirmation: Confirmation, signal: AbortSignal, timeoutMs = 0): Promise<Observation> {
-    const untilUserLeaves: Confirmation = {
+    const untilRunIsOver: Confirmation = {
       probes: () => confirmation.probes(),
       evaluate: (sample) => ({
         ...confirmation.evaluate(sample),
-        ...(this.#hasUserWaitedEnough() && { isFinal: true }),
+        ...(this.#isRunOver() && { isFinal: true }),
       }),
     };
-    return confirm(untilUserLeaves, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
+    return confirm(untilRunIsOver, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
   }
 
   /**
    * A node that does not come back would otherwise keep an interrupted run alive for the whole time limit of a boot.
    */
-  #hasUserWaitedEnough(): boolean {
+  #isRunOver(): boolean {
     if (this.#options.interrupted?.aborted !== true) return false;
     this.#interruptSeenMs ??= this.#nowMs();
     return this.#nowMs() - this.#interruptSeenMs >= maxWaitAfterInterruptMs;

@@ -93,7 +93,10 @@ export interface ExecutorOptions {
   readonly clients?: ClientControl;
   /** Records which crash points this run sees and tries, and knows the same about earlier runs. */
   readonly pointMemory?: PointMemory | undefined;
-  /** Aborts when the user interrupts the run. All faults are still healed, but nobody waits long for a node then. */
+  /**
+   * Aborts when the user interrupts the run, or a crash has decided its verdict. All faults are still healed, but nobody
+   * waits long for a node then.
+   */
   readonly interrupted?: AbortSignal | undefined;
   /** Milliseconds of one monotonic clock; default `performance.now`. */
   readonly nowMs?: () => number;

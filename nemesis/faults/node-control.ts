@@ -189,13 +189,13 @@ export class NodeControl {
     return (await this.cluster.processes.observe(node).catch(() => null))?.state === "exited";
   }
 
-  /** Asks the node until its status is as wanted. Returns null if the node has exited, or once `done` has aborted. */
+  /** Asks the node until its status is as wanted. Returns null once the node has exited, or `done` or the run is over. */
   async waitForStatus(
     node: NodeName,
     isWanted: (status: NodeStatus) => boolean,
     done: AbortSignal,
   ): Promise<NodeStatus | null> {
-    while (!done.aborted) {
+    while (!done.aborted && this.options.isRunOver?.() !== true) {
       const status = await this.cluster.status(node, AbortSignal.timeout(statusTimeoutMs)).catch(() => null);
       if (status !== null && isWanted(status)) return status;
       if (status === null && (await this.hasExited(node))) return null;

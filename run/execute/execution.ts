@@ -578,7 +578,7 @@ export class Execution {
       services: system.services,
       leaderOf: this.#watch.awaitedLeaderOf,
       record: (event) => this.#recording.recordFault(event),
-      interrupted: this.input.signal,
+      interrupted: AbortSignal.any([this.input.signal, this.#recording.decided.signal]),
       subscribe: (listener) => recorder.subscribe(listener),
       askStatuses: () => this.cluster.nodes.forEach((node) => this.#watch.refresh(node)),
       transitions: this.#transitions ?? undefined,

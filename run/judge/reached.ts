@@ -16,6 +16,8 @@ export interface Reached {
     readonly confirmed: boolean;
     /** What the trial has done: the kinds of its confirmed faults, and "election" and "snapshot-transfer" if it had one. */
     readonly effects?: readonly string[];
+    /** Set if an overloaded machine has cost the trial much of its load. It then does not show that a bug is gone. */
+    readonly shed_load?: true;
   }[];
   /** Each workload of the run. It is `judged` if it is valid or has a violation. */
   readonly workloads: readonly { readonly name: string; readonly judged: boolean }[];
@@ -33,12 +35,14 @@ export function reachedBy(verdict: Verdict, events: readonly HistoryEvent[], wor
   const transitionsIn = (trial: number): readonly string[] =>
     transitions.flatMap(({ detail }) => (trialAt(begun, detail.ended_ns)?.trial === trial ? [detail.kind] : []));
 
+  const shedTrials = runnerEvents(events, "shed-load").map(({ detail }) => detail.trial);
   const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
     trial,
     family,
     begin_ns: beginNs,
     confirmed: confirmedKinds.length > 0,
     effects: [...new Set([...confirmedKinds, ...transitionsIn(trial)])],
+    ...(shedTrials.includes(trial) && { shed_load: true as const }),
   }));
 
   const ofWorkloads = verdict.workloads ?? [{ name: workloadName, valid: verdict.valid }];

@@ -138,6 +138,8 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     requestBurst: (of) => bursts.request(of),
     requestHeavyLoad: (forMs) => bursts.requestHeavy(forMs),
     async endTrial(detail, time) {
+      if (bursts.hasShedMuch) recording.record({ type: "runner", what: "shed-load", detail });
+
       const ofLoad = waits.wasUnasked ? tooFewRequests : null;
       const obstacle = noSweeps ?? (waits.wasCutShort ? nextFaultWasDue : ofLoad);
       waits.wasUnasked = false;

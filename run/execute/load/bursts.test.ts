@@ -65,6 +65,20 @@ test("a steady load turns into bursts while the machine is overloaded, and only 
   expect(timesMs).toEqual([1_000, 2_500]);
 });
 
+test.each([
+  ["has shed much if that took a third of its time", "steady", 3_000, true],
+  ["has not shed much if that took only a moment", "steady", 1_200, false],
+  ["with bursts has nothing to shed", "bursts", 3_000, false],
+] as const)("a trial %s", (_, load, recoveredMs, expected) => {
+  const calls = [1_000, recoveredMs, 6_000].map((atMs) => eventAt(atMs, { type: "invoke" }));
+  const answers: boolean[] = [];
+  const ask: Action = [6_001, (bursts) => answers.push(bursts.hasShedMuch)];
+
+  burstTimesMs(load, 7_000, [...calls, ask], (ms) => ms >= 1_000 && ms < recoveredMs);
+
+  expect(answers).toEqual([expected]);
+});
+
 test("the load after the final heal is never shed, because the recovery is judged by it", () => {
   const events = [eventAt(100, { type: "phase", phase: "heal" }), eventAt(1_000, { type: "invoke" })];
 

@@ -13,9 +13,9 @@
 // under load, such as a crash at a write, gets several a second until it is confirmed. `burst-load.ts` chooses the
 // operations of a burst, and each background reader adds a read.
 //
-// On an overloaded machine, a steady or a heavy load would keep itself going: its operations time out, so the system
+// On an overloaded machine, a steady load would keep itself going: its operations time out, so the system
 // never seems to serve, and the trial never ends. Such a trial therefore *sheds* its load, and sends only bursts until
-// the machine has recovered.
+// the machine has recovered. A bug may need the full load, so the history says which trials have shed much of it.
 import type { Driver } from "../../../cluster/index.js";
 import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
 import { needsLoad, type BurstOf, type TrialLoad } from "../../../nemesis/index.js";
@@ -33,6 +33,8 @@ const heavyEveryMs = 20;
 const heavyForMs = 400;
 /** A step waits at most this long for the first answer to the burst before it. */
 const firstAnswerWithinMs = 15;
+/** A trial that has shed its load for at most this share of its time still counts as having had it. */
+const negligibleShedShare = 0.1;
 
 export class Bursts {
   /** How many bursts have been due. A generator sends its part of one whenever this number has grown. */
@@ -43,6 +45,8 @@ export class Bursts {
   /** The load that the current trial asks for. Null before the first trial and after the final heal. */
   #loadOfTrial: TrialLoad | null = null;
   #load: TrialLoad = "steady";
+  /** For how long the current trial has had its load, and for how long less than that, up to `untilNs`. */
+  #times = { fullNs: 0, shedNs: 0, untilNs: 0 };
   #lastBurstNs = -Infinity;
   /** Until this time, one burst follows the other. */
   #heavyUntilNs = -Infinity;
@@ -72,8 +76,23 @@ export class Bursts {
   /** Sets the load from now on. It stays through the checks of its trial, until the next trial or the final heal. */
   changeTo(loadOfTrial: TrialLoad | null): void {
     this.#loadOfTrial = loadOfTrial;
-    const isShed = loadOfTrial !== null && this.mustShedLoad();
-    const load = isShed ? "bursts" : (loadOfTrial ?? "steady");
+    this.#times = { fullNs: 0, shedNs: 0, untilNs: this.clock.now() };
+    this.#fitLoadToMachine();
+  }
+
+  /** Whether the current trial has done without its load for more than a moment. */
+  get hasShedMuch(): boolean {
+    const { fullNs, shedNs } = this.#times;
+    return shedNs > negligibleShedShare * (fullNs + shedNs);
+  }
+
+  #fitLoadToMachine(): void {
+    const wanted = this.#loadOfTrial ?? "steady";
+    const nowNs = this.clock.now();
+    this.#times[this.#load === wanted ? "fullNs" : "shedNs"] += nowNs - this.#times.untilNs;
+    this.#times.untilNs = nowNs;
+
+    const load = this.#loadOfTrial === "steady" && this.mustShedLoad() ? "bursts" : wanted;
     if (load === this.#load) return;
 
     this.#load = load;
@@ -108,7 +127,7 @@ export class Bursts {
   /** Takes each event of the history. */
   see(event: HistoryEvent): void {
     // Even a resting load makes calls, so they are the moments at which shedding begins and ends.
-    if (event.type === "invoke") this.changeTo(this.#loadOfTrial);
+    if (event.type === "invoke" && this.#loadOfTrial !== null) this.#fitLoadToMachine();
     else if (event.type === "ok") this.#seeAnswer();
     else if (event.type === "fault") this.#seeFault(event);
     else if (event.type === "node" && event.what === "leader-change") this.request();
@@ -142,7 +161,7 @@ export class Bursts {
   }
 
   get #silenceMs(): number {
-    if (this.clock.now() < this.#heavyUntilNs && !this.mustShedLoad()) return heavyEveryMs;
+    if (this.clock.now() < this.#heavyUntilNs) return heavyEveryMs;
     return this.#unconfirmed.size > 0 ? unconfirmedEveryMs : maxSilenceMs;
   }
 
