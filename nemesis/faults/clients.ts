@@ -39,7 +39,8 @@ export const clientFaults = [
     description:
       "Lets each client of the target die once, soon after it has sent a request. The outcome of that request is unknown, and a new client takes the dead one's place. With `within_ms`, the clients die one after another, each at a random moment of a write. If the clients choose their nodes themselves, or if the target has no clients, the fault hits all clients.",
     confirmedOn: "at least one client of each target has died during an operation",
-    confirmedOff: "each new client has got an answer. With `within_ms`, Minos does not wait for that",
+    confirmedOff:
+      "a new client has got an answer, and so has each other one that has made a call. With `within_ms`, Minos does not wait for that",
     layer: "clients",
     needs: ["client-death"],
     plan: planOnNodes((nodes, { within_ms }) => troubleClients(nodes, { how: "die", withinMs: within_ms })),
@@ -112,7 +113,7 @@ const confirmClientTrouble = (trouble: Trouble, nodes: readonly NodeName[], befo
     });
   });
 
-/** Confirms that each client that has replaced a dead one got an answer. */
+/** Confirms that the clients that have replaced dead ones get answers. */
 const confirmAnswered = (nodes: readonly NodeName[]): Confirmation => ({
   probes: () => ({ clients: nodes }),
   evaluate: (sample) => {

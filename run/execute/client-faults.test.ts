@@ -33,9 +33,26 @@ test("each client of the target node dies once: those under way at once, the oth
   expect(asked).toEqual([0, 2]);
   expect(clients.dies(0)).toBe(false);
   expect(clients.counts(n1)).toMatchObject({ lost: 2, unanswered: 2 });
+  clients.called(2, n1);
   clients.completed(0, "ok");
   expect(clients.counts(n1)).toMatchObject({ lost: 2, unanswered: 1 });
   expect(clients.counts(n2)).toMatchObject({ lost: 0, unanswered: 0 });
+});
+
+test("a new client that the load has not used is awaited only until another new one has had an answer", () => {
+  const { clients } = faults();
+  clients.trouble([n1], { how: "die" });
+  for (const thread of [0, 2]) {
+    clients.called(thread, n1);
+    clients.dies(thread);
+    clients.completed(thread, "info");
+  }
+  expect(clients.counts(n1).unanswered).toBe(2);
+
+  clients.called(0, n1);
+  clients.completed(0, "ok");
+
+  expect(clients.counts(n1).unanswered).toBe(0);
 });
 
 test("with a span of time, clients die at many moments within it, and only in writes", () => {

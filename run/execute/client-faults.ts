@@ -36,15 +36,25 @@ interface NodeClients extends Mutable<Omit<ClientCounts, "unanswered">> {
   readonly died: Set<number>;
   /** The threads whose client has died, and which have had no answer since. */
   readonly unanswered: Set<number>;
+  /** Those of `unanswered` that have not even made a call since. */
+  readonly idle: Set<number>;
+  /** Whether any new client has had an answer since the latest trouble began. */
+  hasNewAnswer: boolean;
   /** How many writes of these clients were acknowledged. */
   writes: number;
 }
+
+/** A light load may not use a thread again for long. Once another new client has had its answer, nobody waits for that. */
+const countUnanswered = ({ unanswered, idle, hasNewAnswer }: NodeClients): number =>
+  [...unanswered].filter((thread) => !hasNewAnswer || !idle.has(thread)).length;
 
 const newClients = (): NodeClients => ({
   trouble: null,
   breaker: null,
   died: new Set(),
   unanswered: new Set(),
+  idle: new Set(),
+  hasNewAnswer: false,
   called: 0,
   readsCalled: 0,
   writes: 0,
@@ -103,6 +113,7 @@ export class ClientFaults implements ClientControl {
       const clients = this.#clients(node);
       clients.trouble = trouble;
       clients.died.clear();
+      if (trouble !== null) clients.hasNewAnswer = false;
       clients.breaker?.end();
       clients.breaker = trouble?.how === "break" ? new Breaker(trouble.fault, this.#memory, clients) : null;
 
@@ -128,7 +139,7 @@ export class ClientFaults implements ClientControl {
       resumed: sum(({ resumed }) => resumed),
       copies: sum(({ copies }) => copies),
       answeredAgain: sum(({ answeredAgain }) => answeredAgain),
-      unanswered: sum(({ unanswered }) => unanswered.size),
+      unanswered: sum(countUnanswered),
     };
   }
 
@@ -161,6 +172,7 @@ export class ClientFaults implements ClientControl {
   /** Counts an operation whose request is leaving. If the clients of its node are to die, its client is killed. */
   called(thread: number, node: NodeName, isRead = false): void {
     const clients = this.#clients(node);
+    clients.idle.delete(thread);
     clients.called += 1;
     if (isRead) clients.readsCalled += 1;
     else this.#memory.hasWrites = true;
@@ -201,10 +213,15 @@ export class ClientFaults implements ClientControl {
     const nodeOfDeath = this.#dying.get(thread);
     this.#dying.delete(thread);
     if (nodeOfDeath !== undefined && outcome === "info") {
-      this.#clients(nodeOfDeath).lost += 1;
-      this.#clients(nodeOfDeath).unanswered.add(thread);
+      const clients = this.#clients(nodeOfDeath);
+      clients.lost += 1;
+      clients.unanswered.add(thread);
+      clients.idle.add(thread);
     } else if (outcome !== "info") {
-      for (const { unanswered } of this.#nodes.values()) unanswered.delete(thread);
+      for (const clients of this.#nodes.values()) {
+        const wasUnanswered = clients.unanswered.delete(thread);
+        clients.hasNewAnswer ||= wasUnanswered;
+      }
     }
   }
 
