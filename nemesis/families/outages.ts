@@ -146,20 +146,23 @@ export function stalledLeader(sequence: SequenceBuilder): readonly Sequence[] {
  * fault (run/execute/real/background-readers.ts). The fault
  * `late-answers` provokes the same bug, but waits for each step instead of timing it.
  *
- * Each of the timeline's first three lines has variants. In half of the sequences, the pause ends with the first write of
- * the new leader, and the inbound links are not delayed, but held and then released one by one.
+ * Each of the timeline's first three lines has variants. The old leader lives in its past only if all three lines work
+ * together, so most sequences vary nothing but the times. In half of the others, the pause ends with the first write of
+ * the new leader, and the inbound links are not delayed, but held and then released one by one. That is quicker, but a
+ * released link delivers the news of the election together with the old answers.
  */
 export function staleLeader(sequence: SequenceBuilder): readonly Sequence[] {
   const { random, roles } = sequence;
-  const targetsLeader = random.chance(0.9);
+  const hasVariants = random.chance(0.35);
+  const targetsLeader = !hasVariants || random.chance(0.8);
   const [node = "", ...peers] = targetsLeader ? roles : roles.toReversed();
 
   const pauseAt = sequence.between(0.36, 0.55);
   const resumeAt = pauseAt + sequence.between(1.4, 1.9);
-  const pause = { node, peers, pauseAt, resumeAt };
+  const pause = { node, peers, pauseAt, resumeAt, hasVariants };
   disturbOutboundLinks(sequence, pause);
 
-  if (targetsLeader && random.chance(0.5)) {
+  if (hasVariants && targetsLeader && random.chance(0.5)) {
     const lingerMs = drawLingerMs(sequence);
     holdInboundLinks(sequence, { node, peers, startAt: sequence.between(0.02, 0.1), lingerMs: 2 * lingerMs });
     addUntilReplaced(sequence, pauseAt, sequence.outageStep(sequence.drawOutageKind(processOutages), node), lingerMs);
@@ -168,9 +171,11 @@ export function staleLeader(sequence: SequenceBuilder): readonly Sequence[] {
 
   disturbInboundLinks(sequence, pause);
 
-  // One in ten of these sequences disturbs only the links.
-  if (sequence.isEmpty || random.chance(0.9)) {
-    const step = sequence.outageStep(sequence.drawOutageKind(processOutages), node);
+  const disturbsOnlyLinks = hasVariants && !sequence.isEmpty && random.chance(0.2);
+  if (!disturbsOnlyLinks) {
+    const canPause = sequence.supported([["pause", 1]]).length > 0;
+    const kind = canPause && !hasVariants ? "pause" : sequence.drawOutageKind(processOutages);
+    const step = sequence.outageStep(kind, node);
     sequence.add(pauseAt, resumeAt - pauseAt, step);
   }
   return sequence.finish();
@@ -184,20 +189,18 @@ interface PlannedPause {
   readonly peers: readonly string[];
   readonly pauseAt: number;
   readonly resumeAt: number;
+  /** Whether the faults may differ from those in the timeline of `staleLeader`. */
+  readonly hasVariants: boolean;
 }
 
 /**
  * Holds back, delays or cuts what the node sends from the start of the sequence. Seldom it leaves those links intact.
  */
-function disturbOutboundLinks(sequence: SequenceBuilder, { node, peers, pauseAt, resumeAt }: PlannedPause): void {
+function disturbOutboundLinks(sequence: SequenceBuilder, pause: PlannedPause): void {
+  const { node, peers, pauseAt, resumeAt, hasVariants } = pause;
   const { random } = sequence;
   const links = peers.map((peer) => `${node}>${peer}`);
-  const variant = random.pickWeighted([
-    ["held", 7],
-    ["delayed", 2],
-    ["cut", 1],
-    ["intact", 1],
-  ] as const);
+  const variant = hasVariants ? random.pick(["held", "delayed", "cut", "intact"] as const) : "held";
 
   if (variant === "held") {
     sequence.add(0, pauseAt, cutStep(links, "stall"));
@@ -214,9 +217,10 @@ function disturbOutboundLinks(sequence: SequenceBuilder, { node, peers, pauseAt,
  * just before the pause. Each further peer lags more, so news of the election reaches the node from one peer at a
  * time. Seldom the links are cut instead, or stay intact.
  */
-function disturbInboundLinks(sequence: SequenceBuilder, { node, peers, pauseAt, resumeAt }: PlannedPause): void {
+function disturbInboundLinks(sequence: SequenceBuilder, pause: PlannedPause): void {
+  const { node, peers, pauseAt, resumeAt, hasVariants } = pause;
   const { random } = sequence;
-  const isDelayed = random.chance(0.85);
+  const isDelayed = !hasVariants || random.chance(0.6);
   const startAt = sequence.between(0.02, 0.1);
   const extraDelayPerPeer = sequence.between(0.15, 0.3);
   // The mode applies only if the links are not delayed. Null leaves them intact.

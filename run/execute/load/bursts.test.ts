@@ -89,6 +89,18 @@ test("a step gets its burst at once, and steps right after it share the next one
   expect(burstTimesMs("bursts", 1_000, [500, 505, 510].map(requestAt))).toEqual([0, 500, 525]);
 });
 
+test("a leader that is elected during a fault gets several bursts, so that it changes some keys", () => {
+  const events = [
+    eventAt(100, { type: "fault", fault: 0, kind: "pause", stage: "requested", spec: {} }),
+    eventAt(110, { type: "fault", fault: 0, kind: "pause", stage: "confirmed-on", spec: {} }),
+    eventAt(1_000, { type: "node", what: "leader-change" }),
+  ];
+
+  const timesMs = burstTimesMs("bursts", 2_000, events).filter((timeMs) => timeMs >= 1_000);
+
+  expect(timesMs).toEqual([1_000, 1_020, 1_040, 1_060, 1_080]);
+});
+
 test("a new leader gets a burst, and the final heal ends the bursts", () => {
   const events = [
     eventAt(700, { type: "node", what: "leader-change" }),

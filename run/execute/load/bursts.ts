@@ -31,6 +31,8 @@ const unconfirmedEveryMs = 150;
 /** A heavy load has a burst this often, for `heavyForMs` from the start and the heal of each fault. */
 const heavyEveryMs = 20;
 const heavyForMs = 400;
+/** One burst has only one or two writes, and they may go to the old leader. This time allows for about five bursts. */
+const heavyAfterElectionMs = 80;
 /** A step waits at most this long for the first answer to the burst before it. */
 const firstAnswerWithinMs = 15;
 /** A trial that has shed its load for at most this share of its time still counts as having had it. */
@@ -130,8 +132,14 @@ export class Bursts {
     if (event.type === "invoke" && this.#loadOfTrial !== null) this.#fitLoadToMachine();
     else if (event.type === "ok") this.#seeAnswer();
     else if (event.type === "fault") this.#seeFault(event);
-    else if (event.type === "node" && event.what === "leader-change") this.request();
+    else if (event.type === "node" && event.what === "leader-change") this.#seeNewLeader();
     else if (event.type === "phase" && event.phase === "heal") this.changeTo(null);
+  }
+
+  /** While a fault is on, the old leader may not know of the new one. Only keys that change now can show that later. */
+  #seeNewLeader(): void {
+    if (this.#openFaults.size > 0) this.requestHeavy(heavyAfterElectionMs);
+    else this.request();
   }
 
   #seeAnswer(): void {
