@@ -97,9 +97,10 @@ that it was built for, but only 1 of 8 of these, for which it was not built (etc
     `Each hunt has a fresh results folder and no hint, and lasts up to five minutes. The yardstick ends it when a run shows the
 bug's symptom. Times count from the start of the command; † marks one that shared the machine with another measurement. We keep no seeds of hunts.`,
     `The tables have only hunts that consist of trials, and a row without such a hunt is absent. They ran on ${machinesOf(results)}.
-Several misses led to a change of the search, so the hunts of one row may be of different builds, and some shared the machine with a build or with unit tests.
-The rows of etcd, and the last hunts for zookeeper-4925 and patroni-2787, were measured with bursts and with clusters side by side. The other hunts had a steady load.
-A still earlier search gave each run one workload. On two faster cores, it found etcd-20418 in 4 of 4 hunts (83 to 239 s), zookeeper-4925 in 3 of 4,
+The rows of the published bugs that were found are from one series on an idle machine, with bursts and with clusters side by side. Two things changed after it.
+Hunts for etcd-20418 had taken 26 s and 215 s, missed it once, and were broken off once, so we changed the family \`stale-leaders\` and made five new ones.
+And the symptom of zookeeper-4925 had overlooked a gap of a whole epoch, so we widened it and judged the same two hunts again. Most other rows are from earlier builds.
+An earlier search gave each run one workload. On two faster cores, it found etcd-20418 in 4 of 4 hunts (83 to 239 s), zookeeper-4925 in 3 of 4,
 etcd-19179 and etcd-15247 in 1 of 2 each, etcd-20221 in 2 of 2, and the bug of Ratis in 3 of 3. It tried fewer kinds of faults, and each of them far more often. This page in commit \`1d479ee6\` has its other results.`,
     ...ofBugs("hunted", results),
     "## The bugs of `deep`, in plain hunts",

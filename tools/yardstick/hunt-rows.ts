@@ -39,21 +39,16 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
 const missing: Readonly<Record<string, string>> = {
-  "etcd-17529":
-    "It needs a compaction while a watcher is far behind, which `slow-readers` draws only a few times in a hunt. Other bugs of that version end many of the runs with watchers early. A hunt with a steady load had found it after 252 s.",
-  "zookeeper-4925":
-    "It needs five nodes, of which two are behind at once. The first hunt had no such trial. Since then, the first cluster of five begins with those families, but that is still only two trials in five minutes.",
   "zookeeper-4712":
     "It needs a follower with a slow disk to lose its leader, and all nodes to restart before a snapshot repairs it. The family `slow-followers` does that and reaches the faulty code, but no run has shown damage.",
   "nats-6944":
     "It needs four leaders in a row. `successive-leaders` and `churn` can draw that, but five minutes on a slow machine have room for only about one trial of each.",
-  "etcd-17780":
-    "It needs several kills after compactions, and another bug of that version mostly ends the run at the first ones.",
-  "nats-6888": "Other violations end most runs of that version within their first trials.",
+  "etcd-13766":
+    "It needs many kills at crash points under a high rate of writes, and other bugs of that version ended 13 of 16 runs. The hunt was stopped after 253 s, because the yardstick mistook etcd-14685 for this bug.",
+  "nats-6888":
+    "Other violations end most runs of that version within their first trials. We have not established why `deep` shows it and the families of a hunt do not.",
   "nats-6943":
     "It needs an old leader to answer a catch-up. Only some of the faults inside a catch-up depose its source.",
-  "patroni-2787":
-    "It needs Patroni alone to stand still on the primary, and then on its successor. `successive-leaders` can draw that, but a hunt has room for only a few trials of Patroni.",
 };
 
 /**

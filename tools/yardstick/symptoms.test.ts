@@ -162,3 +162,14 @@ test.for([
   const log = `Truncating log to get in sync with the leader 0x200000010\nGot zxid ${next} expected 0x1`;
   expect(bugsIn(runWith(violation("lost write"), [log]))).toEqual(bugs);
 });
+
+test.for([
+  ["is ZOOKEEPER-4925 if the leader's memory lacks a committed epoch", "Using", "0x200000034", ["zookeeper-4925"]],
+  ["is right if that epoch has not committed so much", "Using", "0x200000010", []],
+  ["is another bug if the gap is in the log on the disk", "Use txnlog and", "0x200000034", []],
+] as const)("cutting a follower back by an epoch %s", ([, source, committed, bugs]) => {
+  const ofLeader = `peerLastZxid=0x20000002d\n${source} committedLog\nSending TRUNC zxid=0x10000020e`;
+  const logs = [ofLeader, `Getting a diff from the leader ${committed}`];
+
+  expect(bugsIn(runWith(violation("lost write"), logs))).toEqual(bugs);
+});

@@ -278,17 +278,21 @@ export const writeAtCutOffLeader: Symptom = {
 const hasDamage = (seen: Evidence): boolean =>
   has(seen, loss) || has(seen, /^(?:replica divergence|duplicate id|duplicate offset)$/);
 
+/** Whether some server has caught up to this transaction, or to a later one of the same epoch. */
+function hasEpochReached(zxid: bigint, all: readonly Node[]): boolean {
+  const ends = all.flatMap(({ log }) => [...log.matchAll(/Getting a diff from the leader (0x\w+)/g)]);
+  return ends.some(([, end = "0"]) => BigInt(end) >= zxid && BigInt(end) >> 32n === zxid >> 32n);
+}
+
 /**
  * A zxid has the epoch in its upper half. A follower that has just joined expects 0x1, and each epoch begins at 1.
  * A jump to a new epoch is a gap only if the old one went on, as the end of another server's catch-up shows.
  */
 function hasGap({ log }: Node, all: readonly Node[]): boolean {
-  const ends = all.flatMap((one) => [...one.log.matchAll(/Getting a diff from the leader (0x\w+)/g)]);
   return [...log.matchAll(/Got zxid (0x\w+) expected (0x\w+)/g)].some(([, got = "0", expected = "0"]) => {
     const zxid = BigInt(got);
     const next = BigInt(expected);
-    const wentOn = ends.some(([, end = "0"]) => BigInt(end) >= next && BigInt(end) >> 32n === next >> 32n);
-    return next >> 32n > 0n && zxid > next && (BigInt.asUintN(32, zxid) > 1n || wentOn);
+    return next >> 32n > 0n && zxid > next && (BigInt.asUintN(32, zxid) > 1n || hasEpochReached(next, all));
   });
 }
 
@@ -298,12 +302,28 @@ const isCutBackToGap = ({ log }: Node): boolean =>
     ...log.matchAll(/Truncating log to get in sync with the leader (0x\w+)(?:(?!Getting a )[^])*?Got zxid (0x\w+)/g),
   ].some(([, last = "0", got = "0"]) => BigInt(got) > BigInt(last) + 1n && BigInt(got) >> 32n === BigInt(last) >> 32n);
 
+const truncationFromMemory =
+  /peerLastZxid=(0x\w+)\n.*Using committedLog.*\n(?:.*\n){0,2}?.*Sending TRUNC zxid=(0x\w+)/g;
+
+/**
+ * A leader whose log in memory lacks a whole epoch cuts a follower back to before that epoch. That is wrong if the
+ * follower's last transaction was committed, as the end of another server's catch-up shows.
+ */
+function lacksEpochInMemory({ log }: Node, all: readonly Node[]): boolean {
+  return [...log.matchAll(truncationFromMemory)].some(([, ofFollower = "0", kept = "0"]) => {
+    const last = BigInt(ofFollower);
+    return BigInt(kept) >> 32n < last >> 32n && hasEpochReached(last, all);
+  });
+}
+
 export const gapPassedOn: Symptom = {
   description:
     "a server gets transactions with a gap from its leader, and committed writes are missing; in the last two trials, no file call has failed and no power was cut",
   isReproduced: (seen) =>
     hasDamage(seen) &&
-    seen.nodes.some((node) => hasGap(node, seen.nodes) || isCutBackToGap(node)) &&
+    seen.nodes.some(
+      (node) => hasGap(node, seen.nodes) || isCutBackToGap(node) || lacksEpochInMemory(node, seen.nodes),
+    ) &&
     // ZOOKEEPER-4882 leaves a gap too, after a failed write.
     !hadDiskFailure(seen),
 };
