@@ -21,6 +21,7 @@ const maxWaitsAtEnd = 16;
 /** A run calls its checkers several times, and each call has the plan's time limit. */
 const maxChecks = 4;
 
+/** The heartbeat of a test's run. `freezeForMs` is the time for which a violation may keep its cluster frozen. */
 export function heartbeatOf(
   { plan, system }: Pick<PreparedTest, "plan" | "system">,
   freezeForMs: number | null,

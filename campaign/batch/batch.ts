@@ -26,7 +26,7 @@ export interface BatchOptions<O> {
   readonly budgetMs?: number;
   /** A run in a thread that takes longer ends as a crash with the error code `hung`. */
   readonly hangMs?: number;
-  /** Whether a run stays valid if one of its trials has shed its load. Only a search should allow that. */
+  /** Whether a run stays valid if one of its trials has shed its load. Hunts and campaigns allow that. */
   readonly mayShedLoad?: boolean;
   /** The file of the `minos` program. Default: the built one. */
   readonly executable?: ProcessOptions["executable"];
@@ -66,12 +66,13 @@ export async function* batch<O extends RunRequest>(
       return threads.run(request);
     }
     booting.add(request);
+    const endBoot = (): void => void booting.delete(request);
     const hooks = {
-      onHeartbeat: () => void booting.delete(request),
+      onHeartbeat: endBoot,
       onStart: (pid: number) => onStart?.(request, pid),
       onLine: (line: string) => onLine?.(request, line),
     };
-    return runInProcess(request, { executable, signal, ...hooks }).finally(hooks.onHeartbeat);
+    return runInProcess(request, { executable, signal, ...hooks }).finally(endBoot);
   };
 
   const pending = requests[Symbol.iterator]();

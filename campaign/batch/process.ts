@@ -131,8 +131,9 @@ export async function runInProcess(request: ProcessRequest, options: ProcessOpti
   const hasNoResult = document === null || document.error?.code === "interrupted";
   if (options.signal?.aborted === true && hasNoResult && !hasBooted) return null;
 
-  // The nodes of a process that has died would go on taking the machine from the other runs.
   const summary = summaryOfAnswer(answer, performance.now() - startedMs);
+
+  // The nodes of a process that has died would go on taking the machine from the other runs.
   if (document === null && hasBooted)
     await runMinosCommand(["clean", "--keep-images"], { executable: options.executable });
   if (!hasBooted || !hasPassed || summary.valid !== undefined) return summary;

@@ -36,7 +36,7 @@ interface NodeClients extends Mutable<Omit<ClientCounts, "unanswered">> {
   readonly died: Set<number>;
   /** The threads whose client has died, and which have had no answer since. */
   readonly unanswered: Set<number>;
-  /** Those of `unanswered` that have not even made a call since. */
+  /** The threads whose client has died, and which have made no call since. */
   readonly idle: Set<number>;
   /** Whether any new client has had an answer since the latest trouble began. */
   hasNewAnswer: boolean;
@@ -44,7 +44,10 @@ interface NodeClients extends Mutable<Omit<ClientCounts, "unanswered">> {
   writes: number;
 }
 
-/** A light load may not use a thread again for long. Once another new client has had its answer, nobody waits for that. */
+/**
+ * The number of new clients for whose first answer the end of a death of clients still waits. A light load may not use a
+ * thread again for a long time, so an idle thread counts only until some other new client has had an answer.
+ */
 const countUnanswered = ({ unanswered, idle, hasNewAnswer }: NodeClients): number =>
   [...unanswered].filter((thread) => !hasNewAnswer || !idle.has(thread)).length;
 

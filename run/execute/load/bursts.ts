@@ -75,7 +75,10 @@ export class Bursts {
     this.#listeners.add(listener);
   }
 
-  /** Sets the load from now on. It stays through the checks of its trial, until the next trial or the final heal. */
+  /**
+   * Sets the load from now on. It stays through the checks of its trial, until the next trial or the final heal. Null
+   * stands for the steady load outside of trials, which is never shed.
+   */
   changeTo(loadOfTrial: TrialLoad | null): void {
     this.#loadOfTrial = loadOfTrial;
     this.#times = { fullNs: 0, shedNs: 0, untilNs: this.clock.now() };
