@@ -76,6 +76,11 @@ const cases: Record<Cause, Case> = {
     /n1 did not come back after its restart at .*: it runs.*"refused"/,
     /why that node/,
   ],
+  overdue: [
+    withEvent(noting("stalled", { of: "election", began_ns: 0, bound_ms: 1_000, is_bound_assumed: true })),
+    /no candidate led/,
+    /--recovery-bound/,
+  ],
   "stopped-working": [
     { ...readOnlyForGood, requirements: { completed_operations: 1000 } },
     /accepted no write from .* ended with "read-only"/,

@@ -46,9 +46,11 @@ import { worstFirst } from "./common/worst-first.js";
 import { downgradeIfExcused } from "./downgrade.js";
 import { withCircumstances } from "./explain/circumstances.js";
 import { byClock } from "./explain/describe-violation.js";
+import { CauseWindows } from "./explain/window.js";
 import { withRecorded } from "./findings.js";
 import { interruptionsOf } from "./interruptions.js";
 import { nothingAnswered } from "./observation/observation.js";
+import { stallCheckers } from "./recovery/stalls.js";
 import { decidedLogsOf, replicaCheckers } from "./replica-checkers.js";
 import { downgradeAtSpeed, judgedSpeed, withoutSuspicionAtSpeed } from "./speed.js";
 import { brokenClient, diagnose, hasAnswer } from "./strength/diagnosis.js";
@@ -159,10 +161,11 @@ export function judge(input: JudgeInput): Verdict {
   // Step 4: combine the results.
   const results = withRecorded(freshResults, recorded);
   const valid = composeValidity(results.map((result) => result.valid));
-  const violations = worstFirst(results.flatMap((result) => result.violations)).map((violation, rank) =>
-    rank < maxViolationsWithCircumstances ? withCircumstances(violation, history) : violation,
+  const { place } = new CauseWindows(history, run.faults);
+  const violations = rankedViolations(results, history, place);
+  const reasons = withoutDuplicates(results.flatMap((result) => result.unknown)).map((reason) =>
+    reason.suspected === undefined ? reason : { ...reason, suspected: place(reason.suspected) },
   );
-  const reasons = withoutDuplicates(results.flatMap((result) => result.unknown));
   const unknown = isRun
     ? withoutSuspicionAtSpeed(diagnose(reasons, run, outages), history.others)
     : causesFirst(reasons);
@@ -191,6 +194,18 @@ export function judge(input: JudgeInput): Verdict {
     counts: countOutcomes(history),
     errors: countErrors(history),
   };
+}
+
+/** Among equally bad violations, that of the earliest trial comes first, because the others may only follow from it. */
+function rankedViolations(results: readonly CheckerResult[], history: History, place: CauseWindows["place"]) {
+  const found = results.flatMap((result) => result.violations);
+  const withTrials = found.map((violation) => ({ violation, trial: place(violation).trial?.trial ?? 0 }));
+  const byTrial = withTrials.toSorted((left, right) => left.trial - right.trial).map(({ violation }) => violation);
+
+  // The circumstances add the writes that are involved, and so widen the window.
+  return worstFirst(byTrial).map((violation, rank) =>
+    place(rank < maxViolationsWithCircumstances ? withCircumstances(violation, history) : violation),
+  );
 }
 
 /**
@@ -226,7 +241,7 @@ function withMandatoryCheckers(
   const checkers = [withDeadline(deadline, workloadChecker)];
   checkers.push({ name: "crash", check: () => checkCrashes(history) });
   if (assertionsIn(history.others).length > 0) checkers.push(assertionChecker);
-  if (run.mode === "run") checkers.push(...replicaCheckers(run, logs));
+  if (run.mode === "run") checkers.push(...replicaCheckers(run, logs), ...stallCheckers(run));
   for (const checker of furtherCheckers) if (checker !== undefined) checkers.push(withDeadline(deadline, checker));
   checkers.push({ name: "stats", check: () => checkStats(history) });
 

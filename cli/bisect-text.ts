@@ -75,12 +75,15 @@ export function bisectLines(report: BisectReport): readonly string[] {
 function answerLines(outcome: BisectOutcome): readonly string[] {
   switch (outcome.kind) {
     case "found": {
-      const { commit, before, confidence } = outcome;
+      const { commit, before, confidence, doubt } = outcome;
       return [
-        `FOUND  ${commit.hash}`,
+        `${doubt === undefined ? "FOUND" : "MAYBE"}  ${commit.hash}`,
         `       ${sanitized(commit.subject)}`,
         `       ${sanitized(commit.author)}, ${commit.date}`,
         `       it reproduces the failure, and ${shortHash(before)} before it does not: confidence ${formatConfidence(confidence)}`,
+        ...(doubt === undefined
+          ? []
+          : [`       but ${shortHash(before)} fails in another way, so the bug may be older: ${sanitized(doubt)}`]),
       ];
     }
     case "cannot narrow":
@@ -114,6 +117,7 @@ export function bisectDocument({ outcome, rate, ...report }: BisectReport): obje
   return {
     found: outcome.kind === "found" ? outcome.commit : null,
     outcome: outcome.kind,
+    ...("doubt" in outcome && { doubt: outcome.doubt }),
     confidence: "confidence" in outcome ? outcome.confidence : null,
     why: outcome.kind === "not as said" ? outcome.why : null,
     left: "commits" in outcome ? outcome.commits : [],

@@ -33,7 +33,7 @@ import {
   storedTest,
   type PreparedRun,
 } from "../plan/index.js";
-import { faultSpans } from "../checker/index.js";
+import { failuresOf, faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { plural } from "../common/index.js";
 import { type HistoryEvent, type Operation, type ReadonlyList } from "../history/index.js";
@@ -155,7 +155,7 @@ export async function runAndPrint(
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
-    ...(verdict.valid === false && !end.isSimulated && { shrink: end.shrink }),
+    ...(failuresOf(verdict).length > 0 && !end.isSimulated && { shrink: end.shrink }),
     machine: result.machine,
     figures: figuresOf(verdict),
   });

@@ -49,6 +49,7 @@ function describeAttempt(attempt: Attempt): string {
     failed: `${symptom?.class} in trial ${trials.length}`,
     clean: plural(trials.length, "clean trial"),
     other: `another failure: ${reason}`,
+    suspect: `may hide the failure: ${reason}`,
     unknown: `does not count: ${reason}`,
     refused: `cannot run: ${reason}`,
   };

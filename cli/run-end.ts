@@ -7,6 +7,7 @@ import {
   adviceLines,
   adviceOf,
   causeOf,
+  failuresOf,
   formatErrors,
   groupBy,
   withoutSymptoms,
@@ -48,9 +49,9 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
   const label = verdictLabel(verdict, colors);
 
   let lines: readonly string[];
-  if (verdict.valid === "unknown") lines = unknownLines(end, label);
-  else if (verdict.valid) lines = validLines(end, label);
-  else lines = violationLines(end, label);
+  if (verdict.valid === true) lines = validLines(end, label);
+  else if (verdict.valid === false || failuresOf(verdict).length > 0) lines = violationLines(end, label);
+  else lines = unknownLines(end, label);
 
   // The story of a violation has the speed, and figures would only distract from it.
   const details = verdict.valid === false ? warningLines(verdict) : [...speedLines(verdict), ...checkerLines(verdict)];
@@ -92,12 +93,14 @@ function notTestedLines({ notTested = [] }: Verdict): readonly string[] {
 /** What happened, where to look, and what to run. The proof and the statistics are in the report and in --json. */
 function violationLines(end: EndOfRun, label: string): readonly string[] {
   const { verdict, story, faults, shrink, control, isSimulated } = end;
-  const [first] = verdict.violations;
+  const [first] = failuresOf(verdict);
+  const [reason] = verdict.valid === false ? [] : verdict.unknown;
   const title = first === undefined ? verdict.summary : violationTitle(first);
 
   const lines = [
     ...folded(label, withModel(verdict, title)),
     ...folded("", [...story, ...describeFurtherViolations(verdict)].join(" ")),
+    ...(reason === undefined ? [] : folded("advice", adviceOf(reason))),
     ...documentedLines(verdict),
     ...(first?.known === undefined ? [] : describeKnown(verdict.violations)).flatMap((text) => folded("known", text)),
     labelled("inspect", inspectCommand(end)),

@@ -94,6 +94,8 @@ export interface PlanDefaults {
   readonly keys?: number;
   readonly operation_timeout_ms?: number;
   readonly recovery_bound_ms?: number;
+  /** How long Minos waits if nobody has promised a `recovery_bound_ms` (docs/applications.md#when-an-effect-counts-as-lost). */
+  readonly assumed_recovery_bound_ms?: number;
   readonly on_violation?: "end" | "continue";
 }
 

@@ -3,6 +3,7 @@
 // A client submits an id, and the application promises to cause an effect for it later. That effect is no answer to any
 // operation. So Minos either plays the outside service at which the effects arrive and records each call to it, or asks
 // the client to list them (docs/applications.md).
+import type { Bound } from "./progress.js";
 
 /** How often an application promises to cause the effect of each id that it has accepted. */
 export const deliveries = ["exactly-once", "at-least-once", "at-most-once"] as const;
@@ -48,14 +49,19 @@ export type ServiceCall = {
 };
 
 /**
- * How the wait for late effects has ended.
+ * How a wait for late effects has ended.
  * - `arrived`: each accepted id had its effect.
  * - `stopped`: some had none, and the application has come to no further id for `bound_ms`.
+ * - `no-work-left`: some had none, and the client has said that the application has nothing left to do.
  * - `still-arriving`: effects kept arriving, but so slowly that Minos gave up.
  */
-export const waitOutcomes = ["arrived", "stopped", "still-arriving"] as const;
+export const waitOutcomes = ["arrived", "stopped", "no-work-left", "still-arriving"] as const;
 
-export type EffectsAwaited = { readonly outcome: (typeof waitOutcomes)[number]; readonly bound_ms: number };
+export type EffectsAwaited = Bound & {
+  readonly outcome: (typeof waitOutcomes)[number];
+  /** When the wait began. The listings since then must be complete, like final reads. */
+  readonly began_ns?: number | undefined;
+};
 
 /**
  * The ids are whole numbers from this range, so that Minos recognises them in a call of any format. They fit into a

@@ -32,6 +32,7 @@ import {
   recordOf,
   type ShapesOf,
 } from "./shape.js";
+import { stallSubjects } from "./progress.js";
 
 /** The shape of the field `extra`, which holds any further measurements. */
 const extra = optional(recordOf(isPresent));
@@ -175,6 +176,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     group_position: isNumber,
     waited_ms: isNumber,
     is_stuck: isBoolean,
+    is_bound_assumed: optional(isBoolean),
   }),
   "replicas-compared": object<RunnerDetails["replicas-compared"]>({
     nodes: listOf(isString),
@@ -240,10 +242,34 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     result: oneOf(callResults),
     trouble: optional(oneOf(serviceTroubles)),
   }),
-  "effects-awaited": object<RunnerDetails["effects-awaited"]>({ outcome: oneOf(waitOutcomes), bound_ms: isNumber }),
+  "effects-awaited": object<RunnerDetails["effects-awaited"]>({
+    outcome: oneOf(waitOutcomes),
+    bound_ms: isNumber,
+    is_bound_assumed: optional(isBoolean),
+    began_ns: optional(isNumber),
+  }),
+  "abandoned-call": object<RunnerDetails["abandoned-call"]>({ caller: isString, ids: listOf(isInteger) }),
+  stalled: object<RunnerDetails["stalled"]>({
+    of: oneOf(stallSubjects),
+    node: optional(isString),
+    well_ns: optional(isNumber),
+    began_ns: isNumber,
+    bound_ms: isNumber,
+    is_bound_assumed: optional(isBoolean),
+  }),
+  checkpoint: object<RunnerDetails["checkpoint"]>({ began_ns: isNumber, first_read: optional(isInteger) }),
   "rule-judged": object<RuleJudgement>({
     checked: isInteger,
-    violations: listOf(object({ class: isString, message: isString, operations: listOf(isInteger) })),
+    violations: listOf(
+      object({
+        class: isString,
+        message: isString,
+        operations: listOf(isInteger),
+        count: optional(isInteger),
+        held_ns: optional(isNumber),
+        broken_ns: optional(isNumber),
+      }),
+    ),
     error: optional(isString),
   }),
   "live-violation": object<RunnerDetails["live-violation"]>({ key: isPresent, message: isString }),

@@ -65,6 +65,7 @@ export * from "./transact.js";
 export * from "./speed.js";
 export * from "./workload-history.js";
 export * from "./workload-keys.js";
+export type { Bound, Stall } from "./progress.js";
 export { deliveries, effectIds, serviceTroubles } from "./effects.js";
 export type { Delivery, EffectsAwaited, EffectsPromise, ServiceCall, ServiceTrouble } from "./effects.js";
 export { timeOfStop } from "./stops.js";

@@ -5,6 +5,7 @@ import type { EffectsAwaited, EffectsPromise, ServiceCall } from "./effects.js";
 import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
+import type { Checkpoint, Stall } from "./progress.js";
 
 /**
  * The ways in which a relay (nemesis/faults/connections.ts) breaks a connection. `cluster/relay/operation.ts` explains
@@ -104,6 +105,12 @@ export type RuleJudgement = {
     readonly class: string;
     readonly message: string;
     readonly operations: readonly number[];
+    /** How many violations of this class the rule has reported. The list may have only the first ones. */
+    readonly count?: number | undefined;
+    /** The end of the longest part of the history in which the rule has found no violation of this class. */
+    readonly held_ns?: TimeNs | undefined;
+    /** The end of the shortest part in which it has found this one. */
+    readonly broken_ns?: TimeNs | undefined;
   }[];
   /** Why the rule has given no judgement. Absent if it has. */
   readonly error?: string;
@@ -188,6 +195,7 @@ export interface RunnerDetails {
     readonly waited_ms: number;
     /** Whether the replica has stayed at `position` for the recovery bound. Otherwise it moved, but too slowly. */
     readonly is_stuck: boolean;
+    readonly is_bound_assumed?: boolean | undefined;
   };
   /** Between two trials, or after the final reads, Minos compared the digests of these nodes. */
   readonly "replicas-compared": {
@@ -217,6 +225,11 @@ export interface RunnerDetails {
   readonly "effects-promise": EffectsPromise;
   readonly "service-call": ServiceCall;
   readonly "effects-awaited": EffectsAwaited;
+  /** A caller has closed its connection while the outside service held its call. */
+  readonly "abandoned-call": Pick<ServiceCall, "caller" | "ids">;
+
+  readonly stalled: Stall;
+  readonly checkpoint: Checkpoint;
 
   readonly "rule-judged": RuleJudgement;
   /** The check of the growing history has found a violation while the run went on. */

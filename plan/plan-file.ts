@@ -63,6 +63,7 @@ const planFileSchema = objectWithOnly({
     objectWithOnly({ time_ms: optionSchema("checker_time_ms"), memory_mb: optionSchema("checker_memory_mb") }),
     {},
   ),
+  assumed_recovery_bound_ms: v.optional(v.number()),
   // A stored plan also has these fields, which are for people to read. Of them, only `version` is checked, in
   // `planFileOf`.
   ...v.entriesFromList(["version", "build", "requirements_not_asked"], v.optional(v.unknown())),
@@ -91,8 +92,13 @@ export function planFileOf(value: unknown, path: string): PlanFile {
   if (!result.success) throw errorOfIssue(result.issues[0], path);
   const { workload, nemesis, requirements, checker } = result.output;
 
+  // A stored plan must not turn a default into a promise. So such a bound is derived anew, unless the user has edited it.
+  const fields: Fields = result.output;
+  const isBoundAssumed = fields["recovery_bound_ms"] === fields["assumed_recovery_bound_ms"];
+
   const options = optionsIn({
-    ...result.output,
+    ...fields,
+    ...(isBoundAssumed && { recovery_bound_ms: undefined }),
     workload: workload?.name,
     nemesis: nemesis?.name,
     checker_time_ms: checker.time_ms,

@@ -17,8 +17,12 @@ export interface PairCell {
   readonly family: string;
   /** How many trials of the family the workload was judged under. */
   readonly trials: number;
-  /** The link to the report of a violation that has shown in this pair: "" if that has none, and null if none has shown. */
-  readonly violationLink: string | null;
+  /** A failure whose cause may lie in this pair, or null if there is none. */
+  readonly failure: {
+    /** False for a suspect, and for a pair that fits the window of a violation less well than another one. */
+    readonly isBlamed: boolean;
+    readonly link: string | null;
+  } | null;
 }
 
 const chartWidth = 240;
@@ -64,7 +68,7 @@ export function pairsSection(pairs: readonly PairCell[]): Content {
   const grid = markup`<table class="pairs"><thead><tr>${heads}</tr></thead><tbody>${rows}</tbody></table>`;
 
   const legend =
-    "A number counts the trials in which the workload was judged under those faults. A cross leads to a violation that showed there. A dash is a pair that has not been tried yet.";
+    "A number counts the trials in which the workload was judged under those faults. A cross leads to a violation whose times point there. A question mark leads to a suspect, or to a violation that those faults also fit. A dash is a pair that has not been tried yet.";
   return section("Workloads and faults", [
     markup`<p class="muted">${legend}</p>`,
     scrollableRegion("Trials by family of faults and workload", grid),
@@ -73,13 +77,14 @@ export function pairsSection(pairs: readonly PairCell[]): Content {
 
 function pairCell(pair: PairCell | undefined): Html {
   if (pair === undefined) return markup`<td></td>`;
-  const { trials, violationLink } = pair;
+  const { trials, failure } = pair;
 
-  if (violationLink !== null) {
-    const text = `${stateStyles.violation.sign} ${trials}`;
-    const label = `a violation in ${plural(trials, "trial")}`;
-    const content = violationLink === "" ? text : markup`<a href="${violationLink}" aria-label="${label}">${text}</a>`;
-    return markup`<td class="bad">${content}</td>`;
+  if (failure !== null) {
+    const { isBlamed, link } = failure;
+    const text = `${stateStyles[isBlamed ? "violation" : "unknown"].sign} ${trials}`;
+    const label = `${isBlamed ? "a violation" : "a possible cause"} in ${plural(trials, "trial")}`;
+    const content = link === null ? text : markup`<a href="${link}" aria-label="${label}">${text}</a>`;
+    return markup`<td class="${isBlamed ? "bad" : "unsure"}">${content}</td>`;
   }
   return trials === 0 ? markup`<td class="none">–</td>` : markup`<td class="good">${trials}</td>`;
 }

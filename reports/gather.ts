@@ -116,6 +116,7 @@ const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
   "not-settled",
   "unreadable-keys",
   "lagging-replica",
+  "stalled",
 ]);
 
 function markOf(event: NodeEvent | RunnerEvent): MarkRecord {

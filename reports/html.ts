@@ -137,7 +137,7 @@ figure{display:flex;flex-direction:column;margin:0}figcaption{flex:1;font-weight
 .area{fill:var(--good-soft)}.line{fill:none;stroke:var(--good);stroke-width:2;vector-effect:non-scaling-stroke}
 .axis{display:flex;justify-content:space-between;font-size:.8rem}
 .pairs th,.pairs td{padding:.05rem .7rem;font-size:.85rem}.pairs td{text-align:center;border:1px solid var(--panel)}
-.pairs td.good{background:var(--good-soft)}.pairs td.bad{background:var(--bad-soft);font-weight:700}
+.pairs td.good{background:var(--good-soft)}.pairs td.unsure{background:var(--unsure-soft)}.pairs td.bad{background:var(--bad-soft);font-weight:700}
 ul{margin:0;padding-left:1.2rem}ul.runs{list-style:none;padding:0}ul.runs li{display:flex;gap:.7rem;margin:.35rem 0;align-items:baseline}`;
 
 /** Extra styles for the pages of `minos serve`. */

@@ -10,7 +10,7 @@ import {
   type ReadonlyList,
   type TimeNs,
 } from "../history/index.js";
-import type { Verdict } from "../checker/index.js";
+import type { CauseWindow, Verdict } from "../checker/index.js";
 import type { ReportInput } from "./encode-payload.js";
 import type { PageClock, RecordedFile } from "./payload.js";
 
@@ -88,6 +88,13 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
     return event === undefined || event.type === "header" ? event : { ...event, time: toPageNs(event.time) };
   };
 
+  const onPage = (window: CauseWindow): CauseWindow => ({
+    ...window,
+    fromNs: toPageNs(window.fromNs),
+    likelyNs: toPageNs(window.likelyNs),
+    toNs: toPageNs(window.toNs),
+  });
+
   return {
     plan,
     environment: null,
@@ -97,7 +104,7 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
       violations: verdict.violations.map((violation) => ({
         ...violation,
         timeNs: violation.timeNs === null ? null : toPageNs(violation.timeNs),
-        ...(violation.happenedByNs !== undefined && { happenedByNs: toPageNs(violation.happenedByNs) }),
+        ...(violation.window && { window: onPage(violation.window) }),
       })),
     },
     rerun,

@@ -48,7 +48,9 @@ export const nameOf = (violation: Violation): string =>
  * with them, so that nobody takes it for the explanation of the first.
  */
 export function describeFurtherViolations({ violations }: Pick<Verdict, "violations">): readonly string[] {
-  const [first, ...further] = violations;
+  const [first, ...others] = violations;
+  // A violation with a count has already said how many of its class there are.
+  const further = others.filter((other) => first?.count === undefined || other.class !== first.class);
   if (first === undefined || further.length === 0) return [];
 
   const amount = further.length === 1 ? "one more violation" : `${further.length} more violations`;

@@ -168,7 +168,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     leftBehind,
     coverage,
     states,
-    reached: reachedBy(verdict, record.history.others, plan.workload.name),
+    reached: reachedBy(verdict, record.history, plan.workload.name),
     sizes: sizesOf(verdict, record),
     machine,
     frozen,

@@ -70,6 +70,10 @@ function planFields(): Schema {
       checker: fields(checker),
       version: { description: "Written into stored plans. An outdated one is refused." },
       build: { description: "Written into stored plans; ignored." },
+      assumed_recovery_bound_ms: {
+        type: "number",
+        description: "Written into stored plans. A recovery_bound_ms that equals it is only a default, and no promise.",
+      },
       requirements_not_asked: { description: "Written into stored plans; ignored." },
     },
     { description: "Fields of a plan that every run starts from: docs/plans.md." },

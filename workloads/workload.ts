@@ -103,6 +103,8 @@ export interface Workload {
   readonly keepsToKeys?: boolean;
   /** Set if the run must ask the client's own rule for its judgement, which the checker then finds in the history. */
   readonly asksRule?: true;
+  /** Set if the run must wait for the effects of the ids that the load submits (docs/applications.md). */
+  readonly awaitsEffects?: true;
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly createsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */

@@ -137,7 +137,7 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     const violations = verdict.violations.map((violation) => ({
       ...withoutProof(violation),
       ...(figures.reached !== undefined && { timeNs: violation.timeNs }),
-      ...(violation.happenedByNs !== undefined && { happenedByNs: violation.happenedByNs }),
+      ...(figures.reached !== undefined && violation.window !== undefined && { window: violation.window }),
     }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };

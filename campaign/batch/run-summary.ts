@@ -86,7 +86,7 @@ export type SeenViolation = Pick<
   Violation,
   "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine"
 > &
-  Partial<Pick<Violation, "timeNs" | "happenedByNs" | "workload" | "name">>;
+  Partial<Pick<Violation, "timeNs" | "window" | "trial" | "workload" | "name">>;
 
 /** Copies the fields of a violation that a summary keeps. */
 export function withoutProof({ class: name, checker, fingerprint, message, documented, known }: SeenViolation) {

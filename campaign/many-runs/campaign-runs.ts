@@ -17,6 +17,7 @@ import {
 import { messageOf, UsageError } from "../../common/index.js";
 import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson, foldersIn } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
+import { hasFailedChecker } from "../batch/account.js";
 import { runMinosCommand } from "../batch/process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { failureKeyOf } from "../real-hunt/failure-key.js";
@@ -85,12 +86,13 @@ export function runNameOf(header: Header, run: number): string {
 }
 
 /**
- * Whether a result is kept for good. A violation or a suspect always is, because it may never come again. Any other run
- * is made again at a resume if it was interrupted, had an overloaded machine, or ended with an error or a failure of the
- * infrastructure.
+ * Whether a result is kept for good. A violation, a suspect or a failed checker is, because it may never come again.
+ * Any other run is made again at a resume if it was interrupted, had an overloaded machine, or ended with an error or
+ * a failure of the infrastructure.
  */
 export function isFinal(result: RunSummary, interrupted: boolean): boolean {
   if (result.exit_code === exitCodes.violation || suspicionOf(result) !== null) return true;
+  if (hasFailedChecker(result) && !interrupted) return true;
   const hasFailed = result.exit_code >= exitCodes.usage || result.error !== undefined;
   if (interrupted || isStarved(result) || hasFailed) return false;
   return !(result.unknown ?? []).some(({ code }) => code === "interrupted" || code === "infrastructure");

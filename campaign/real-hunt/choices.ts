@@ -25,6 +25,7 @@ import {
 import { formOf, partsOf, weightsOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/reach.js";
 import type { Choice, Family } from "./rotation.js";
+import { codeUnderTest } from "../repro/code-under-test.js";
 
 /** The fields of a plan that change with the size of the cluster. An absent one keeps the value of the plan. */
 interface Size {
@@ -110,7 +111,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
     timeLimits,
     fullRatePerS: options.rate_per_s === undefined && plan.rate_per_s !== "max" ? plan.rate_per_s : null,
     fullKeys: options.keys === undefined ? plan.keys : null,
-    build: plan.build ?? plan.system_version ?? null,
+    build: (await codeUnderTest([plan])).id,
   };
 }
 

@@ -11,15 +11,15 @@ import { signatureOf } from "../repro/signature.js";
  */
 export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unknown">): string {
   const suspicion = suspicionOf(run);
-  if (suspicion !== null) return [causeOf(suspicion), ...knownBugsIn([suspicion])].join();
+  if (suspicion !== null) return [suspicion.suspected?.class ?? causeOf(suspicion), ...knownBugsIn([suspicion])].join();
 
   const { violations = [] } = run;
   // The worst violation that is neither a known bug nor allowed by the system's documentation.
   const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
   const documentedMessage = violations.find(({ known }) => known === undefined)?.documented?.message;
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
-  const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
-  // A signature describes a failure by its classes, and all crashes have the same class. So the key also has the kind
-  // of the log line that reported the crash. Lost data shows under many classes, and so gets a single key.
-  return isLoss ? "loss" : `${fingerprints.join()} ${kindOfCrash(worst.logLine ?? "")}`;
+
+  const { fingerprints = [worst.name ?? worst.class] } = signatureOf([worst]);
+  // All crashes have the same class. So the key also has the kind of the log line that reported the crash.
+  return `${fingerprints.join()} ${kindOfCrash(worst.logLine ?? "")}`;
 }

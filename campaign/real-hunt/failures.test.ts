@@ -19,15 +19,16 @@ function violation(name: string, logLine = ""): RunSummary {
   return resultOf(1, { violations, directory: "/runs/one", find: failureKeyOf({ violations }) });
 }
 
-test("all symptoms of lost data are one find, and crashes are told apart by their last words", () => {
+test("a find has one kind of symptom, and crashes are told apart by their last words", () => {
   const crashes = ["gap at 0x1f", "cannot read the log", "gap at 0x2a"].map((line) => violation("crash", line));
 
   const { finds } = summarise(tallyOf([violation("lost write"), ...crashes, violation("stale read")]), null);
 
   expect(finds?.map(({ classes, runs }) => `${classes.join(", ")}: ${runs.join(", ")}`)).toEqual([
-    "lost write, stale read: 1, 5",
+    "lost write: 1",
     "crash: 2, 4",
     "crash: 3",
+    "stale read: 5",
   ]);
 });
 
@@ -48,7 +49,7 @@ test("a violation that the system documents is a find of its own, and hides no o
     documented: { message: "It syncs later.", source: "https://x" },
   }));
   const finds = [documented, loss, [...documented, ...loss]].map((violations) => failureKeyOf({ violations }));
-  expect(finds).toEqual(["It syncs later.", "loss", "loss"]);
+  expect(finds).toEqual(["It syncs later.", expect.stringContaining("lost write"), finds[1]]);
 });
 
 test("a hunt goes on after a node has failed to boot, but not after three in a row", async () => {

@@ -100,7 +100,7 @@ function staleRead(cell: Cell): RunSummary {
     fingerprint: "f",
     message: "why",
     workload: "set",
-    timeNs: 2.5e9,
+    trial: { trial: 2, family: reachedBy(cell, 3).trials[1]?.family ?? "" },
   };
   return resultOf(1, { sizes, violations: [violation], reached: reachedBy(cell, 3), directory: "/runs/one" });
 }

@@ -7,8 +7,14 @@ import type { Find } from "./finds.js";
 import { describeOrigin } from "./origin.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
-export function findCardsOf({ finds, results }: Summary): readonly FindCard[] {
-  return finds === null ? cardsByFingerprint(results) : finds.map((find) => cardOfFind(find, results));
+export function findCardsOf({ finds, suspects, results }: Summary): readonly FindCard[] {
+  const ofViolations = finds === null ? cardsByFingerprint(results) : finds.map((find) => cardOfFind(find, results));
+  const ofSuspects = suspects.groups.flatMap((group) =>
+    group.class === undefined
+      ? []
+      : cardOfFind({ ...group, classes: [`suspect: ${group.class}`], other_classes: [] }, results),
+  );
+  return [...ofViolations, ...ofSuspects];
 }
 
 /** A hunt on real nodes has grouped its failures already. */

@@ -8,13 +8,15 @@ import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
-import { describeOrigin, originOf, type Origin } from "./origin.js";
+import { decisiveFailureOf, describeOrigin, originOf, type Origin } from "./origin.js";
 import type { SummaryRow } from "./summary.js";
 
-/** One distinct failure. Apart from `classes` and `runs`, the fields describe its first run. */
+/** One distinct failure. Apart from the classes and `runs`, the fields describe its first run. */
 export interface Find {
-  /** The classes of the violations in all its runs, such as "stale read". */
+  /** The class of its symptom, such as "stale read". A known bug, or a lost write, may show under several. */
   readonly classes: readonly string[];
+  /** The classes of the further violations in its runs, which may have the same cause or another. */
+  readonly other_classes: readonly string[];
   /** The numbers of the runs that ended in it, counted from 1. */
   readonly runs: readonly number[];
   /** The story of the violation, as its report tells it. */
@@ -30,8 +32,10 @@ export interface Find {
   readonly shrink: string | undefined;
 }
 
+type Options = Readonly<Record<string, string>>;
+
 /** The finds in the order in which they came. `options` are the command-line options that every run got. */
-export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<string, string>>): readonly Find[] {
+export function findsOf(rows: readonly SummaryRow[], options: Options): readonly Find[] {
   const violated = rows.filter(({ valid }) => valid === false);
   const finds: Find[] = [];
 
@@ -43,17 +47,16 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
     const directory = directoryOf(first);
 
     const isShrinkable = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
-    // `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`.
-    const planOptions = { ...options, settings: options["set"] };
-    const shrink = isShrinkable ? allowingCode(`minos shrink ${quoted(directory)}`, planOptions) : undefined;
-    const again =
-      directory === undefined ? first.again : allowingCode(`minos replay ${quoted(directory)}`, planOptions);
+    const shrink = isShrinkable ? commandFor("shrink", directory, options) : undefined;
+    const again = directory === undefined ? first.again : commandFor("replay", directory, options);
+    const classes = [...new Set(sameRuns.flatMap((row) => decisiveFailureOf(row)?.class ?? []))];
     // If the system's documentation allows the violation, the key of the find is the message that says so. Look up
     // where the documentation says it.
     const source = violations.find(({ documented }) => documented?.message === find)?.documented?.source;
 
     finds.push({
-      classes: [...new Set(sameRuns.flatMap(classesOf))],
+      classes,
+      other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
       runs: sameRuns.map(({ run }) => run),
       summary: source === undefined ? summary : `The system documents this (${source}). ${summary}`,
       origin: originOf(first),
@@ -66,33 +69,42 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
   return finds;
 }
 
+/** `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`. */
+const commandFor = (command: string, directory: string, options: Options): string =>
+  allowingCode(`minos ${command} ${quoted(directory)}`, { ...options, settings: options["set"] });
+
 const directoryOf = ({ directory }: SummaryRow): string | undefined =>
   typeof directory === "string" ? directory : undefined;
 
 /** The suspects that have one cause. Apart from `cause` and `runs`, the fields describe the first of them. */
-export interface SuspectGroup extends Omit<Find, "classes" | "shrink"> {
+export interface SuspectGroup extends Omit<Find, "classes" | "other_classes"> {
   readonly cause: Cause;
+  /** What is overdue, such as "overdue effect". Only such a suspect has a story, and can be shrunk. */
+  readonly class: string | undefined;
   readonly advice: string;
   /** The command that shows the errors in the logs of the nodes. A simulated run has none. */
   readonly logs: string | undefined;
 }
 
 /** Groups the suspects that the user has not accepted as known bugs, in the order in which they came. */
-export function suspectGroupsOf(rows: readonly SummaryRow[]): readonly SuspectGroup[] {
-  const groups = new Map<Cause, SuspectGroup & { readonly runs: number[] }>();
+export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = {}): readonly SuspectGroup[] {
+  const groups = new Map<string, SuspectGroup & { readonly runs: number[] }>();
   for (const row of rows) {
     const suspicion = suspicionOf(row);
     if (suspicion === null || labelOf(row) !== "suspect") continue;
 
     const cause = causeOf(suspicion);
-    const { summary = "", report, again } = row;
+    const name = suspicion.suspected?.class;
+    const { summary = "", story = [], report, again } = row;
     const directory = directoryOf(row);
     const logs = directory === undefined ? undefined : `minos logs ${quoted(directory)} --errors`;
     const advice = adviceOf(suspicion);
-    const group = getOrCreate(groups, cause, () => ({
+    const group = getOrCreate(groups, name ?? cause, () => ({
       cause,
+      class: name,
       runs: [],
-      summary,
+      summary: story.length > 0 ? story.join(" ") : summary,
+      shrink: name === undefined || directory === undefined ? undefined : commandFor("shrink", directory, options),
       origin: originOf(row),
       advice,
       directory,
@@ -106,17 +118,19 @@ export function suspectGroupsOf(rows: readonly SummaryRow[]): readonly SuspectGr
 }
 
 /** The terminal lines of a find. */
-export function findLines({ classes, runs, summary, origin, report, again, shrink }: Find): readonly string[] {
+export function findLines(find: Find): readonly string[] {
+  const { classes, runs, summary, origin, report, again, shrink } = find;
+  const beside = find.other_classes.join(", ");
   const heading = `found    ${classes.join(", ")} in ${describeRuns(runs)}`;
   const also = describeLaterRuns(runs.slice(1));
-  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), report, again, shrink, also })];
+  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), report, again, shrink, also, beside })];
 }
 
 /** The terminal lines of a group of suspects. */
 export function suspectLines(group: SuspectGroup): readonly string[] {
-  const { cause, runs, summary, origin, advice, report, logs, again } = group;
-  const heading = `suspect  ${cause} in ${describeRuns(runs)}`;
-  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), advice, report, logs, again })];
+  const { cause, runs, summary, origin, advice, report, logs, again, shrink } = group;
+  const heading = `suspect  ${group.class ?? cause} in ${describeRuns(runs)}`;
+  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), advice, report, logs, again, shrink })];
 }
 
 const maxNamedRuns = 5;

@@ -14,6 +14,7 @@ import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
 import { cellOf, isCanaryRun, isSimulatedHunt, runsOf, type Header } from "./header.js";
 import type { BatchRecord } from "./record.js";
+import type { CodeUnderTest } from "../repro/code-under-test.js";
 
 /** How a campaign or a hunt makes its runs. */
 export interface Runner {
@@ -31,6 +32,8 @@ export interface Session extends Pick<BatchOptions<unknown>, "workers" | "execut
   /** Where the results go. It also has the results of earlier sessions. */
   readonly record: BatchRecord;
   readonly runner: Runner;
+  /** The code that each run loads anew. The session stops if the user changes it. */
+  readonly code?: CodeUnderTest;
   /**
    * The deadline, as a value of `performance.now()`. After it, only the runs of canaries (runs with falsified answers)
    * still start. A simulated hunt also drops the runs that are under way then.
@@ -100,7 +103,7 @@ export async function performSession(session: Session, observer: SessionObserver
 
 /** Makes and records these runs. Returns why it stopped early, or null. */
 export async function performRuns(
-  { record, runner, untilMs, ...options }: Session,
+  { record, runner, code, untilMs, ...options }: Session,
   runs: Iterable<number>,
   { signal, onStart, onEnd, onLine }: SessionObserver,
 ): Promise<string | null> {
@@ -191,6 +194,11 @@ export async function performRuns(
     },
     onLine: ({ run }, line) => onLine?.(run, line),
   })) {
+    // A run that has met changed code says nothing good about the earlier one, and a resume makes it again.
+    const isMixed = code?.hasChanged() === true;
+    if (isMixed) stopped = "the code under test has changed, so further runs cannot be counted with the earlier ones";
+    if (isMixed && summary.exit_code === exitCodes.valid) continue;
+
     recordResult(run, runner.collect?.(run, summary) ?? summary);
     if (hasFound(record) || (isHunt && isGivenUp(run))) break;
   }

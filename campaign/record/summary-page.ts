@@ -7,7 +7,7 @@ import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
 import { canaryRows } from "./canary-summary.js";
 import { findCardsOf } from "./find-cards.js";
-import { originOf } from "./origin.js";
+import { blamesOf } from "./origin.js";
 import { adviceOnTime, transitionTitles, type HuntReach } from "./reach.js";
 import { describeMissingShards } from "./shards.js";
 import { confidenceLines, describeGrowth, describeSummary, headingOf } from "./summary-text.js";
@@ -88,16 +88,14 @@ function reachOfPage(summary: Summary, hunt: HuntFigures, directory: string) {
 }
 
 function pairCellsOf(reached: HuntReach, rows: readonly SummaryRow[], directory: string): readonly PairCell[] {
-  const violated = rows.filter(({ valid }) => valid === false).map((row) => ({ row, origin: originOf(row) }));
+  const blames = blamesOf(rows);
   const untried = reached.untried_pairs.map((pair) => ({ ...pair, trials: 0 }));
 
   return [...reached.tried_pairs, ...untried].map(({ workload, family, trials }) => {
-    // A failure without a workload, such as a crash, belongs to all workloads of its family.
-    const found = violated.find(
-      ({ origin }) => origin?.family === family && (origin.workload ?? workload) === workload,
-    );
-    const violationLink = found === undefined || trials === 0 ? null : (linkTo(found.row.report, directory) ?? "");
-    return { workload, family, trials, violationLink };
+    const fitting = blames.filter((blame) => blame.family === family && blame.workloads.includes(workload));
+    const found = fitting.find(({ isBlamed }) => isBlamed) ?? fitting[0];
+    const failure = found === undefined ? null : { isBlamed: found.isBlamed, link: linkTo(found.report, directory) };
+    return { workload, family, trials, failure };
   });
 }
 

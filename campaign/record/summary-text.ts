@@ -2,6 +2,7 @@
 // violations is worth: what the runs have covered, and whether more of them would still reach anything new.
 import { adviceLines } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
+import { kindOfRun } from "../batch/account.js";
 import { coverageLines } from "./coverage.js";
 import { findAtSpeedLines } from "./finds-at-speed.js";
 import { findLines, suspectLines } from "./finds.js";
@@ -167,6 +168,17 @@ function untestedLines({ not_tested: entries }: Summary): readonly string[] {
   return [...advice, pointer].map((text, index) => `${index === 0 ? "untested" : "        "} ${text}`);
 }
 
+/** Says why a hunt with few unknown runs does not pass. A campaign needs no such line, because it tolerates none. */
+function unjudgedLines({ unjudged, valid, hunt, results, stopped }: Summary): readonly string[] {
+  if (unjudged === 0 || valid !== "unknown" || hunt === null || stopped === "interrupted") return [];
+
+  const first = results.find((row) => row.exit_code !== 0 && kindOfRun(row) === "unjudged");
+  return [
+    `unknown  ${plural(unjudged, "run")} could not be judged and may hide a violation, so this hunt does not pass`,
+    ...(first === undefined ? [] : [`  run ${first.run}: ${first.summary?.split("\n")[0]}`]),
+  ];
+}
+
 /** The finds, and the suspects by their cause. */
 const groupLines = ({ finds, suspects }: Summary): readonly string[] => [
   ...(finds ?? []).flatMap(findLines),
@@ -195,6 +207,7 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
   }
 
   lines.push(
+    ...unjudgedLines(summary),
     ...summary.finds_at_speed.flatMap(findAtSpeedLines),
     ...(reached === null ? [] : failedBootLines(reached)),
   );
@@ -202,7 +215,7 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
   if (violation <= accepted) lines.push(...untestedLines(summary));
   const hasOpenFind = summary.finds_at_speed.some((find) => !find.is_settled);
   // A damaged record may have held a violation, and a suspect may have met one. The valid runs then give no bound.
-  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted === 0 && !hasOpenFind;
+  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted + summary.unjudged === 0 && !hasOpenFind;
   lines.push(...coverageLines(pairs, givesBound ? clean : 0, violation), ...damageLines(summary));
 
   const hasNoNewViolation = violation === accepted;

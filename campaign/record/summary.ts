@@ -1,7 +1,8 @@
 // Turns the results of a campaign or a hunt (its `Tally`) into its summary, which is stored as `summary.json` and
 // decides the exit code. The results may be those of all runs, or of one shard: the part that one machine makes.
 import { UsageError } from "../../common/index.js";
-import { combineExitCodes, exitCodes, quoted, violationBound, type ExitCode } from "../../run/index.js";
+import { combineExitCodes, exitCodeOf, exitCodes, quoted, violationBound, type ExitCode } from "../../run/index.js";
+import { addUp } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
 import type { Validity } from "../../checker/index.js";
 import { exitLabels, labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
@@ -98,6 +99,8 @@ export interface Summary {
     /** The listed runs that are not accepted, by their cause. */
     readonly groups: readonly SuspectGroup[];
   };
+  /** How many runs an error, a failed checker or a signal has kept from a verdict. One makes the whole unknown. */
+  readonly unjudged: number;
   /** Each known bug that came up, and the number of its runs. */
   readonly known_bugs: readonly { readonly bug: string; readonly runs: number }[];
   /** How many runs are unknown because the machine was overloaded. */
@@ -203,18 +206,12 @@ function validityOf(exitCode: ExitCode): Validity {
 /** How many runs are valid, and had enough operations and faults to have shown a bug. */
 const cleanRunsOf = ({ counts, tooSmallRuns }: Tally): number => counts[exitCodes.valid] - tooSmallRuns;
 
-/** Whether some run lacks a verdict that the campaign or the hunt needs in order to be valid. */
-function isIncomplete(tally: Tally, stopped: string | null, notRun: number): boolean {
-  // A campaign promises a verdict for each of its runs, unless a known bug has prevented it.
-  if (tally.header.work.kind === "campaign")
-    return notRun > 0 || tally.counts[exitCodes.unknown] > tally.acceptedSuspects;
-
-  // A hunt may run out of time before it runs out of seeds, and its harsh faults or a busy machine leave some runs
-  // unknown. Neither makes it incomplete. It is incomplete only if a run ended with an error, or if it gave up because
-  // runs kept failing.
-  const hasGivenUp = ![null, timeIsUp, "interrupted"].includes(stopped);
-  return tally.runsWithErrors > 0 || hasGivenUp;
-}
+/**
+ * A campaign promises a verdict for each of its runs, unless a known bug has prevented it. A hunt may run out of time
+ * before it runs out of seeds, and its harsh faults or a busy machine leave some runs inconclusive.
+ */
+const lacksPromisedRuns = (tally: Tally, notRun: number): boolean =>
+  tally.header.work.kind === "campaign" && (notRun > 0 || tally.counts[exitCodes.unknown] > tally.acceptedSuspects);
 
 /** Summarises a tally. `stopped` says why the runs ended early, or is null. */
 export function summarise(tally: Tally, stopped: string | null): Summary {
@@ -224,7 +221,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
   const listed = isHunt ? tally.listed() : [...runsOf(header, shard)].filter((run) => !isCanaryRun(header, run));
   const rows = listed.map((run) => rowOf(tally, run)).toSorted((one, other) => one.run - other.run);
 
-  const notRun = (runsAsked(tally) ?? runs) - runs;
+  const notRun = (runsAsked(tally) ?? runs + tally.unended.size) - runs;
   const missing = missingShardsOf(tally);
   const canary = canarySummaryOf(tally);
   const clean = cleanRunsOf(tally);
@@ -236,22 +233,23 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
 
   const hasTooFewCleanRuns = clean <= 0 || isMostlyInconclusive(clean, runs);
   const hasLookedTooLittle = hasTooFewCleanRuns || (reached !== null && hasTriedNoPair(reached));
-  const provesTooLittle = isIncomplete(tally, stopped, notRun) || hasLookedTooLittle || missing.length > 0;
-  // The exit code of any single run carries over to the whole, with two exceptions. An unknown run matters only as a
-  // suspect, or by its effect on `provesTooLittle`. Violations carry over only if some of them are not accepted known bugs.
-  const carriesOver = (code: ExitCode): boolean =>
-    code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted);
-  // A suspect may have met a bug, so the other runs then give no bound on the rate of bugs.
-  const mayHaveBug =
-    counts[exitCodes.violation] + tally.suspects + tally.acceptedSuspects > 0 ||
-    hasOpenFind ||
-    tally.damaged.length > 0;
-  const exitCode = combineExitCodes([
-    ...seenCodes.filter(carriesOver),
-    provesTooLittle ? exitCodes.unknown : exitCodes.valid,
-    tally.suspects > 0 || hasOpenFind ? exitCodes.unknown : exitCodes.valid,
+  const { suspect = 0, unjudged = 0 } = tally.kinds;
+  const kinds = {
+    ...tally.kinds,
+    suspect: suspect + Number(hasOpenFind),
     // A damaged line of a record may have held a violation, even if its run was repeated and is valid by now.
-    tally.damaged.length > 0 ? exitCodes.unknown : exitCodes.valid,
+    unjudged: unjudged + tally.unended.size + tally.damaged.length,
+  };
+  const valid = addUp(kinds, {
+    hasEnoughClean: !hasLookedTooLittle && !lacksPromisedRuns(tally, notRun) && missing.length === 0,
+    isCutShort: stopped !== null && stopped !== timeIsUp,
+  });
+
+  // A run that may have met a bug leaves the other runs without a bound on the rate of bugs.
+  const mayHaveBug = counts[exitCodes.violation] + tally.acceptedSuspects + kinds.suspect + kinds.unjudged > 0;
+  const exitCode = combineExitCodes([
+    exitCodeOf({ valid }),
+    ...seenCodes.filter((code) => code >= exitCodes.usage),
     canary === null ? exitCodes.valid : canaryExitCode(canary),
   ]);
 
@@ -269,7 +267,8 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     damaged: [...tally.damaged],
     counts: Object.fromEntries(seenCodes.map((code) => [exitLabels[code], counts[code]])) as Counts,
     accepted,
-    suspects: { runs: tally.suspects, accepted: tally.acceptedSuspects, groups: suspectGroupsOf(rows) },
+    suspects: { runs: tally.suspects, accepted: tally.acceptedSuspects, groups: suspectGroupsOf(rows, work.words) },
+    unjudged,
     known_bugs: [...tally.knownBugs].map(([bug, count]) => ({ bug, runs: count })),
     starved: rows.filter((row) => isStarved(row)).length,
     results: isLarge(header) ? rowsToList(rows) : rows,

@@ -13,9 +13,10 @@
 // The working time is the wall time that all processes together have spent on making the runs.
 import { getOrCreate } from "../../checker/index.js";
 import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
+import { kindOfRun, type RunKind } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
-import { cellOf, isSimulatedHunt, shardsOf, type Cell, type Header } from "./header.js";
+import { cellOf, shardsOf, type Cell, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Pair } from "./reach.js";
 import type { Shard } from "./shards.js";
@@ -74,7 +75,12 @@ export type SizeDistributions = Readonly<Record<keyof Sizes, Distribution>>;
 
 const notBegun: RunState = { attempts: 0, openPid: null, last: null, final: false };
 /** A result that has nothing but its exit code. */
-export const resultWithoutDetails = (code: ExitCode): RunSummary => ({ exit_code: code, duration_ms: 0, summary: "" });
+export const resultWithoutDetails = (code: ExitCode): RunSummary => ({
+  exit_code: code,
+  duration_ms: 0,
+  summary: "",
+  ...(code === exitCodes.violation && { valid: false }),
+});
 const stateWithoutDetails = (code: ExitCode): RunState => ({
   attempts: 1,
   openPid: null,
@@ -89,8 +95,10 @@ export class Tally {
    * How many runs have each exit code. Only the runs of `shard` count, and no canaries (runs with falsified answers).
    */
   readonly counts: Record<ExitCode, number> = { 0: 0, 1: 0, 2: 0, 254: 0, 255: 0 };
-  /** How many runs ended with an error, and so without a verdict. */
-  runsWithErrors = 0;
+  /** The same runs by what they mean for the whole. */
+  readonly kinds: Partial<Record<RunKind, number>> = {};
+  /** The runs that have started and have no result, because they are under way or their process was killed. */
+  readonly unended = new Set<number>();
   /** How many valid runs of a hunt had too few operations or faults to show a bug. */
   tooSmallRuns = 0;
   /** How many of the runs with a violation have only known bugs that the user has accepted. */
@@ -164,17 +172,22 @@ export class Tally {
   started(run: number, pid: number, sessionPid?: number): void {
     const before = this.state(run);
     this.#runStates.set(run, { ...before, attempts: before.attempts + 1, openPid: pid, sessionPid });
+    if (before.last === null && this.#isCounted(run)) this.unended.add(run);
   }
 
   /** Adds the result of a run. It replaces an earlier result, unless that one is final and at least as bad. */
   ended(run: number, { states = [], ...result }: RunSummary, final: boolean): void {
+    this.unended.delete(run);
     const cell = this.drawn.get(run);
     if (cell !== undefined) this.endedRuns.push({ run, cell, result, endedMs: null });
 
     const before = this.state(run);
     // Two workers can make the same run, and a later result must not hide a violation. So results are ranked: a
-    // violation is worst, and any label that is not listed here, for which `indexOf` gives -1, is least bad.
-    const badnessOf = (summary: RunSummary) => ["known bug", "suspect", "violation"].indexOf(labelOf(summary));
+    // violation is worst, and any kind that is not listed here, for which `indexOf` gives -1, is least bad.
+    const badnessOf = (summary: RunSummary) =>
+      summary.exit_code === exitCodes.valid
+        ? -1
+        : ["known bug", "unjudged", "suspect", "violation"].indexOf(kindOfRun(summary));
     const earlier = before.last ?? result;
     const keepsEarlier = before.final && badnessOf(earlier) >= badnessOf(result);
     // Of the earlier and the new result, `last` is the one that counts from now on, and `discarded` is the other.
@@ -189,8 +202,9 @@ export class Tally {
     if (keepsEarlier || !this.#isCounted(run)) return;
 
     this.#count(last, 1);
-    if (before.last === null) this.#measure(last, states);
-    else this.#count(before.last, -1);
+    if (before.last !== null) this.#count(before.last, -1);
+    // A hunt on real nodes draws a run anew when it repeats it, so each attempt adds to the sizes.
+    if (before.last === null || cell !== undefined) this.#measure(last, states);
     if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last);
   }
 
@@ -241,10 +255,8 @@ export class Tally {
   /** Adds a result to the counts with a `step` of 1, or takes a replaced one out with -1. */
   #count(result: RunSummary, step: number): void {
     this.counts[result.exit_code] += step;
-    // An error may have hidden a violation, and so makes a hunt unknown. The exception is a real system that fails to
-    // start, which can happen once by chance. The summary lists those runs (`failed_boots` in `reach.ts`).
-    const isTolerated = result.error?.code === "system" && !isSimulatedHunt(this.header);
-    if (result.error !== undefined && !isTolerated) this.runsWithErrors += step;
+    const kind = result.exit_code === exitCodes.valid ? "clean" : kindOfRun(result);
+    this.kinds[kind] = (this.kinds[kind] ?? 0) + step;
 
     const isKnownBug = labelOf(result) === "known bug";
     if (isKnownBug && result.exit_code === exitCodes.violation) this.accepted += step;
@@ -255,7 +267,7 @@ export class Tally {
     for (const bug of bugs) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
   }
 
-  /** Adds the warnings, sizes and states of a run's first result. */
+  /** Adds the warnings, sizes and states of a result. */
   #measure({ exit_code: code, sizes, warnings = [] }: RunSummary, states: readonly string[]): void {
     if (sizes === undefined) return;
 

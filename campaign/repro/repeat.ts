@@ -1,7 +1,7 @@
 // Runs a failed plan again and again, and counts how often the same failure comes back. A signature (`signature.ts`)
 // says which violations are the same failure. Bisect and the replays of simulated runs use `repeat`. Each brings
 // a `Runner`, which knows how to make one of its runs: in this thread, in a worker thread or in a process.
-import type { Validity } from "../../checker/index.js";
+import { failuresOf, type UnknownReason, type Validity } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Rate } from "./rates.js";
 import type { Repro } from "./repro.js";
@@ -12,6 +12,7 @@ export interface Result {
   /** Absent if the run came to no verdict. */
   readonly valid?: Validity;
   readonly violations?: readonly Symptom[];
+  readonly unknown?: readonly UnknownReason[];
 }
 
 /** Counts runs by how they ended. */
@@ -35,8 +36,8 @@ export const allRuns = (tally: Tally): number => violatedRuns(tally) + tally.cle
 export const rateOf = ({ reproduced, clean }: Tally): Rate => ({ reproduced, runs: reproduced + clean });
 
 /** The violation with which a run reproduces the failure, if it does. */
-export const reproductionIn = ({ valid, violations = [] }: Result, signature: Signature): Symptom | undefined =>
-  valid === false ? violations.find((violation) => matches(signature, violation)) : undefined;
+export const reproductionIn = (run: Result, signature: Signature): Symptom | undefined =>
+  run.valid === true ? undefined : failuresOf(run).find((violation) => matches(signature, violation));
 
 /**
  * Adds a run to a tally. The seed null stands for a repeat of the very run that first showed the failure. That one is
@@ -44,14 +45,14 @@ export const reproductionIn = ({ valid, violations = [] }: Result, signature: Si
  */
 export function withRun(tally: Tally, seed: number | null, run: Result, signature: Signature): Tally {
   if (seed === null) return tally;
-  const kind = kindOfRun(run, signature);
+  const kind = columnOf(run, signature);
   return { ...tally, [kind]: tally[kind] + 1 };
 }
 
-function kindOfRun(run: Result, signature: Signature): keyof Tally {
+function columnOf(run: Result, signature: Signature): keyof Tally {
+  if (reproductionIn(run, signature) !== undefined) return "reproduced";
   if (typeof run.valid !== "boolean") return "unknown";
-  if (run.valid) return "clean";
-  return reproductionIn(run, signature) === undefined ? "other" : "reproduced";
+  return run.valid ? "clean" : "other";
 }
 
 /**

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import type { Validity, Violation } from "../../checker/index.js";
+import { failuresOf, type Validity, type Violation } from "../../checker/index.js";
 import { checkedPlan, parseContent, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { noRequirements, readJson, readStoredVerdict, runDirectoryAt, type Plan } from "../../run/index.js";
@@ -73,7 +73,9 @@ function readRunFolder(path: string): StoredRepro {
   const plan = checkedPlan(withAllRequirements(readJson(planFile), path), planFile);
   if (!existsSync(directory.verdictFile)) return { path, plan, signature: noFailure, summary: "", classes: [] };
 
-  const { valid, summary, violations } = readStoredVerdict(directory);
+  const verdict = readStoredVerdict(directory);
+  const { valid, summary } = verdict;
+  const violations = failuresOf(verdict);
   const signature = signatureOf(violations);
   const classes = classesOf({ violations });
   const fingerprints = [...new Set(violations.map(({ fingerprint }) => fingerprint))];
@@ -88,11 +90,17 @@ function withAllRequirements(plan: unknown, path: string): unknown {
 
 const hasRequirements = v.looseObject({ requirements: v.record(v.string(), v.unknown()) });
 
-/** Throws UsageError unless the recorded run had a violation. */
-export function assertViolation({ path, valid, summary }: StoredRepro): void {
+/** Whether the recorded run had a violation, or something overdue that a repeat can look for. */
+export const hasFailure = ({ valid, violations = [] }: StoredRepro): boolean =>
+  valid === false || violations.length > 0;
+
+/** Throws UsageError unless the recorded run had such a failure. */
+export function assertViolation(repro: StoredRepro): void {
+  const { path, valid, summary } = repro;
   if (valid === undefined)
     throw new UsageError(`${path} has no verdict: its run did not end`, "give a run that has ended with a violation");
-  if (valid !== false) throw new UsageError(`${path} holds no violation, so there is no failure to reproduce`, summary);
+  if (!hasFailure(repro))
+    throw new UsageError(`${path} holds no violation, so there is no failure to reproduce`, summary);
 }
 
 /** Throws UsageError unless the recorded run had a violation that another build of its system could fix. */

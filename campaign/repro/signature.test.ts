@@ -1,6 +1,6 @@
 // Tests which violations count as the stored failure.
 import { expect, test } from "vitest";
-import { firstSeenMs, matches, signatureOf, type Signature, type Symptom } from "./signature.js";
+import { certainByMs, damagedByMs, matches, signatureOf, type Signature, type Symptom } from "./signature.js";
 
 const seen = (name: string) => ({ class: name, checker: "", fingerprint: name, message: "" });
 const stored = [seen("lost write"), seen("unavailable")];
@@ -29,10 +29,13 @@ test("fingerprints narrow a signature, and a checker widens it", () => {
   expect(later.map(isOf({ ...signatureOf(stored), checker: "crashes" }))).toEqual([false, true, false]);
 });
 
-test("a loss has the time at which it was seen, not that of its write", () => {
-  const written = { checker: "acknowledged", timeNs: 1e9 };
-  expect(firstSeenMs([written, { checker: "linearizability", timeNs: 4e9 }])).toBe(4000);
-  expect(firstSeenMs([written, { checker: "agreement", timeNs: null }])).toBe(Infinity);
+test("damage is done by the end of its window, and certain only when it has also been seen", () => {
+  const lostEffect = { timeNs: 9e9, window: { fromNs: 1e9, likelyNs: 1e9, toNs: 2e9 } };
+  const missingInLog = { timeNs: 1e9, window: { fromNs: 1e9, likelyNs: 1e9, toNs: 20e9 } };
+
+  expect(damagedByMs([lostEffect, missingInLog])).toBe(2000);
+  expect(certainByMs([lostEffect, missingInLog])).toBe(9000);
+  expect(certainByMs([{ timeNs: null }])).toBe(Infinity);
 });
 
 test("a failed assertion is the same failure only under its own id", () => {

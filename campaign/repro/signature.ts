@@ -55,6 +55,13 @@ const classesOfSeveralBugs = ["assertion", "missed event"];
 const mayBeLoss = ({ class: name, evidence }: Symptom): boolean =>
   classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
 
+/** The checkers each of whose classes is a promise of its own. A lost charge and a double one are two bugs. */
+const checkersOfSeparatePromises = ["effects", "rule", "progress"];
+
+/** Other checkers name one bug by the operations that happen to meet it, so any class that is as bad counts there. */
+const isSameSymptom = (name: string, worst: Symptom): boolean =>
+  checkersOfSeparatePromises.includes(worst.checker ?? "") ? name === worst.class : isAsBad(name, worst.class);
+
 /**
  * The signature of the first, and so the worst, of a verdict's violations. `askedClasses` come from `--class`, and
  * replace this choice. Throws UsageError if no violation has one of them.
@@ -67,7 +74,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     throw new UsageError("--class: the run has no such violation", `its violations are: ${seenClasses.join(", ")}`);
 
   return {
-    classes: askedClasses ?? seenClasses.filter((name) => isAsBad(name, worst.class)),
+    classes: askedClasses ?? seenClasses.filter((name) => isSameSymptom(name, worst)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
     // The system's documentation may allow some violations. Shrinking must not turn a real bug into one of these, so
     // they count only if the recorded violation is allowed too.
@@ -92,12 +99,18 @@ export const classesOfSignature = ({ classes, isLoss = false }: Signature): read
   ...new Set([...classes, ...(isLoss ? classesOfLoss : [])]),
 ];
 
+type Timed = Partial<Pick<Violation, "timeNs" | "window">>;
+
+const earliestMs = (timesNs: readonly number[]): number =>
+  timesNs.reduce((firstNs, timeNs) => Math.min(firstNs, timeNs), Infinity) / 1e6;
+
+/** The end of the earliest window of these violations. Infinity if none of them has a time. */
+export const damagedByMs = (violations: readonly Timed[]): number =>
+  earliestMs(violations.map(({ timeNs, window }) => window?.toNs ?? timeNs ?? Infinity));
+
 /**
- * The time of the earliest violation. No later fault can have caused the failure. Infinity if no violation has a time.
+ * When the first of these violations was certain. The end of a window may be an estimate, so only this time proves that
+ * later faults are innocent.
  */
-export function firstSeenMs(violations: readonly Partial<Pick<Violation, "checker" | "timeNs">>[]): number {
-  // The checker `acknowledged` dates a lost write by when it was written. The fault that lost it came later, so this
-  // checker's times are ignored.
-  const timed = violations.filter(({ checker }) => checker !== "acknowledged");
-  return timed.reduce((firstMs, { timeNs }) => Math.min(firstMs, (timeNs ?? Infinity) / 1e6), Infinity);
-}
+export const certainByMs = (violations: readonly Timed[]): number =>
+  earliestMs(violations.map(({ timeNs, window }) => Math.max(timeNs ?? Infinity, window?.toNs ?? 0)));

@@ -3,6 +3,7 @@ import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { adviceLines, causeOf } from "../../checker/index.js";
 import { formatDuration } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
+import { kindOfRun } from "../batch/account.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";
 import { describeMissingShards } from "../record/shards.js";
@@ -76,10 +77,11 @@ const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitC
  */
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
   const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
-  // The harsh faults of a hunt leave many runs unknown, and these do not make the hunt unknown. So only the runs with a
-  // violation and the suspects become cases, and also the runs with an error if the hunt as a whole is not valid.
+  // The harsh faults of a hunt leave some runs inconclusive, and these do not make the hunt unknown. So they become no
+  // cases, unless they had an error and the hunt as a whole is not valid.
   const mattersInHunt = (row: SummaryRow) =>
-    row.valid === false || suspicionOf(row) !== null || (row.error !== undefined && exitCode !== exitCodes.valid);
+    (row.exit_code !== exitCodes.valid && kindOfRun(row) !== "inconclusive") ||
+    (row.error !== undefined && exitCode !== exitCodes.valid);
   const rows = summary.results.filter((row) => summary.hunt === null || mattersInHunt(row));
   const rank = ({ exit_code: code }: SummaryRow): number => worstFirst.indexOf(code);
   const runs = rows

@@ -7,7 +7,7 @@ import type { DecidedLogs } from "./decided-logs.js";
 import { describeViolation } from "../explain/describe-violation.js";
 import { missingWrites, completeUntilNs, type MissingWrites } from "../explain/log-evidence.js";
 import { hasKey, keysWritten, touchedKeys } from "../common/access.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
+import { windowSince, resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 const maxListedOperations = 20;
 /** The functions that must be in the log. A system may answer any other, such as a read, without logging it. */
@@ -76,6 +76,7 @@ function lostWriteViolation(
     operations: among.slice(0, maxListedOperations),
     evidence: "decided-log",
     timeNs: candidates[0]?.returnNs ?? null,
+    window: windowSince(candidates[0]?.callNs ?? 0),
     fingerprint: "lost write/acknowledged/missing",
   } as const;
   return describeViolation(violation, operationsOnKey);

@@ -9,6 +9,7 @@ import { checkMonotonic } from "./monotonic.js";
 import { checkStats } from "./stats.js";
 import { splitByKey } from "../common/keys.js";
 import { historyOf } from "../testing/events-of.js";
+import { windowSince } from "../common/verdict.js";
 
 const oneGroup = { groupOfKey: () => 0, gaps: [] };
 
@@ -245,6 +246,7 @@ test("acknowledged: writes that are surely missing come first", () => {
         operations: [2, 0, 1],
         evidence: "decided-log",
         timeNs: 3000000000,
+        window: windowSince(2e9),
         fingerprint: "lost write/acknowledged/missing",
       },
     ],
@@ -271,6 +273,7 @@ test("acknowledged: one write", () => {
         operations: [0],
         evidence: "decided-log",
         timeNs: 1000000000,
+        window: windowSince(0),
         fingerprint: "lost write/acknowledged/missing",
       },
     ],
@@ -306,6 +309,7 @@ test("acknowledged: two of two, and no more than twenty are named", () => {
         operations: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19],
         evidence: "decided-log",
         timeNs: 500000000,
+        window: windowSince(0),
         fingerprint: "lost write/acknowledged/missing",
       },
     ],

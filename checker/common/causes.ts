@@ -149,6 +149,17 @@ export const causes = {
     meaning: "A node was restarted or logged a panic, and never served clients afterwards.",
     advice: "minos logs shows why that node did not come back; if it only needs more time, raise --recovery-bound",
   },
+  overdue: {
+    owner: "system",
+    code: "not-settled",
+    meaning:
+      "Work, an election, a replica or a client made no progress for as long as Minos waited without any fault. " +
+      "That breaks no bound that you have stated, so it may only be late. The report tells its story, and `minos " +
+      "shrink` and `minos ci add` accept the run.",
+    advice:
+      "state how long the system may take, with --recovery-bound or `x-minos.recovery_bound`; Minos then waits " +
+      "that long, and reports a violation if it was in vain",
+  },
   "stopped-working": {
     owner: "system",
     code: "not-settled",

@@ -4,7 +4,7 @@
 // adds the missing fields to make a `CheckerResult`. A `Verdict` combines the results of all checkers: a violation
 // outranks unknown, and unknown outranks valid. Wherever a field here is a number that names an operation, it is that
 // operation's `index`.
-import type { JsonValue, Operation, RunSpeed } from "../../history/index.js";
+import type { JsonValue, Operation, RunSpeed, TrialMark } from "../../history/index.js";
 import { unknownReason, type Cause, type Owner } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
@@ -88,6 +88,25 @@ export interface Explanation {
   readonly weaker: WeakerModels;
 }
 
+/** The time in which the cause of a violation must lie. checker/explain/window.ts explains it. */
+export interface CauseWindow {
+  /** The call of the first operation that is involved, or the last moment at which all was known to be well. */
+  readonly fromNs: number;
+  /** The first fault that was active at this time or later fits best. */
+  readonly likelyNs: number;
+  /** The moment by which the damage was done. The violation may have become certain much later. */
+  readonly toNs: number;
+  /** The trials whose faults fit the window, in their order. Only the verdict of a run with trials has them. */
+  readonly trials?: readonly TrialMark[];
+}
+
+/** The window of a write that is missing at the end of the history, and that nobody has looked for in between. */
+export const windowSince = (fromNs: number): CauseWindow => ({
+  fromNs,
+  likelyNs: fromNs,
+  toNs: Number.MAX_SAFE_INTEGER,
+});
+
 /** One thing that went wrong, with what a person needs to see why. */
 export interface Violation {
   readonly class: ViolationClass;
@@ -139,15 +158,14 @@ export interface Violation {
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a crash: the line of the node's log that most likely says why. Absent if the node gave no reason. */
   readonly logLine?: string;
-  /** The trial of `happenedByNs`, or else of `timeNs` (docs/faults.md#trials). The cause may lie in an earlier one. */
-  readonly trial?: { readonly trial: number; readonly family: string };
+  /** The trial that fits best among those of `window` (docs/faults.md#trials). */
+  readonly trial?: TrialMark;
   /** When the violation became certain. The report jumps to this time. */
   readonly timeNs: number | null;
-  /**
-   * When the damage was probably done, if that was long before `timeNs`. A lost effect is certain only at the end of the
-   * run, but it was due when the ids after it had their effects. This time guides the reader, and proves nothing.
-   */
-  readonly happenedByNs?: number;
+  /** Where the cause must lie. A checker gives it if its operations do not tell, and `judge` adds it otherwise. */
+  readonly window?: CauseWindow;
+  /** How often the checker has seen this class in the run, if it lists only some of the cases. */
+  readonly count?: number;
   /** `class/checker/shape`, such as "unavailable/catch-up/replica". Repeats of one bug have equal fingerprints. */
   readonly fingerprint: string;
 }
@@ -209,6 +227,8 @@ export interface UnknownReason {
   readonly advice?: string;
   /** The entry in the user's list of known bugs that explains this reason, as in `Violation`. */
   readonly known?: NonNullable<Violation["known"]>;
+  /** With the cause `overdue`: what was seen, in the form of a violation, so that it can be reported and shrunk. */
+  readonly suspected?: Violation;
   /** With the cause `needs-normal-speed`: the violation or the suspicion that would have counted at normal speed. */
   readonly withheld?: {
     /** The class of the violation, or the cause of the suspicion. */
@@ -217,6 +237,24 @@ export interface UnknownReason {
     /** False if it was withheld only because the system has promised nothing about speed. */
     readonly dependsOnTime: boolean;
   };
+}
+
+/** The reason for something that would be a violation if the system had promised to do it in time. */
+export const overdueReason = (suspected: Violation, message: string): UnknownReason => ({
+  ...unknownReason("overdue", message),
+  suspected,
+});
+
+/**
+ * What a report tells of a run, and what its repeats look for: its violations, or else what its decisive reason
+ * suspects.
+ */
+export function failuresOf<Seen = Violation>(run: {
+  readonly violations?: readonly Seen[] | undefined;
+  readonly unknown?: readonly UnknownReason[] | undefined;
+}): readonly (Seen | Violation)[] {
+  const { violations = [], unknown: [reason] = [] } = run;
+  return violations.length > 0 || reason?.suspected === undefined ? violations : [reason.suspected];
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */

@@ -29,6 +29,9 @@ const severityOfClass: Readonly<Record<string, number>> = {
   "protocol error": 2,
   crash: 1,
   unavailable: 0,
+  "stuck work": 0,
+  "stuck replica": 0,
+  "no leader": 0,
 };
 
 /**

@@ -14,6 +14,7 @@ function runWith(
   calls: readonly Partial<ServiceCall>[],
   outcome: EffectsAwaited["outcome"] | null = "stopped",
   promise: Partial<EffectsPromise> = {},
+  wait: Partial<EffectsAwaited> = {},
 ): Recorded {
   const operations = [first, second].map((id, index) =>
     operation(index, "submit", id, null, index * secondNs, (index + 0.5) * secondNs, { process: index, node: "api" }),
@@ -36,7 +37,7 @@ function runWith(
       type: "runner",
       time: 40 * secondNs,
       what: "effects-awaited",
-      detail: { outcome, bound_ms: 30_000 },
+      detail: { outcome, bound_ms: 30_000, ...wait },
     });
   return { mode: "run", initial: null, faults: [], operations, events };
 }
@@ -67,14 +68,14 @@ test("an id that shares its idempotency key with another one is lost, and the me
 test("a lost id was due when the id after it had its effect, long before its loss was certain", () => {
   const { violations } = checker.check(runWith([{ ids: [second] }]));
 
-  expect(violations).toMatchObject([{ timeNs: 40 * secondNs, happenedByNs: 2 * secondNs }]);
+  expect(violations).toMatchObject([{ timeNs: 40 * secondNs, window: { toNs: 2 * secondNs } }]);
   expect(violations?.[0]?.message).toContain("A later id on its key had its effect by 2.000 s.");
 });
 
 test("an id was not lost before the last call that named it", () => {
   const { violations } = checker.check(runWith([{ ids: [second] }, { result: "repeat" }]));
 
-  expect(violations).toMatchObject([{ happenedByNs: 3 * secondNs }]);
+  expect(violations).toMatchObject([{ window: { toNs: 3 * secondNs } }]);
 });
 
 test("one call that names several ids is an effect of each, and a number that nobody submitted is ignored", () => {
@@ -158,4 +159,27 @@ test("the check of a growing history reports a duplicate, and never a loss", () 
   const { violations } = checker.checkPrefix?.(runWith([{}, {}])) ?? {};
 
   expect(violations).toMatchObject([{ class: "duplicate effect" }]);
+});
+
+test("without a stated bound, a missing effect is only overdue, unless the client has no work left", () => {
+  const judged = (outcome: EffectsAwaited["outcome"]) =>
+    checker.check(runWith([{}], outcome, {}, { is_bound_assumed: true }));
+
+  expect(judged("stopped")).toMatchObject({
+    valid: "unknown",
+    unknown: [{ cause: "overdue", suspected: { class: "overdue effect" } }],
+  });
+  expect(judged("no-work-left")).toMatchObject({ valid: false, violations: [{ class: "lost effect" }] });
+});
+
+test("the window of a duplicate ends at the call whose answer was lost, however late the retry comes", () => {
+  const { violations } = checker.check(runWith([{ trouble: "lose-answer" }, { ids: [second] }, {}]));
+
+  expect(violations).toMatchObject([{ timeNs: 4 * secondNs, window: { toNs: 2 * secondNs } }]);
+});
+
+test("a violation says how many effects it stands for", () => {
+  const { violations } = checker.check(runWith([{ ids: [first, second] }, { ids: [first, second] }]));
+
+  expect(violations?.[0]?.message).toMatch(/^2 of 2 effects happened more than once\./);
 });

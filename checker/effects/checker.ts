@@ -8,18 +8,27 @@
 //   its first effect comes first. Refused submits do not count.
 //
 // An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
-// only if the run has waited for it on a healed system, and has recorded that (run/execute/late-effects.ts).
+// only if the run has waited for it on a healed system (run/execute/late-effects.ts), and either for a bound that the
+// user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
 import { plural } from "../../common/index.js";
-import { runnerEvents, type HistoryEvent, type Operation, type TimeNs } from "../../history/index.js";
+import {
+  filter,
+  runnerEvents,
+  type HistoryEvent,
+  type Operation,
+  type RunnerEvent,
+  type TimeNs,
+} from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
+import { startOfPhase } from "../common/events.js";
 import { FinalReadRule, isMarkedAsFinal } from "../common/final-reads.js";
 import type { Recorded } from "../common/judge-input.js";
 import { listsOf } from "../common/packed-run.js";
 import { answers, isNotNull, shapedModel, takes } from "../common/shapes.js";
 import { canonical, getOrCreate } from "../common/values.js";
-import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import { overdueReason, resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { maxShown } from "../objects/common.js";
-import { Explainer, modelName, type FirstEffect } from "./explain.js";
+import { Explainer, isOnlyOverdue, modelName, type FirstEffect } from "./explain.js";
 import {
   effectsIn,
   firstPossibleSubmit,
@@ -71,14 +80,14 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
     const { id } = occurrence;
     const submission = submissions.find(id, sequence.listing);
     if (submission === undefined || submission.submits[0].callNs > (sequence.listing?.returnNs ?? Infinity)) {
-      findings.add("unexpected", id, () => explainer.neverSubmitted(sequence, occurrence));
+      findings.add("value from nowhere", id, () => explainer.neverSubmitted(sequence, occurrence));
       continue;
     }
 
     const first = firstById.get(id);
     if (first !== undefined) {
       if (promise.delivery !== "at-least-once")
-        findings.addIfCertain("duplicated", id, [first, occurrence], () =>
+        findings.addIfCertain("duplicate effect", id, [first, occurrence], () =>
           explainer.duplicate(sequence, submission, first, occurrence),
         );
       continue;
@@ -88,7 +97,9 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
     // The effect of a refused submit has no right place in the order, so the other ids are not compared with it.
     const seenNs = occurrence.call?.timeNs ?? sequence.listing?.returnNs ?? Infinity;
     if (isRefusedUntil(submission, seenNs))
-      findings.addIfCertain("refused", id, [occurrence], () => explainer.refused(sequence, submission, occurrence));
+      findings.addIfCertain("effect of a refused submit", id, [occurrence], () =>
+        explainer.refused(sequence, submission, occurrence),
+      );
     else firstEffects.push({ submission, occurrence });
   }
 
@@ -109,7 +120,7 @@ function judgeOrder(
     const latest = latestByKey.get(submission.key);
     const latestCallNs = latest === undefined ? -Infinity : firstPossibleSubmit(latest.submission).callNs;
     if (latest !== undefined && (submission.accepted?.returnNs ?? Infinity) < latestCallNs)
-      findings.addIfCertain("reordered", submission.id, [occurrence, latest.occurrence], () =>
+      findings.addIfCertain("reordered effect", submission.id, [occurrence, latest.occurrence], () =>
         explainer.reordered(sequence, effect, latest),
       );
     if (firstPossibleSubmit(submission).callNs > latestCallNs) latestByKey.set(submission.key, effect);
@@ -120,10 +131,10 @@ const othersOf = (run: Recorded): readonly HistoryEvent[] => listsOf(run).others
 
 function judgeSequences(run: Recorded) {
   const effects = effectsIn(listsOf(run).operations, othersOf(run));
-  const explainer = new Explainer(effects, run.clock);
+  const explainer = new Explainer(effects, run.clock, othersOf(run));
   const findings = new Findings();
   for (const sequence of effects.sequences) judgeSequence(sequence, effects, explainer, findings);
-  return { effects, explainer, findings };
+  return { effects, findings };
 }
 
 /** A reason why the effects could not be seen well enough. */
@@ -179,15 +190,32 @@ function isLastAnswerOutdated({ listing }: MissingEffect, effects: Effects): boo
   );
 }
 
-/** Why the accepted ids without an effect may still get one, or null if they are lost. */
-function doubtOfLoss(run: Recorded): string | null {
-  const others = othersOf(run);
-  const isRunOfMinos = others.some(({ type }) => type === "phase");
-  const outcome = runnerEvents(others, "effects-awaited").at(-1)?.detail.outcome;
+type Awaited = RunnerEvent<"effects-awaited"> | undefined;
+
+/** The first wait that was in vain, or else the one after the final reads. What Minos did later may have freed the work. */
+function decisiveWaitOf(others: readonly HistoryEvent[]): Awaited {
+  const waits = runnerEvents(others, "effects-awaited");
+  const finalReadsNs = startOfPhase(others, "final-read") ?? Infinity;
+  return waits.find(({ detail }) => detail.outcome !== "arrived") ?? waits.findLast(({ time }) => time >= finalReadsNs);
+}
+
+/** The effects as they were at the end of a wait. */
+function effectsAt(run: Recorded, timeNs: TimeNs): Effects {
+  const operations = filter(listsOf(run).operations, ({ callNs }) => callNs <= timeNs);
+  return effectsIn(
+    operations,
+    othersOf(run).filter((event) => event.type === "header" || event.time <= timeNs),
+  );
+}
+
+/** Why the accepted ids without an effect may still get one, or null if the wait for them was complete. */
+function doubtOfLoss(run: Recorded, awaited: Awaited): string | null {
+  const isRunOfMinos = othersOf(run).some(({ type }) => type === "phase");
+  const outcome = awaited?.detail.outcome ?? "arrived";
 
   if (run.isUnsettled === true) return "the system had not recovered from its faults";
   if (outcome === "still-arriving") return "effects were still arriving, so a lower --rate may leave less of a backlog";
-  return isRunOfMinos && outcome !== "stopped" ? "the run ended before it had waited for them" : null;
+  return isRunOfMinos && outcome === "arrived" ? "the run ended before it had waited for them" : null;
 }
 
 function unmarkedReason(run: Recorded, finding: string): UnknownReason {
@@ -195,44 +223,94 @@ function unmarkedReason(run: Recorded, finding: string): UnknownReason {
   return { ...unknownReason("final-reads-missing", `${finding}, but no later listing is marked as final`), advice };
 }
 
+/** How the count of each class continues "18 of 405 effects". */
+const countPhrases: Readonly<Record<string, string>> = {
+  "lost effect": "were lost",
+  "overdue effect": "are overdue",
+  "duplicate effect": "happened more than once",
+  "reordered effect": "came out of order",
+};
+
+const describeCount = (name: string, count: number, total: number): string =>
+  `${count} of ${plural(Math.max(count, total), "effect")} ${countPhrases[name] ?? "had no accepted submit"}`;
+
+/** A verdict lists only the first few ids, so each of its violations says how many there are. */
+function withCount(violation: Violation, count: number, total: number): Violation {
+  if (count < 2) return violation;
+  return { ...violation, count, message: `${describeCount(violation.class, count, total)}. ${violation.message}` };
+}
+
+const acceptedCountOf = ({ submissions }: Effects): number =>
+  submissions.all.filter(({ accepted }) => accepted !== null).length;
+
+interface Losses {
+  readonly violations?: readonly Violation[];
+  readonly unknown?: readonly UnknownReason[];
+}
+
+/** The accepted ids that had no effect when the wait for them ended, and whether some listing had to be complete. */
+function missingAfter(awaited: Awaited, run: Recorded, effects: Effects) {
+  const isFinal = (listing: Operation): boolean =>
+    isMarkedAsFinal(listsOf(run), listing) || listing.callNs >= (awaited?.detail.began_ns ?? Infinity);
+  const hasMarks = effects.sequences.some(({ listing }) => listing !== null && isFinal(listing));
+  return { hasMarks, missing: missingEffects(effects, (listing) => !hasMarks || isFinal(listing)) };
+}
+
+function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited): Losses {
+  const { missing, hasMarks } = missingAfter(awaited, run, effects);
+  if (missing.length === 0) return {};
+
+  const finding = `${plural(missing.length, "accepted id")} had no effect`;
+  const provable = missing.filter(
+    ({ listing }) => effects.promise.source === "service" || (listing !== null && hasMarks),
+  );
+  const lost = provable.filter((loss) => !isLastAnswerOutdated(loss, effects));
+  const doubt =
+    doubtOfLoss(run, awaited) ?? (provable.length > 0 && lost.length === 0 ? "the last listings failed" : null);
+  if (doubt !== null) return { unknown: [unknownReason("not-settled", `${finding}, but ${doubt}`)] };
+
+  const explainer = new Explainer(effects, run.clock, othersOf(run));
+  const total = acceptedCountOf(effects);
+  const violations = lost
+    .slice(0, maxShown)
+    .map((loss) => withCount(explainer.lost(loss, awaited), lost.length, total));
+
+  const [first] = violations;
+  if (first === undefined) return { unknown: [unmarkedReason(run, finding)] };
+  if (!isOnlyOverdue(awaited?.detail)) return { violations };
+  return { unknown: [overdueReason(first, `${finding}, and no bound says that they are lost`)] };
+}
+
 function check(run: Recorded): CheckerResult {
-  const { effects, explainer, findings } = judgeSequences(run);
-  const { promise, submissions, sequences } = effects;
+  const { effects, findings } = judgeSequences(run);
+  const { promise, sequences } = effects;
+  const accepted = acceptedCountOf(effects);
+  const violations = findings.violations.map((violation) =>
+    withCount(violation, findings.count(violation.class), accepted),
+  );
+
   const hasEffects = sequences.some(({ occurrences }) => occurrences.length > 0);
   const unknown = doubtsOfCalls(effects, findings);
   if (!hasEffects) unknown.push(noEffectReason(effects));
 
-  const isFinal = (listing: Operation): boolean => isMarkedAsFinal(listsOf(run), listing);
-  const hasMarks = sequences.some(({ listing }) => listing !== null && isFinal(listing));
-  const missing = missingEffects(effects, (listing) => !hasMarks || isFinal(listing));
-
-  const hasSeenEffects = hasEffects && unreadCallsOf(effects).length === 0;
-  if (hasSeenEffects && promise.delivery !== "at-most-once" && missing.length > 0) {
-    const provable = missing.filter(({ listing }) => promise.source === "service" || (listing !== null && hasMarks));
-    const isOutdated = (loss: MissingEffect): boolean => isLastAnswerOutdated(loss, effects);
-    const doubt =
-      doubtOfLoss(run) ?? (provable.length > 0 && provable.every(isOutdated) ? "the last listings failed" : null);
-    const awaited = runnerEvents(othersOf(run), "effects-awaited").at(-1);
-    const finding = `${plural(missing.length, "accepted id")} had no effect`;
-
-    if (doubt !== null) unknown.push(unknownReason("not-settled", `${finding}, but ${doubt}`));
-    else if (provable.length === 0) unknown.push(unmarkedReason(run, finding));
-    else {
-      for (const loss of provable.filter((candidate) => !isOutdated(candidate)))
-        findings.add("lost", loss.submission.id, () => explainer.lost(loss, awaited));
-    }
+  const awaited = decisiveWaitOf(othersOf(run));
+  if (hasEffects && unreadCallsOf(effects).length === 0 && promise.delivery !== "at-most-once") {
+    const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
+    const losses = judgeLosses(run, isBetweenTrials ? effectsAt(run, awaited.time) : effects, awaited);
+    violations.push(...(losses.violations ?? []));
+    unknown.push(...(losses.unknown ?? []));
   }
 
-  const accepted = submissions.all.filter((submission) => submission.accepted !== null).length;
+  const { missing } = missingAfter(awaited, run, effects);
   const counts = {
     accepted,
     without_effect: missing.length,
-    duplicated: findings.count("duplicated"),
-    reordered: findings.count("reordered"),
+    duplicated: findings.count("duplicate effect"),
+    reordered: findings.count("reordered effect"),
   };
   const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}`;
   const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.`;
-  return { ...resultOf(modelName, findings.violations, counts, unknown), message };
+  return { ...resultOf(modelName, violations, counts, unknown), message };
 }
 
 export const effectsModel = shapedModel(
@@ -243,5 +321,9 @@ export const effectsModel = shapedModel(
     checkPrefix: (run) => resultOf(modelName, judgeSequences(run).findings.violations),
     traits: { provesWrite: ({ function: name }) => name === "submit" },
   },
-  { submit: takes(isNotNull, "an id"), effects: answers((ids) => ids === null || Array.isArray(ids), "a list of ids") },
+  {
+    submit: takes(isNotNull, "an id"),
+    effects: answers((ids) => ids === null || Array.isArray(ids), "a list of ids"),
+    settled: answers((answer) => typeof answer === "boolean", "true or false"),
+  },
 );

@@ -1,11 +1,11 @@
 // Words the violations of the model `effects`. Each message says what happened to one id: when it was submitted, and
 // which calls or listings show its effects. A hint follows where the evidence points to a remedy.
 import { formatDuration } from "../../common/index.js";
-import type { Operation, RunnerEvent } from "../../history/index.js";
+import type { EffectsAwaited, HistoryEvent, Operation, RunnerEvent } from "../../history/index.js";
 import { violationAt, type Violation, type ViolationClass } from "../common/verdict.js";
 import { seconds, type Clock } from "../explain/moments.js";
 import { clientOf, describeWith } from "../objects/common.js";
-import { overtakingOf, type Overtaking } from "./overtaking.js";
+import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";
 import {
   firstPossibleSubmit,
   type Effects,
@@ -73,10 +73,37 @@ function describeOvertaking({ count, timeNs }: Overtaking): string {
     : `Of ${count} ids that followed it on its key, most had their effects by ${seconds(timeNs)}.`;
 }
 
+/** Whether the missing effects may only be late, because neither the user nor the client has ruled that out. */
+export const isOnlyOverdue = (awaited: EffectsAwaited | undefined): boolean =>
+  awaited?.outcome === "stopped" && awaited.is_bound_assumed === true;
+
+/** The class of a missing effect, and the sentences on why Minos has stopped waiting for it. */
+function describeWait(awaited: EffectsAwaited | undefined) {
+  if (awaited === undefined) return { name: "lost effect", wait: "", hints: [] };
+  if (awaited.outcome === "no-work-left")
+    return {
+      name: "lost effect",
+      wait: " All faults were healed, and the client said that no work was left.",
+      hints: [],
+    };
+
+  const bound = formatDuration(awaited.bound_ms);
+  const wait = ` All faults were healed, and no further effect had arrived for ${bound}.`;
+  if (isOnlyOverdue(awaited)) {
+    const hint =
+      "It may only be late. To decide that, state --recovery-bound, or give the client the function settled.";
+    return { name: "overdue effect", wait, hints: [hint] };
+  }
+
+  const hint = `If the application may take longer than ${bound} to try again, raise --recovery-bound.`;
+  return { name: "lost effect", wait, hints: [hint] };
+}
+
 export class Explainer {
   constructor(
     private readonly effects: Effects,
     private readonly clock: Clock | undefined,
+    private readonly events: readonly HistoryEvent[],
   ) {}
 
   duplicate({ listing }: EffectSequence, submission: Submission, first: Occurrence, second: Occurrence): Violation {
@@ -84,7 +111,7 @@ export class Explainer {
       const evidence =
         first.call !== undefined && second.call !== undefined
           ? `The outside service carried it out twice: for ${describeCall(first.call)}, and again for ${describeCall(second.call)}.`
-          : `${this.#listed(listing, at)} had it twice.`;
+          : `${this.#listed(listing, at)} had it twice.${this.#disturbance(submission)}`;
       return `${describeSubmits(submission, at)} ${evidence}`;
     };
 
@@ -94,10 +121,19 @@ export class Explainer {
         ? ["The option resubmit says that the application recognises an id that it already has."]
         : []),
     ];
-    return this.#violation("duplicate effect", submission.submits, listing, second.call?.timeNs, message, hints);
+    const violation = this.#violation(
+      "duplicate effect",
+      submission.submits,
+      listing,
+      second.call?.timeNs,
+      message,
+      hints,
+    );
+    return { ...violation, window: windowOfDuplicate(this.effects, submission, violation.timeNs ?? 0, this.events) };
   }
 
-  refused({ listing }: EffectSequence, { id, submits }: Submission, { call }: Occurrence): Violation {
+  refused({ listing }: EffectSequence, submission: Submission, { call }: Occurrence): Violation {
+    const { id, submits } = submission;
     const [first] = submits;
     const message = (at: At): string => {
       const error = first.error == null ? "" : ` (${first.error})`;
@@ -111,7 +147,8 @@ export class Explainer {
     const hint =
       "If that error leaves open whether the id was stored, the client must answer with the outcome `unknown` instead of `fail`.";
     const refusals = submits.filter(({ outcome }) => outcome === "fail");
-    return this.#violation("effect of a refused submit", refusals, listing, call?.timeNs, message, [hint]);
+    const violation = this.#violation("effect of a refused submit", refusals, listing, call?.timeNs, message, [hint]);
+    return { ...violation, window: windowUntil(submission, first.returnNs ?? first.callNs) };
   }
 
   reordered({ listing }: EffectSequence, overtaken: FirstEffect, overtaker: FirstEffect): Violation {
@@ -128,7 +165,8 @@ export class Explainer {
         return `${order} ${this.#listed(listing, at)} had them the other way round.`;
       return `${order} But ${laterId} had its effect first, with ${describeCall(earlyCall)}, and ${earlierId} only with ${describeCall(lateCall)}.`;
     };
-    return this.#violation("reordered effect", [later, earlier], listing, lateCall?.timeNs, message);
+    const violation = this.#violation("reordered effect", [later, earlier], listing, lateCall?.timeNs, message);
+    return { ...violation, window: windowUntil(overtaken.submission, earlyCall?.timeNs ?? violation.timeNs ?? 0) };
   }
 
   neverSubmitted({ listing }: EffectSequence, { id }: Occurrence): Violation {
@@ -143,33 +181,26 @@ export class Explainer {
     // The history of another tool may count lines, which must not be told as seconds.
     const overtaken = overtaking === null || awaited === undefined ? "" : ` ${describeOvertaking(overtaking)}`;
 
-    const lastCall = this.effects.calls.findLast(({ ids }) => ids.includes(Number(submission.id)));
-    const bound = formatDuration(awaited?.detail.bound_ms ?? 0);
-    const wait =
-      awaited === undefined ? "" : ` All faults were healed, and no further effect had arrived for ${bound}.`;
+    const lastCall = callsOf(this.effects, submission).at(-1);
+    const { name, wait, hints } = describeWait(awaited?.detail);
 
     const evidenceOf = (at: At): string => {
-      if (listing !== null) return `${this.#listed(listing, at)} lacked it.`;
+      if (listing !== null) return `${this.#listed(listing, at)} lacked it.${this.#disturbance(submission)}`;
       if (lastCall === undefined) return "No call to the outside service ever named it.";
       return `The last call that named it was ${describeCall(lastCall)}${lastCall.result === "repeat" ? ", and had the idempotency key of an earlier call" : ""}.`;
     };
     const message = (at: At): string =>
       `${describeSubmits(submission, at)} It never had an effect. ${evidenceOf(at)}${overtaken}${wait}`;
 
-    const hint = `If the application may take longer than ${bound} to try again, raise --recovery-bound.`;
     const timeNs = listing === null ? awaited?.time : undefined;
-    const violation = this.#violation(
-      "lost effect",
-      submission.submits,
-      listing,
-      timeNs,
-      message,
-      awaited ? [hint] : [],
-    );
-    if (overtaking === null) return violation;
+    const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
+    return { ...violation, window: windowOfLoss(this.effects, missing, violation.timeNs ?? 0) };
+  }
 
-    // An application that still tried to cause the effect had not lost the id yet.
-    return { ...violation, happenedByNs: Math.max(overtaking.timeNs, lastCall?.timeNs ?? 0) };
+  /** A sentence on the last disturbed call that has named an id, with a space before it. Empty if there was none. */
+  #disturbance(submission: Submission): string {
+    const call = callsOf(this.effects, submission).findLast(({ trouble }) => trouble !== undefined);
+    return call === undefined ? "" : ` It was named by ${describeCall(call)}.`;
   }
 
   #listed(listing: Operation | null, at: At): string {

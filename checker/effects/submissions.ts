@@ -105,6 +105,7 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
   const failedListings: Operation[] = [];
 
   for (const operation of operations) {
+    if (operation.function === "settled") continue;
     if (operation.function === "submit") submissions.add(operation);
     else if (operation.outcome === "ok") listings.push(sequenceOfListing(operation));
     else failedListings.push(operation);

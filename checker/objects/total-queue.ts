@@ -11,7 +11,14 @@ import { listsOf } from "../common/packed-run.js";
 import { emptyList, isEnqueue } from "../common/model-traits.js";
 import { anyShape, isNotNull, shapedModel, takes } from "../common/shapes.js";
 import { show } from "../common/values.js";
-import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import {
+  resultOf,
+  violationAt,
+  windowSince,
+  type CheckerResult,
+  type UnknownReason,
+  type Violation,
+} from "../common/verdict.js";
 import { MentionsByValue } from "../engines/direct/mentions-by-value.js";
 import type { Clock } from "../explain/moments.js";
 import { subject } from "../explain/describe-claims.js";
@@ -62,7 +69,7 @@ const lossOf = ({ acknowledged, taken }: Message, clock?: Clock): Violation[] =>
       clock,
       (at) => `The ${subject(enqueue)} was acknowledged ${at(enqueue)}, but ${shortfall}.`,
     );
-    return violationAt("lost write", [name, "lost"], [enqueue], message);
+    return { ...violationAt("lost write", [name, "lost"], [enqueue], message), window: windowSince(enqueue.callNs) };
   });
 
 function unexpectedMessage(dequeue: Operation, clock?: Clock): Violation {

@@ -1,10 +1,11 @@
 // Judges and names the replicas that stay behind their group while the load runs.
 //
 // After each trial, a run waits until all replicas have caught up, and records those that do not
-// (run/execute/between-trials/catch-up.ts). Such a record has one of three meanings:
+// (run/execute/between-trials/catch-up.ts). Such a record has one of four meanings:
 //
 //   it stood still for the recovery bound, and its group went on  ►  the violation `unavailable`
 //   the same, but one of the exemptions of symptom.ts applies     ►  unknown
+//   the same, but the user has stated no bound                    ►  unknown
 //   it moved, or its group stood still too                        ►  a warning, because it may only be slow or idle
 //
 // A stuck replica can also cause an outage, because the next fault of another node then takes the majority. The node
@@ -13,7 +14,7 @@ import { plural } from "../../common/index.js";
 import { runnerEvents, type RunnerDetails, type TimeNs } from "../../history/index.js";
 import type { JudgeGroup } from "../common/judge-input.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { resultOf, systemViolation, withWarnings } from "../common/verdict.js";
+import { overdueReason, resultOf, systemViolation, withWarnings } from "../common/verdict.js";
 import type { CheckerResult, UnknownReason, Violation } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 import { whyNoViolation } from "./symptom.js";
@@ -54,8 +55,9 @@ export function checkLaggingReplicas(run: PackedRun): CheckerResult {
     const violation = violationOfLaggingReplica(detail, time, groups);
     const reason = whyNoViolation({ seen, doubt: null }, run);
     if (violation === null) warnings.push(seen);
-    else if (reason === null) violations.push(violation);
-    else unknown.push(reason);
+    else if (reason !== null) unknown.push(reason);
+    else if (detail.is_bound_assumed === true) unknown.push(overdueReason(violation, seen));
+    else violations.push(violation);
   }
   return withWarnings(resultOf("catch-up", violations, undefined, unknown), warnings);
 }

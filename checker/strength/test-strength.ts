@@ -1,9 +1,9 @@
 // Measures the test strength of a run. A history of ten operations, or one whose faults met no load, passes any
 // checker. So `measureStrength` takes the measures, and `missedRequirements` turns each missed requirement
 // (requirements.ts) into a reason for an unknown verdict.
-import { History } from "../../history/index.js";
+import { History, runnerEvents } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
-import { leaderChanges } from "../common/events.js";
+import { leaderChanges, startOfPhase } from "../common/events.js";
 import { toleratedMisses, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { boundOf, keepsBound, measurePart, measureRun, describeMeasure } from "./measure.js";
@@ -61,13 +61,31 @@ export function measureWorkload(input: StrengthInput): readonly Measure[] {
   ];
 }
 
-/** The plan's requirements, with lower minimums for what the system could not do while it had no quorum. */
-function requirementsAfterOutages({ requirements = {}, outages = noOutages }: StrengthInput): Partial<Requirements> {
+/** The share of the load's time in which Minos has let it rest, because it waited for the system to finish its work. */
+function restedShareOf({ others, endNs }: History): number {
+  const restedNs = runnerEvents(others, "checkpoint").reduce(
+    (sum, { time, detail }) => sum + time - detail.began_ns,
+    0,
+  );
+  return restedNs === 0 ? 0 : restedNs / (startOfPhase(others, "final-read") ?? endNs);
+}
+
+/** The plan's requirements, with lower minimums for what the system could not do without a quorum or without a load. */
+function requirementsAfterOutages(input: StrengthInput): Partial<Requirements> {
+  const { requirements = {}, outages = noOutages, history, faults } = input;
+  const loadedShare = 1 - restedShareOf(history);
+
   const lowered: Partial<Record<RequirementName, number>> = {};
   for (const name of requirementNames) {
     const minimum = requirements[name];
-    if (minimum !== undefined && requirementTable[name].excusesOutages === true)
-      lowered[name] = Math.ceil(minimum * (1 - outages.share));
+    if (minimum === undefined) continue;
+
+    if (requirementTable[name].excusesOutages === true)
+      lowered[name] = Math.ceil(minimum * (1 - outages.share) * loadedShare);
+    else if (name === "completed_share") lowered[name] = minimum * loadedShare;
+    // A rest may use up the time of further trials. But each fault that has begun must still be confirmed.
+    else if (name === "confirmed_faults" && faults.length < minimum)
+      lowered[name] = Math.max(1, faults.length, Math.round(minimum * loadedShare));
   }
   return { ...requirements, ...lowered };
 }

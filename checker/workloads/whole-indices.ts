@@ -110,7 +110,10 @@ export function inWholeHistory(result: CheckerResult, history: WorkloadHistory):
     ...result,
     workload,
     violations: result.violations.map(ofWhole),
-    unknown: result.unknown.map((reason) => reasonOfWorkload(reason, workload)),
+    unknown: result.unknown.map((reason) => ({
+      ...reasonOfWorkload(reason, workload),
+      ...(reason.suspected && { suspected: ofWhole(reason.suspected) }),
+    })),
     ...(message === undefined ? {} : { message: aboutWorkload(workload, message) }),
     ...(warnings && { warnings: warnings.map((warning) => `workload ${workload}: ${warning}`) }),
     ...(measures && { measures: measures.map((measure) => ({ ...measure, workload })) }),

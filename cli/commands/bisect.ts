@@ -148,5 +148,5 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
 
   for (const line of bisectLines(report)) terminal.out(line);
   terminal.document(bisectDocument(report));
-  return report.outcome.kind === "found" ? exitCodes.valid : exitCodes.unknown;
+  return report.outcome.kind === "found" && report.outcome.doubt === undefined ? exitCodes.valid : exitCodes.unknown;
 }

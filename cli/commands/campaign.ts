@@ -12,6 +12,7 @@ import { Option, type Command } from "commander";
 import {
   AdaptiveParallel,
   assertSameBuild,
+  codeUnderTest,
   BatchFolder,
   BatchRecord,
   campaignRunner,
@@ -292,7 +293,7 @@ async function prepareAll(
   options: CampaignOptions,
   campaign: Pick<Campaign, "plans" | "cells">,
 ): Promise<PreparedRuns> {
-  const builds = new Set<string | undefined>();
+  const plans: PreparedRun["plan"][] = [];
   let first: PreparedRun | null = null;
   let moduleError: ModuleError | null = null;
 
@@ -302,7 +303,7 @@ async function prepareAll(
       // The result is not needed here. The call throws if --freeze-for or --on-violation freeze does not fit the plan.
       freezeForMs(options, prepared.plan);
       first ??= prepared;
-      builds.add(prepared.plan.build ?? prepared.plan.system_version);
+      plans.push(prepared.plan);
     } catch (error) {
       // If a module fails to load, its runs will report that when they start. So the campaign is refused only if no run
       // at all can be prepared.
@@ -312,7 +313,7 @@ async function prepareAll(
   }
 
   if (first === null) throw moduleError ?? new UsageError("the campaign has no runs");
-  return { ...first, build: [...builds].filter(Boolean).join(",") || null };
+  return { ...first, build: (await codeUnderTest(plans)).id };
 }
 
 /** Creates the folder of a new campaign, and opens a session on it. */
@@ -417,6 +418,7 @@ export async function sessionOf(
   return {
     record,
     executable,
+    code: await codeUnderTest([prepared.plan]),
     runner: campaignRunner(work, { record, executable, note }),
     workers: fixedParallel ?? automatic,
     eventsTo: options.events,

@@ -106,7 +106,13 @@ export function composeSetup(flags: ComposeFlags, path: string) {
     /** The commands for the user to run next. */
     steps: language ? [...installSteps(directory), ...language.build, ...commands] : commands,
     /** The options for finding the roles of the services. */
-    options: { file: files, client: flags.client, profiles: flags.profile?.split(","), allow: flags.allow?.split(",") },
+    options: {
+      file: files,
+      client: flags.client,
+      profiles: flags.profile?.split(","),
+      allow: flags.allow?.split(","),
+      recoveryBound: flags.recoveryBound,
+    },
   };
 }
 

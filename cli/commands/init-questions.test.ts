@@ -13,7 +13,7 @@ async function answering(given: ClientChoice, ...lines: string[]) {
 }
 
 test("an answer is the number or the name of a choice", async () => {
-  expect((await answering({}, "2", " Go ")).choice).toEqual({ test: "effects", language: "go" });
+  expect((await answering({}, "2", " Go ", "")).choice).toEqual({ test: "effects", language: "go" });
 });
 
 test("what an option has given is not asked", async () => {
@@ -32,4 +32,10 @@ test("a wrong answer is asked again, and an empty one takes the first choice", a
 
 test("a user who wants no client is not asked for its language", async () => {
   expect((await answering({}, "nothing")).choice).toEqual({});
+});
+
+test("a test of effects asks for its bound until the answer is a duration", async () => {
+  const { choice } = await answering({ test: "effects", language: "go" }, "soon", "2 m");
+
+  expect(choice.recoveryBound).toBe("2m");
 });

@@ -1,6 +1,6 @@
 // What a user can test with a client that `minos init` writes, and the questions by which a terminal asks for it.
 import { createInterface } from "node:readline/promises";
-import { UsageError } from "../../common/index.js";
+import { orElse, parseDuration, UsageError } from "../../common/index.js";
 
 /** Each subject has templates in examples/client-scaffold/, in a folder of its name, and a guide in docs/. */
 export const subjects = {
@@ -19,6 +19,8 @@ export type LanguageName = (typeof languageNames)[number];
 export interface ClientChoice {
   readonly test?: Subject | undefined;
   readonly language?: LanguageName | undefined;
+  /** How long the application may take to finish its work after a fault, such as `30s`. */
+  readonly recoveryBound?: string | undefined;
 }
 
 /** Shows a prompt, and resolves to the line that the user types. */
@@ -33,7 +35,25 @@ export async function askForClient(given: ClientChoice, ask: Ask): Promise<Clien
 
   const languages = languageNames.map((name) => [name, ""] as const);
   const language = given.language ?? (await choose("In which language do you want the client?", languages, ask));
-  return { test, language };
+  return { test, language, ...(test === "effects" && { recoveryBound: await askForBound(ask) }) };
+}
+
+/** Repeats the question until the answer is a duration that a run takes. An empty answer states no bound. */
+async function askForBound(ask: Ask): Promise<string | undefined> {
+  let prompt = [
+    "After a fault, how long may an effect take at most, with all retries and leases? An example is 45s.",
+    "Minos calls a later effect lost. Without a bound, it can only call it overdue.",
+    "Your bound [none]: ",
+  ].join("\n");
+
+  for (;;) {
+    const answer = (await ask(prompt)).replaceAll(" ", "");
+    if (answer === "" || answer === "none") return undefined;
+
+    const boundMs = orElse(0, () => parseDuration(answer, "the bound"));
+    if (boundMs >= 1_000 && boundMs <= 600_000) return answer;
+    prompt = "Type a duration from 1s to 10m: ";
+  }
 }
 
 /** Repeats the question until the answer is the number or the name of a choice. An empty answer means the first. */

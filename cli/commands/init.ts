@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
-import { composeFileIn, writeRoles, type ComposeOptions } from "../../docker/compose/index.js";
+import { composeFileIn, writeRoles } from "../../docker/compose/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { packageInfo, UsageError } from "../../common/index.js";
 import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
@@ -105,7 +105,11 @@ async function withAnswers(flags: ComposeFlags, path: string, terminal: Terminal
  * Finds the role of each service of the compose file, writes the roles, and returns the lines to print. With `mayFail`,
  * a problem of usage or of the machine only becomes such a line, so that the other files are still written.
  */
-function findRoles(options: ComposeOptions, mayFail: boolean, terminal: Terminal): Promise<readonly string[]> {
+function findRoles(
+  options: Parameters<typeof writeRoles>[0],
+  mayFail: boolean,
+  terminal: Terminal,
+): Promise<readonly string[]> {
   const find = (signal: AbortSignal) => writeRoles(options, { signal, onProgress: terminal.err });
   return interruptible(terminal, "removing the services", find).catch((error: unknown) => {
     const { code, message, hint } = failureOf(error);

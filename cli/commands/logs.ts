@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { readReport } from "../../campaign/index.js";
-import type { Verdict } from "../../checker/index.js";
+import { failuresOf, type Verdict } from "../../checker/index.js";
 import { UsageError, orUsageError, parseDuration, plural } from "../../common/index.js";
 import {
   mergedLogs,
@@ -141,9 +141,11 @@ function storedVerdictOf(directory: RunDirectory): Verdict {
   return readStoredVerdict(directory);
 }
 
-/** The time of the earliest violation that has one. */
-function violationTime({ violations }: Verdict): number {
-  const times = violations.map(({ timeNs }) => timeNs).filter((timeNs) => timeNs !== null);
+/** The earliest time by which the damage of some violation was done. */
+function violationTime(verdict: Verdict): number {
+  const times = failuresOf(verdict).flatMap(({ timeNs, window }) =>
+    timeNs === null ? [] : Math.min(timeNs, window?.toNs ?? timeNs),
+  );
   if (times.length === 0)
     throw new UsageError(
       "--around violation: the run's verdict has no violation with a time",

@@ -1,17 +1,9 @@
 // minos replay for the folder of a run on real nodes. campaign/repro/trials/ repeats the find, and this file says what
 // came of that: the failure is still there, it is gone with a stated confidence, or nothing is known yet.
-import {
-  fixedConfidence,
-  inProcesses,
-  readFind,
-  replayFind,
-  type Find,
-  type Replayed,
-  type StoredRepro,
-} from "../../campaign/index.js";
+import { inProcesses, readFind, replayFind, type Find, type Replayed, type StoredRepro } from "../../campaign/index.js";
 import { formatDuration, plural } from "../../common/index.js";
 import { allowingCode, assertNoCode } from "../../plan/index.js";
-import { exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
+import { exitCodeOf, exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
 import { fromHere } from "../perform-run.js";
@@ -42,7 +34,7 @@ export async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFla
   });
 
   for (const line of replayedLines(replayed, { ...find, folder: repro.path })) terminal.out(line);
-  const exitCode = exitCodeOfReplay(replayed);
+  const exitCode = exitCodeOf(replayed);
   terminal.document(documentOf(replayed, find, exitCode));
   return exitCode;
 }
@@ -57,17 +49,12 @@ function withChanges(plan: Plan, { systemVersion, set, seed = plan.seed }: Repla
   };
 }
 
-function exitCodeOfReplay({ violated, confidence }: Replayed): ExitCode {
-  if (violated !== null) return exitCodes.violation;
-  return (confidence ?? 0) >= fixedConfidence ? exitCodes.valid : exitCodes.unknown;
-}
-
 const trialsOf = ({ attempts }: Replayed): number => attempts.reduce((sum, { trials }) => sum + trials.length, 0);
 
 export function replayedLines(replayed: Replayed, find: Pick<Find, "folder" | "plan" | "symptom">): readonly string[] {
   const { violated, withBug, attempts, end } = replayed;
   const tookMs = attempts.reduce((sum, attempt) => sum + attempt.tookMs, 0);
-  const unknownRuns = attempts.filter((attempt) => attempt.end === "unknown").length;
+  const unknownRuns = attempts.filter((attempt) => attempt.end === "unknown" || attempt.end === "suspect").length;
   const notCounted = unknownRuns === 0 ? "" : `, of which ${unknownRuns} had no verdict`;
   const ending = end === "interrupted" && violated === null ? "; interrupted: the same command goes on from here" : "";
 
@@ -92,13 +79,24 @@ function answerLines(replayed: Replayed, { folder, plan, symptom }: Pick<Find, "
   if (violated !== null)
     return folded("VIOLATION", `The failure did not come again, but another one did. ${violated.summary}`);
 
+  const suspects = replayed.attempts.filter(({ end }) => end === "suspect");
+  const [suspect] = suspects;
+  if (suspect !== undefined) {
+    const share = `${suspects.length} of ${plural(replayed.attempts.length, "run")}`;
+    const text = `The failure did not come again, but ${share} may have hidden it. ${suspect.summary}`;
+    return [
+      ...folded("UNKNOWN", text),
+      ...(suspect.report === null ? [] : [labelled("report", fromHere(suspect.report))]),
+    ];
+  }
+
   const clean = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
   const shrink = allowingCode(`minos shrink ${quoted(folder)}`, plan);
   if (confidence === null) {
     const text = `The failure did not come in ${clean}. That proves little, because nobody has measured how often it comes.`;
     return [...folded("UNKNOWN", text), labelled("advice", `where the system has the bug, run ${shrink}`)];
   }
-  if (confidence >= fixedConfidence)
+  if (replayed.valid === true)
     return folded("FIXED", `The bug is gone with ${percentAtLeast(confidence)} confidence, after ${clean}.`);
 
   const idleTrials = trialsOf(replayed) - counted.trials;

@@ -9,9 +9,12 @@
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
+  addUp,
   allRuns,
   argsOfLoad,
   assertTerminates,
+  countKinds,
+  kindOfRun,
   oneByOne,
   readRepro,
   realPlan,
@@ -20,10 +23,10 @@ import {
   retryCase,
   seedsFrom,
   unpackPlan,
-  violatedRuns,
-  withWatchdog,
   withSource,
+  withWatchdog,
   type ReplayFile,
+  type RunKind,
   type StoredRepro,
 } from "../../campaign/index.js";
 import { UsageError, plural } from "../../common/index.js";
@@ -354,12 +357,14 @@ async function replayOnRealCluster(
   );
 
   const runs: { readonly seed: number; readonly valid: Verdict["valid"]; readonly report: string }[] = [];
+  const kinds: RunKind[] = [];
   const rerun = `${rerunOfReplay(path, plan)} --on ${on}`;
   const runner = oneByOne(async (planToRun, seed) => {
     const beganMs = performance.now();
     const prepared = { ...storedTest({ ...planToRun, seed }, system), provenance: {}, rerun };
     const { verdict, directory, interrupted } = await performRun(prepared, results, terminal);
     if (interrupted) return null;
+    kinds.push(kindOfRun(verdict));
     runs.push({ seed, valid: verdict.valid, report: directory.reportFile });
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
     terminal.err(`try ${runs.length} of ${repeats}, ${seconds} s: ${verdict.summary}`);
@@ -377,6 +382,6 @@ async function replayOnRealCluster(
 
   for (const { report, valid } of runs) if (valid === false) terminal.out(`report   ${report}`);
   terminal.document({ replay: path, on, classes, ...rate, runs });
-  if (violatedRuns(tally) > 0) return exitCodes.violation;
-  return rate.unknown === rate.tries ? exitCodes.unknown : exitCodes.valid;
+  const valid = addUp(countKinds(kinds), { hasEnoughClean: tally.clean > 0, isCutShort: runs.length < repeats });
+  return exitCodeOf({ valid });
 }

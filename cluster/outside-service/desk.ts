@@ -6,7 +6,7 @@
 //   refuse        The call gets 503, and has no effect. The caller must try again.
 //   hold          The call gets no answer until the fault ends, which can outlast the lease of the calling worker.
 import type { ServiceCall, ServiceTrouble } from "../../history/index.js";
-import { isLookup, Ledger, type Decision, type ServiceAnswer, type ServiceRequest } from "./ledger.js";
+import { idsIn, isLookup, Ledger, type Decision, type ServiceAnswer, type ServiceRequest } from "./ledger.js";
 
 /** Sends an answer, or with null closes the connection without one. */
 export type Respond = (answer: ServiceAnswer | null) => void;
@@ -33,6 +33,8 @@ export class Desk {
   readonly ledger = new Ledger();
   /** Gets each call when its result is decided. */
   onCall: (call: ServiceCall) => void = () => undefined;
+  /** Gets each held call whose caller has given up. */
+  onAbandoned: (call: Pick<ServiceCall, "caller" | "ids">) => void = () => undefined;
 
   readonly #faults = new Set<ActiveFault>();
   /** How many calls all faults together have held. */
@@ -65,6 +67,11 @@ export class Desk {
 
     this.#record(this.ledger.accept(request), trouble);
     respond(null);
+  }
+
+  /** Notes that a caller has closed its connection before the service answered. */
+  abandon({ caller, target, body }: ServiceRequest): void {
+    this.onAbandoned({ caller, ids: idsIn(`${target} ${body ?? ""}`) });
   }
 
   #hits(fault: ActiveFault, request: ServiceRequest): boolean {

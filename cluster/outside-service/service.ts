@@ -85,7 +85,9 @@ export class OutsideService {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    let hasResponded = false;
     const respond: Respond = (answer) => {
+      hasResponded = true;
       if (answer === null) response.destroy();
       else response.writeHead(answer.status, { "content-type": "application/json" }).end(JSON.stringify(answer.body));
     };
@@ -101,7 +103,12 @@ export class OutsideService {
 
     if (caller === undefined || !isOwn)
       return respond({ status: 403, body: { status: `forbidden: keep the whole address in ${serviceUrlVariable}` } });
-    this.desk.take({ caller, method, target, headers, body }, respond);
+
+    const call = { caller, method, target, headers, body };
+    response.once("close", () => {
+      if (!hasResponded) this.desk.abandon(call);
+    });
+    this.desk.take(call, respond);
   }
 }
 

@@ -29,7 +29,7 @@ const watchMs = 10_000;
  * Rejects as `compose` does.
  */
 export async function writeRoles(
-  { file, client, ...choice }: ComposeOptions,
+  { file, client, recoveryBound, ...choice }: ComposeOptions & { readonly recoveryBound?: string | undefined },
   progress: ProgressOptions & { signal: AbortSignal },
 ) {
   const project = await readProject(file, choice);
@@ -40,9 +40,14 @@ export async function writeRoles(
   const path = minosFileOf(project.file);
   const { nodes, serve, exclude } = extensionOf(project.model, project.file);
   const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
+  const leftToUser = recoveryBound === undefined ? [] : [`add      recovery_bound: ${recoveryBound} to your x-minos`];
   if (existsSync(path))
-    return [...describeRoles(project.roles), `kept     ${path}; delete it to let Minos guess the roles again`];
-  if (hasStatedRoles) return [...describeRoles(project.roles), "kept     your x-minos"];
+    return [
+      ...describeRoles(project.roles),
+      `kept     ${path}; delete it to let Minos guess the roles again`,
+      ...leftToUser,
+    ];
+  if (hasStatedRoles) return [...describeRoles(project.roles), "kept     your x-minos", ...leftToUser];
 
   const described = await describeProjectClient(project, client ?? "", {});
   const observations = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
@@ -53,7 +58,7 @@ export async function writeRoles(
   });
 
   const roles = project.rolesAfter(observations);
-  writeFileSync(path, rolesFileText(roles, observations), { flag: "wx" });
+  writeFileSync(path, rolesFileText(roles, observations, recoveryBound), { flag: "wx" });
   return [...describeRoles(roles), `wrote    ${path}`];
 }
 
@@ -164,7 +169,11 @@ function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, ans
 }
 
 /** Returns the content of compose.minos.yml for these roles. */
-export function rolesFileText({ nodes, servers, client, reasons }: Roles, observations: ObservedServices): string {
+export function rolesFileText(
+  { nodes, servers, client, reasons }: Roles,
+  observations: ObservedServices,
+  recoveryBound?: string,
+): string {
   const entry = (name: string): string => {
     const { ports = [], dials = [], volumes = [] } = observations[name] ?? {};
     const facts = Object.entries({ "listens on": ports, "talks to": dials, "has a volume at": volumes });
@@ -178,11 +187,13 @@ export function rolesFileText({ nodes, servers, client, reasons }: Roles, observ
   const listOf = (names: readonly string[]): string => names.map(entry).join("");
   // In YAML, a key without entries would be null, and not an empty list.
   const emptyList = leftAlone.length === 0 ? " []" : "";
+  const bound = recoveryBound === undefined ? "# recovery_bound: 30s" : `recovery_bound: ${recoveryBound}`;
 
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
   # claims_durability: true # If a power cut must lose no acknowledged write. Without it, deep and hunts cut no power.
   # election_timeout: 10s # How long the system needs to replace a leader, if that is more than 2s. Faults last longer.
+  ${bound} # How long work may take after a fault. Without it, a missing effect is only overdue, and not lost.
   serve: # These get clients.\n${listOf(servers)}
   nodes: # These get faults.\n${listOf(nodes)}
   exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;

@@ -97,6 +97,9 @@ const runnerDetails: RunnerDetails = {
     trouble: "lose-answer",
   },
   "effects-awaited": { outcome: "arrived", bound_ms: 30_000 },
+  "abandoned-call": { caller: "n1", ids: [1_100_000_001] },
+  stalled: { of: "work", began_ns: 1, bound_ms: 30_000 },
+  checkpoint: { began_ns: 1, first_read: 0 },
   "resumed-session": { operation: 0, moved_from: "n2" },
   "server-replaced": { node: "n1", program: "postgres" },
   "rule-judged": {

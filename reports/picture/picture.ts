@@ -53,7 +53,8 @@ function messagesOf({ verdict }: ReportInput, story: Story | null): readonly str
   if (story !== null) {
     const total = verdict.violations.length;
     const told = sentencesOf(story).join(" ");
-    return total > 1 ? [told, `This is the first of ${plural(total, "violation")}.`] : [told];
+    const isCounted = verdict.violations[0]?.count !== undefined;
+    return total > 1 && !isCounted ? [told, `This is the first of ${plural(total, "violation")}.`] : [told];
   }
 
   const reasons = verdict.unknown.map(({ code, message }) => `${code}: ${message}`);

@@ -1,20 +1,17 @@
 // Chooses the part of a run that its story is about.
 //
-// Something has gone wrong after the last moment at which all was known to be well, and before the violation showed.
-// For a wrong answer, that moment is the previous answer on the same key through the same node. The story tells the
-// faults that acted between the two. If there are none, it tells the last one before, whose effect may have come late.
+// The checker gives each violation a window for its cause (checker/explain/window.ts). The story tells the faults from
+// the likeliest moment of that window to its end. If there are none, it tells the last one before, whose effect may have
+// come late.
 //
 //   faults     |-- A --|    |-- B --|         |-- C --|    |-- D --|
-//   answers                              right                  ✗ wrong
+//   window              from              likely                to
 //   the story                                 |-----------------|
 //
 // The steps of a sequence overlap and belong together. So the unit here is a single fault, or all faults of one series.
-//
-// A lost effect has no wrong answer. Its scene reaches from the submit until the effect was due. The faults that came
-// first after the submit matter most, so each fault counts by itself there, even if it is a step of a long series.
+// But if the damage was done long before it showed, the first faults matter most, and so each counts by itself.
 import { groupBy, type Violation } from "../../checker/index.js";
-import { isOnKey, outcomeOk } from "../encoding/columns.js";
-import { outageOf, spanOf } from "../viewer/src/facts.js";
+import { windowOf } from "../viewer/src/facts.js";
 import { faultsDuring, type FaultSpan, type Span } from "../viewer/src/faults.js";
 import { operationOf, type NamedOperation, type Run } from "../viewer/src/run.js";
 
@@ -50,28 +47,25 @@ export const endOf = (disturbance: Disturbance): number => Math.max(...disturban
 const isBackground = ({ record }: FaultSpan): boolean => record.spec.background === true;
 
 export function sceneOf(run: Run, violation: Violation): Scene {
-  const span = spanOf(run, violation);
-  const isLostEffect = violation.class === "lost effect";
-  const isAboutAnswer = violation.class !== "unavailable" && !isLostEffect;
+  const { likelyNs, toNs } = windowOf(run, violation);
+  const hasShownLate = toNs < (violation.timeNs ?? 0);
+  const isAboutAnswer = violation.class !== "unavailable" && !hasShownLate;
   const row = isAboutAnswer ? (violation.culprit ?? violation.operations.at(-1)) : undefined;
   const culprit = row === undefined ? null : operationOf(run, row);
   const foundKey = violation.key === null ? -1 : run.operations.keys.indexOf(JSON.stringify(violation.key));
   const keyIndex = foundKey < 0 ? null : foundKey;
 
-  const lastAnswerNs = row === undefined || keyIndex === null ? null : previousAnswerNs(run, row, keyIndex);
-  const lastWellNs = Math.min(span.fromNs, lastAnswerNs ?? outageOf(run, violation)?.fromNs ?? Infinity);
+  const span = { fromNs: Math.min(toNs, culprit?.callNs ?? (hasShownLate ? likelyNs : toNs)), toNs };
 
   const begun = faultsDuring(run.faults, -Infinity, span.toNs);
   // If backgrounds are all that has happened, they are the story.
   const foreground = begun.every(isBackground) ? begun : begun.filter((fault) => !isBackground(fault));
   const backgrounds = begun.filter((fault) => !foreground.includes(fault));
-  const all = isLostEffect ? foreground.map((fault) => [fault]) : groupedBySeries(foreground);
-  const sinceLastWell = all.filter((disturbance) => endOf(disturbance) >= lastWellNs);
+  const all = hasShownLate ? foreground.map((fault) => [fault]) : groupedBySeries(foreground);
+  const fitting = all.filter((disturbance) => endOf(disturbance) >= likelyNs);
   // A trial may disturb several groups at once. Faults of other groups are told only if the violation's own had none.
-  const inOwnGroup = sinceLastWell.filter((disturbance) =>
-    disturbance.some((fault) => mayMatterTo(violation, fault, run)),
-  );
-  const suspects = [inOwnGroup, sinceLastWell].find(({ length }) => length > 0) ?? all.slice(-1);
+  const inOwnGroup = fitting.filter((disturbance) => disturbance.some((fault) => mayMatterTo(violation, fault, run)));
+  const suspects = [inOwnGroup, fitting].find(({ length }) => length > 0) ?? all.slice(-1);
 
   const disturbances = firstFew(suspects);
   const fromNs = disturbances.length === 0 ? Math.max(0, span.fromNs - leadInNs) : startOf(disturbances[0] ?? []);
@@ -109,17 +103,4 @@ function firstFew(disturbances: readonly Disturbance[]): readonly Disturbance[] 
   return disturbances
     .slice(0, maxDisturbances)
     .filter((_, index) => index === 0 || faultCountUpTo(index) <= maxToldFaults);
-}
-
-/** The call of the last operation on the key that the same node had answered before `row` was called, or null. */
-function previousAnswerNs({ operations }: Run, row: number, keyIndex: number): number | null {
-  const { node, outcome, callNs, endNs } = operations;
-  const calledNs = callNs[row] ?? 0;
-
-  for (let earlier = row - 1; earlier >= 0; earlier -= 1) {
-    const isAnswered = outcome[earlier] === outcomeOk && (endNs[earlier] ?? Infinity) <= calledNs;
-    if (isAnswered && node[earlier] === node[row] && isOnKey(operations, earlier, keyIndex))
-      return callNs[earlier] ?? 0;
-  }
-  return null;
 }

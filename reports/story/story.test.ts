@@ -175,7 +175,8 @@ test("a fault between services is told with its links, and with the commands tha
 test("a lost effect is told with the first faults after its submit, and ends when it was due", () => {
   const churn = { kind: "pause", series: "churn" };
   const others = [30, 41, 42, 43, 44, 45, 49].flatMap((from, number) => fault(number, churn, ["n1"], from, from + 0.5));
-  const violation = { class: "lost effect", operations: [0], happenedByNs: 46 * second } as const;
+  const window = { fromNs: 40 * second, likelyNs: 40 * second, toNs: 46 * second };
+  const violation = { class: "lost effect", operations: [0], window } as const;
 
   const { faults, fromNs, toNs, text } = storyOfStaleRead({ others, violation });
 

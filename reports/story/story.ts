@@ -43,6 +43,18 @@ export const sentencesOf = ({ circumstances, outcome, opensWithOutcome, remarks 
 /** This many characters fill about ten lines on a phone. More would push the outcome off its first screen. */
 const maxOpeningLength = 360;
 
+/** Names the trial that fits the violation best, and says so if others fit too. */
+function describeTrials({ trial, window }: Violation): readonly string[] {
+  if (trial === undefined) return [];
+  const best = `trial ${trial.trial}${trial.family === "listed" ? "" : ` (${trial.family})`}`;
+
+  const [first, ...others] = window?.trials ?? [];
+  const last = others.at(-1);
+  if (first === undefined || last === undefined) return [`The times point to ${best}.`];
+  const range = `${first.trial} ${others.length === 1 ? "and" : "to"} ${last.trial}`;
+  return [`The times point to ${best}, but the trials ${range} ${others.length === 1 ? "both" : "all"} fit.`];
+}
+
 /** Null if the run has no violation. */
 export function storyOf(run: Run, logs: LogTable): Story | null {
   const violation: Violation | undefined = run.payload.verdict.violations[0];
@@ -60,6 +72,7 @@ export function storyOf(run: Run, logs: LogTable): Story | null {
     opensWithOutcome: circumstances.join(" ").length > maxOpeningLength,
     outcome: [...describeWrongAnswer(scene, group), outageOf(run, violation)?.message ?? []].flat(),
     remarks: [
+      ...describeTrials(violation),
       ...describeIndeterminate(scene, indeterminateWrites),
       ...describeMachine(scene),
       ...nameInLogs(violation, logs),

@@ -62,6 +62,7 @@ import type { WrittenOnce } from "./between-trials/written-once.js";
 import { BurstLoad } from "./load/burst-load.js";
 import { Bursts } from "./load/bursts.js";
 import { limitEndAfterViolation } from "./end-after-violation.js";
+import { questionsOnWork } from "./between-trials/progress.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
   /** Interrupts the run, which then heals its faults and stops its nodes. */
@@ -374,10 +375,13 @@ export class Execution {
       : null;
 
     const signatures = signaturesOf(this.input.workload);
+    const effects = workloads.find((running) => running.workload.awaitsEffects === true);
     const end = await performPhases({
       plan,
       system: { ...system, onlyLeaderServes },
       nodes: answering,
+      servers: nodes,
+      questionsOnWork: effects && questionsOnWork(system.functions, effects),
       groups: this.#watch.groups,
       statusOf: this.#watch.statusOf,
       recorder,

@@ -1,97 +1,118 @@
-// Waits for the effects that an application still owes at the end of a run (docs/applications.md).
+// Waits, while the load rests, for the effects that an application still owes (docs/applications.md). A run does so at
+// its end, and after each trial that has left work behind (between-trials/progress.ts).
 //
 // An outbox or a queue may have a long backlog after its faults, and a job of a killed worker returns only when its
 // lease has ended. So Minos waits as long as effects keep arriving, and gives up only when none has come for a bound:
 //
 //   heal    first effects of ids                          the bound
-//   |-------x--x-x---x-------x----x--x|-----------------------------------------|  stopped: the others are lost
+//   |-------x--x-x---x-------x----x--x|-----------------------------------------|  the others are lost or overdue
 //
 // A backlog also holds ids that nobody waits for: those of indeterminate submits, and those that a restarted consumer
 // sends once more. So each id on which the application is seen to work counts as progress, but only once, because an
 // application may try one id for ever.
 //
-// If nothing is owed, Minos still waits for a moment, because the return of such a job may cause a duplicate.
-import { effectsIn, missingEffects, type Effects } from "../../checker/index.js";
-import { runnerEvents, type EffectsAwaited, type History } from "../../history/index.js";
+// An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
+// bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
+import { runnerEvents, type Bound, type EffectsAwaited, type History, type Stall } from "../../history/index.js";
+import { backlogOf, calmSinceNs, isSettledSince } from "./backlog.js";
+import type { Recording } from "./recording.js";
 
 export interface LateEffectsOptions {
   readonly history: History;
-  readonly recoveryBoundMs: number;
+  readonly recording: Pick<Recording, "record" | "nowNs">;
+  readonly bound: Bound;
   /** How long a worker may keep a job without a sign of life, if the user has said so. */
   readonly leaseMs: number | undefined;
-  readonly nowMs: () => number;
+  /** At the end of a run, the wait also gives the job of a lost worker the time to return, and to cause a duplicate. */
+  readonly isLast: boolean;
   readonly delay: (ms: number) => Promise<void>;
-  /** Repeats the final reads, among which are the client's listings of the effects. */
-  readonly readAgain: () => Promise<unknown>;
+  /** Asks the client `settled`, and then for its listings of the effects, as far as it has these functions. */
+  readonly look: () => Promise<unknown>;
   readonly interrupted: AbortSignal;
 }
 
-/** The least time that Minos waits for duplicates. */
+/**
+ * The least time that the last wait gives to duplicates. A client must also say for this long that no work is left,
+ * because a job may be on its way between two of the places in which it looks.
+ */
 const minWaitMs = 2_000;
 /** A job of a lost worker should have run again after this many leases. */
 const leasesUntilRetry = 2;
 /** Minos gives up on a backlog after this many bounds, even if effects still arrive. */
 const maxBounds = 10;
+/** Under at most once, it takes this many ids without an effect to show that the application has stopped. */
+const minIdsOfStop = 3;
 /** The pauses between two looks grow from the first of these to the second, because each look reads the whole history. */
-const pausesMs = { first: 250, longest: 2_000 };
+const pausesMs = { first: 250, longest: 1_000 };
 
-/** Returns how the wait has ended, or null if the run has no effects or was interrupted. */
-export async function awaitLateEffects(options: LateEffectsOptions): Promise<EffectsAwaited | null> {
-  const { history, nowMs, interrupted, leaseMs = 0 } = options;
+/** Whether the run has already waited in vain for some progress, so that its verdict needs no second wait. */
+export const hasWaitedInVain = ({ others }: History): boolean =>
+  runnerEvents(others, "stalled").some(({ detail }) => detail.of !== "client") ||
+  runnerEvents(others, "effects-awaited").some(({ detail }) => detail.outcome !== "arrived");
+
+/** Waits, and records how the wait has ended. Records nothing if the run has no effects, or if it is interrupted. */
+export async function awaitLateEffects(options: LateEffectsOptions): Promise<void> {
+  const { history, recording, interrupted, leaseMs = 0 } = options;
   const promise = runnerEvents(history.others, "effects-promise")[0]?.detail;
-  if (promise === undefined) return null;
+  if (promise === undefined) return;
 
+  const nowMs = (): number => recording.nowNs() / 1e6;
   const retriedAfterMs = Math.max(minWaitMs, leasesUntilRetry * leaseMs);
-  const boundMs = Math.max(options.recoveryBoundMs, retriedAfterMs);
+  const boundMs = Math.max(options.bound.bound_ms, retriedAfterMs);
+  const wait = { ...options.bound, bound_ms: boundMs, began_ns: recording.nowNs() };
   const beganMs = nowMs();
-  const ended = (outcome: EffectsAwaited["outcome"]): EffectsAwaited => ({ outcome, bound_ms: boundMs });
+  const isAtMostOnce = promise.delivery === "at-most-once";
 
-  let lookedMs = beganMs;
-  let progressMs = beganMs;
-  let fewestMissing = Infinity;
-  const before = backlogOf(history).mentions;
-  const workedOn = new Set<string>();
-  for (let pauseMs = pausesMs.first; !interrupted.aborted; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
-    const { missingCount, mentions } = backlogOf(history);
-    const fresh = [...mentions].filter(([id, count]) => count > (before.get(id) ?? 0) && !workedOn.has(id));
-    for (const [id] of fresh) workedOn.add(id);
-    if (missingCount < fewestMissing || fresh.length > 0) progressMs = nowMs();
-    fewestMissing = Math.min(fewestMissing, missingCount);
+  const recordEnd = (outcome: EffectsAwaited["outcome"]): void =>
+    recording.record({ type: "runner", what: "effects-awaited", detail: { ...wait, outcome } });
+  const recordStall = (of: Stall["of"]): void =>
+    recording.record({ type: "runner", what: "stalled", detail: { ...wait, of } });
 
-    // An application that promises at most once may drop ids, so the whole bound would be spent in most runs.
-    const patienceMs = promise.delivery === "at-most-once" ? retriedAfterMs : boundMs;
-    if (missingCount === 0 && lookedMs - beganMs >= retriedAfterMs) return ended("arrived");
-    if (missingCount > 0 && lookedMs - progressMs >= patienceMs) return ended("stopped");
-    if (lookedMs - beganMs >= maxBounds * boundMs) return ended("still-arriving");
+  const progress = new Progress();
+  let settledSinceMs = Infinity;
+  for (let pauseMs = pausesMs.first; ; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
+    const lookedMs = nowMs();
+    await options.look();
+    if (interrupted.aborted) return;
 
+    const { owedSinceNs, awaitsRetry, mentions } = backlogOf(history, wait.began_ns);
+    progress.note(owedSinceNs.length, mentions, nowMs());
+    const isSettled = isSettledSince(history, wait.began_ns);
+    settledSinceMs = isSettled === true ? Math.min(settledSinceMs, lookedMs) : Infinity;
+    const hasNoWork = lookedMs - settledSinceMs >= minWaitMs;
+    const hasStopped = lookedMs - progress.latestMs >= boundMs;
+
+    if (owedSinceNs.length >= (isAtMostOnce ? minIdsOfStop : 1)) {
+      if ((hasNoWork || hasStopped) && isAtMostOnce) return recordStall("application");
+      if (hasNoWork || hasStopped) return recordEnd(hasNoWork ? "no-work-left" : "stopped");
+    } else if (isSettled === false) {
+      if (hasStopped) return recordStall("work");
+    } else {
+      const mayRetry = awaitsRetry && lookedMs - calmSinceNs(history) / 1e6 < boundMs;
+      const mayReturn = options.isLast && lookedMs - beganMs < retriedAfterMs;
+      if (hasNoWork || !(mayRetry || mayReturn)) return recordEnd("arrived");
+    }
+
+    if (lookedMs - beganMs >= maxBounds * boundMs) return recordEnd("still-arriving");
     await options.delay(pauseMs);
-    lookedMs = nowMs();
-    if (promise.source === "client") await options.readAgain();
   }
-  return null;
 }
 
-function backlogOf(history: History) {
-  const isRelevant = (index: number): boolean =>
-    history.function(index) === "submit" ||
-    (history.function(index) === "effects" && history.phase(index) === "final-read");
-  const effects = effectsIn(history.where(isRelevant), history.others);
-  return { missingCount: missingEffects(effects, () => true).length, mentions: mentionsOf(effects) };
-}
+/** Keeps the time at which an application was last seen to get on with its backlog. */
+class Progress {
+  latestMs = 0;
+  #fewestOwed = Infinity;
+  #firstMentions: ReadonlyMap<string, number> | undefined;
+  readonly #workedOn = new Set<string>();
 
-/** For each submitted id, how many calls have named it, or how often one listing has had it at most. */
-function mentionsOf({ promise, calls, sequences, submissions }: Effects): ReadonlyMap<string, number> {
-  const lists =
-    promise.source === "service"
-      ? [calls.flatMap(({ ids }) => ids.map(String))]
-      : sequences.map(({ occurrences }) => occurrences.map(({ id }) => id));
+  note(owedCount: number, mentions: ReadonlyMap<string, number>, nowMs: number): void {
+    this.#firstMentions ??= mentions;
+    const fresh = [...mentions].filter(
+      ([id, count]) => count > (this.#firstMentions?.get(id) ?? 0) && !this.#workedOn.has(id),
+    );
+    for (const [id] of fresh) this.#workedOn.add(id);
 
-  const mentions = new Map<string, number>();
-  for (const ids of lists) {
-    const counts = new Map<string, number>();
-    for (const id of ids) counts.set(id, (counts.get(id) ?? 0) + 1);
-    for (const [id, count] of counts)
-      if (count > (mentions.get(id) ?? 0) && submissions.find(id, null) !== undefined) mentions.set(id, count);
+    if (owedCount < this.#fewestOwed || fresh.length > 0) this.latestMs = nowMs;
+    this.#fewestOwed = Math.min(this.#fewestOwed, owedCount);
   }
-  return mentions;
 }

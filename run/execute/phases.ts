@@ -6,24 +6,40 @@
 //                While the writes of some key keep failing, it goes on until that is decided (stall-watch.ts).
 //   final-read   Every key is read through every server. Then late effects and lagging replicas get their time.
 import { defaultLoadAfterReturnMs } from "../../cluster/index.js";
-import type { GroupLayout, GroupStatus, NodeName, Runtime, System } from "../../cluster/index.js";
+import type { ClientRequest, GroupLayout, GroupStatus, NodeName, Runtime, System } from "../../cluster/index.js";
 import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
-import type { WorkloadRun } from "../../workloads/index.js";
-import type { Plan } from "../prepare/plan.js";
-import { awaitLateEffects } from "./late-effects.js";
+import { finalReads, type WorkloadRun } from "../../workloads/index.js";
+import { boundOf, type Plan } from "../prepare/plan.js";
+import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
 import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";
 import { Settling } from "./settling.js";
 import { watchStalls } from "./stall-watch.js";
 import type { WrittenOnce } from "./between-trials/written-once.js";
-import { endsUnsettled, growingRun, isWeaker, linearizable, resultsOf, type Effect } from "../../checker/index.js";
+import {
+  canonical,
+  endsUnsettled,
+  growingRun,
+  isWeaker,
+  linearizable,
+  resultsOf,
+  type Effect,
+} from "../../checker/index.js";
 
 export interface PhasesOptions {
-  readonly plan: Pick<Plan, "recovery_bound_ms" | "operation_timeout_ms" | "consistency" | "convergence">;
-  readonly system: Pick<System, "timing" | "initialValue" | "groupOfKey" | "onlyLeaderServes" | "guaranteesRecovery">;
+  readonly plan: Pick<
+    Plan,
+    "recovery_bound_ms" | "assumed_recovery_bound_ms" | "operation_timeout_ms" | "consistency" | "convergence"
+  >;
+  readonly system: Pick<
+    System,
+    "timing" | "initialValue" | "groupOfKey" | "onlyLeaderServes" | "guaranteesRecovery" | "clientCommand"
+  >;
   /** The servers that must each answer. */
   readonly nodes: readonly NodeName[];
+  /** All servers that get clients. Default: `nodes`. */
+  readonly servers?: readonly NodeName[];
   readonly groups: () => readonly GroupLayout[];
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;
   readonly recorder: Pick<Recorder, "subscribe" | "history">;
@@ -31,6 +47,8 @@ export interface PhasesOptions {
   readonly recording: Recording;
   readonly loop: RunLoop;
   readonly run: WorkloadRun;
+  /** The requests that ask an application whether it has work left. */
+  readonly questionsOnWork?: readonly ClientRequest[] | undefined;
   /** What counts as an effect of a function of the workload. */
   readonly effectOf?: (name: string) => Effect | undefined;
   /** Runs additional clients until the signal aborts. */
@@ -61,6 +79,9 @@ const skippedHeal: HealReport = { healed: true, problems: [], linksHealed: true,
  * nodes and groups that have had no request.
  */
 const unaskedMs = 1_000;
+
+/** A run that has already waited a whole bound in vain gives its final reads only this long. */
+const readsAfterStallMs = 3_000;
 
 export interface PhasesResult {
   /** The groups without the nodes that refuse to serve. */
@@ -135,10 +156,12 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
     else silent.add(node);
   });
 
-  const reads = run.finalReads(plan.recovery_bound_ms, notServing(options, refused));
-  const cancelReconnect = reconnectIfReadsStall(options);
+  const hasStalled = hasWaitedInVain(recorder.history);
+  const boundMs = hasStalled ? Math.min(readsAfterStallMs, plan.recovery_bound_ms) : plan.recovery_bound_ms;
+  const reads = run.finalReads(boundMs, notServing(options, refused));
+  const readsAreOver = reconnectIfReadsFail(options);
   await loop.drive(reads, interrupted).finally(() => {
-    cancelReconnect();
+    readsAreOver();
     unsubscribe();
   });
   const detail = { reason: "its files were damaged, and it did not answer all final reads" };
@@ -148,16 +171,25 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
   const readAgain = () => loop.drive(run.finalReads(plan.recovery_bound_ms, without()), interrupted);
   await untilConverged(options, readAgain);
 
-  const awaited = await awaitLateEffects({
-    history: recorder.history,
-    recoveryBoundMs: plan.recovery_bound_ms,
+  if (hasStalled) return silent;
+
+  const { history } = recorder;
+  await awaitLateEffects({
+    history,
+    recording,
+    bound: boundOf(plan),
     leaseMs: options.system.timing.leaseMs,
-    nowMs: () => options.nowNs() / 1e6,
+    isLast: true,
     delay: (ms) => options.runtime.delay(ms, interrupted),
-    readAgain,
+    async look() {
+      await loop.drive(
+        finalReads(options.questionsOnWork ?? [], options.servers ?? options.nodes, boundMs, without()),
+        interrupted,
+      );
+      if (history.hasFunction("effects")) await readAgain();
+    },
     interrupted,
   });
-  if (awaited !== null) recording.record({ type: "runner", what: "effects-awaited", detail: awaited });
   return silent;
 }
 
@@ -212,7 +244,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
     const { plan, system, groups, recorder, effectOf } = options;
     const groupOfKey = (key: JsonValue): number => system.groupOfKey(key, groups());
     const { history } = recorder;
-    const reconnect = options.runtime.inside === undefined ? (): void => loop.reconnect() : null;
+    const reconnect = options.runtime.inside === undefined ? () => restartClients(options) : null;
     isStallUndecided = watchStalls({ plan, history, groupOfKey, setup: run.setup, effectOf, nowNs, reconnect });
     await untilSettled(options, settling, quiet, () => isLoadRunning);
   }
@@ -236,7 +268,15 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
  * The nodes that need not answer now. Besides those that refuse to serve, these are the followers of a system in which
  * only the leader serves. A node counts as a follower while its status names another leader.
  */
-function notServing({ system, nodes, groups, statusOf }: PhasesOptions, refused: Quiet["refused"]): Quiet["refused"] {
+export function notServing(
+  {
+    system,
+    nodes,
+    groups,
+    statusOf,
+  }: Pick<PhasesOptions, "nodes" | "groups" | "statusOf"> & { readonly system: Pick<System, "onlyLeaderServes"> },
+  refused: Quiet["refused"],
+): Quiet["refused"] {
   if (system.onlyLeaderServes !== true) return refused;
   const follows = (node: NodeName): boolean =>
     groups().every(({ group, members }) => !members.includes(node) || (statusOf(node, group)?.leader ?? node) !== node);
@@ -280,18 +320,59 @@ async function untilSettled(
   }
 }
 
+/** If operations succeed this soon after the clients were restarted, the restart is taken to have cured them. */
+const curedWithinNs = 2e9;
+
 /**
- * Gives the final reads new clients if they are not done after half of the recovery bound. A client that keeps a broken
- * connection looks just like a node that has not recovered. Returns the function that cancels this.
+ * Gives the load new clients, because one that keeps a broken connection looks just like a node that has not recovered.
+ * Returns the function to call when the errors have ended. The user's client is under test too, and may have held a lock
+ * that its restart has freed, so the history records such a cure.
  */
-function reconnectIfReadsStall({ plan, loop, runtime }: PhasesOptions): () => void {
-  const done = new AbortController();
+function restartClients({ plan, system, loop, recording, nowNs }: PhasesOptions): () => void {
+  const restartedNs = nowNs();
+  loop.reconnect();
+
+  return () => {
+    if (system.clientCommand === undefined || nowNs() - restartedNs > curedWithinNs) return;
+    const beganNs = Math.max(0, Math.round(restartedNs - (plan.recovery_bound_ms / 2) * 1e6));
+    recording.record({
+      type: "runner",
+      what: "stalled",
+      detail: { of: "client", began_ns: beganNs, ...boundOf(plan) },
+    });
+  };
+}
+
+/**
+ * Restarts the clients if some final read has still no answer after half of the recovery bound. Clients that answer,
+ * and only say that nobody leads or that work is left, are not restarted, because that could repair the system.
+ * Returns the function to call when the reads are over.
+ */
+function reconnectIfReadsFail(options: PhasesOptions): () => void {
+  const { plan, runtime, recorder } = options;
+  const { history } = recorder;
+  const firstRead = history.length;
+  const hasFailingRead = (): boolean => {
+    const reads = history.where((index) => index >= firstRead && history.completedNs(index) <= options.nowNs());
+    const lastOutcomes = new Map(
+      Array.from(reads, (read) => [canonical([read.node, read.function, read.key]), read.outcome]),
+    );
+    return [...lastOutcomes.values()].some((outcome) => outcome !== "ok");
+  };
+
+  const over = new AbortController();
+  let onCured = (): void => undefined;
   const reconnect = (): void => {
-    if (!done.signal.aborted) loop.reconnect();
+    if (!over.signal.aborted && hasFailingRead()) onCured = restartClients(options);
   };
   // The clients of a simulation need no such test.
-  if (runtime.inside === undefined) void runtime.delay(plan.recovery_bound_ms / 2, done.signal).then(reconnect);
-  return () => done.abort();
+  if (runtime.inside !== undefined) return onCured;
+  void runtime.delay(plan.recovery_bound_ms / 2, over.signal).then(reconnect);
+
+  return () => {
+    over.abort();
+    if (!hasFailingRead()) onCured();
+  };
 }
 
 interface CatchUpOptions {

@@ -2,7 +2,7 @@
 // is documented or known. An annotation never changes whether a run is valid, and never removes a violation.
 import { hasSessions, withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
 import type { GroupLayout } from "../../cluster/index.js";
-import { trialAt, trialsOf, type History } from "../../history/index.js";
+import type { History } from "../../history/index.js";
 import { canaryOf } from "../canary/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
@@ -67,8 +67,6 @@ const annotations: readonly Annotation[] = [
       return withDocumentation(verdict, weaknesses ?? [], faults);
     },
   },
-  // The trial in which the violation happened.
-  { apply: (verdict, { history }) => withTrials(verdict, history) },
   // The group that holds the key, so that the report tells of the right leader.
   { apply: withGroups },
   // An entry in a list of known bugs.
@@ -87,17 +85,6 @@ export function annotate(verdict: Verdict, run: AnnotatedRun): Verdict {
 }
 
 const hasClientCommand = ({ system }: PreparedTest): boolean => system.clientCommand !== undefined;
-
-/** Names in each violation the trial in which it happened. */
-export function withTrials(verdict: Verdict, history: History): Verdict {
-  const trials = trialsOf(history.others);
-  const violations = verdict.violations.map((violation) => {
-    const timeNs = violation.happenedByNs ?? violation.timeNs;
-    const found = timeNs === null ? null : trialAt(trials, timeNs);
-    return found === null ? violation : { ...violation, trial: { trial: found.trial, family: found.family } };
-  });
-  return { ...verdict, violations };
-}
 
 function withGroups(verdict: Verdict, { test, groups }: AnnotatedRun): Verdict {
   if (groups.length < 2) return verdict;

@@ -107,13 +107,13 @@ function isHidden(suspect: Suspect): boolean {
 
 /** The broken connection that most likely caused the violation. Of several that fit equally, the last one is chosen. */
 export function suspectOf(violation: Violation, suspects: readonly Suspect[], history: History): Suspect | undefined {
-  const { operations, related = [], writes = [], key, timeNs } = violation;
+  const { operations, related = [], writes = [], key, timeNs, window } = violation;
   const involved = new Set([...operations, ...related, ...writes]);
   if (involved.size === 0) return undefined;
 
   const callsNs = [...involved].map((index) => history.callNs(index));
   const firstNs = callsNs.reduce((minNs, callNs) => Math.min(minNs, callNs));
-  const lastNs = callsNs.reduce((maxNs, callNs) => Math.max(maxNs, callNs), timeNs ?? 0);
+  const lastNs = window?.toNs ?? callsNs.reduce((maxNs, callNs) => Math.max(maxNs, callNs), timeNs ?? 0);
 
   const nodeFaults = faultSpans(history.others).filter(({ kind }) => !isConnectionFault(kind));
   const hasNodeFaultSince = ({ callNs }: Operation): boolean =>

@@ -24,9 +24,13 @@ const put = (atS: number): readonly HistoryEvent[] => {
   ];
 };
 
+const windowFrom = (fromS: number) => ({ fromNs: fromS * 1e9, likelyNs: fromS * 1e9, toNs: 5.5e9 });
+
 /** What is added to a violation at 5.5 s. */
 function causeIn(events: readonly HistoryEvent[], more: Partial<Violation> = {}): string | undefined {
-  const violations = [{ ...systemViolation("lost write", "any", "get", 5.5e9, "Lost."), ...more }];
+  const violations = [
+    { ...systemViolation("lost write", "any", "get", 5.5e9, "Lost."), window: windowFrom(0), ...more },
+  ];
   const [explained] = withFileCauses({ violations } as unknown as Verdict, History.of(events)).violations;
   return explained?.message.slice("Lost. ".length);
 }
@@ -57,8 +61,8 @@ test("only a name that was taken back says on which file systems it matters", ()
 });
 
 test("a cut is not blamed for later operations, long after it, or beside a broken connection", () => {
-  expect(causeIn([...put(3), cut(4, "dropped")], { operations: [0] })).toContain("fault 4");
-  expect(causeIn([cut(2, "dropped"), ...put(3)], { operations: [0] })).toBe("");
+  expect(causeIn([...put(3), cut(4, "dropped")], { operations: [0], window: windowFrom(3) })).toContain("fault 4");
+  expect(causeIn([cut(2, "dropped"), ...put(3)], { operations: [0], window: windowFrom(3) })).toBe("");
   expect(causeIn([cut(2, "dropped"), fault(3, {}), fault(4, {})])).toBe("");
   expect(causeIn([cut(4, "dropped")], { brokenConnection: 0 })).toBe("");
 });

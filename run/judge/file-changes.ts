@@ -59,15 +59,16 @@ export function fileChangesChecker(events: readonly HistoryEvent[]): Checker | u
 }
 
 /**
- * The fault that probably caused the violation: the last one that met a crash point or changed a file, among those that
- * came between the violation's first operation and the violation itself. For a violation without operations, such as a
- * crash, only the last two faults before it are considered.
+ * The last fault in the violation's window that met a crash point or changed a file. Faults after the trial that fits
+ * best are left out. A window without operations may reach back to the start, so only its last two faults count then.
  */
-function suspectOf(violation: Violation, faults: readonly FaultEvent[], history: History): FaultEvent | undefined {
-  const { operations, writes = [], timeNs } = violation;
-  const earlier = faults.filter(({ time }) => time <= (timeNs ?? -Infinity));
-  const firstNs = [...operations, ...writes].reduce((minNs, index) => Math.min(minNs, history.callNs(index)), Infinity);
-  const candidates = firstNs === Infinity ? earlier.slice(-2) : earlier.filter(({ time }) => time >= firstNs);
+function suspectOf({ window, trial, operations }: Violation, faults: readonly FaultEvent[]): FaultEvent | undefined {
+  if (window === undefined) return undefined;
+  const earlier = faults.filter(
+    ({ time, spec }) => time <= window.toNs && (spec.trial ?? 0) <= (trial?.trial ?? Infinity),
+  );
+  const fitting = earlier.filter(({ time }) => time >= window.fromNs);
+  const candidates = operations.length === 0 ? fitting.slice(-2) : fitting;
 
   const hasMetCrashPoint = ({ evidence, targets }: FaultEvent): boolean =>
     targets.some((node) => typeof evidence.nodes?.[node]?.crash_point === "string");
@@ -97,7 +98,7 @@ export function withFileCauses(verdict: Verdict, history: History): Verdict {
 
   const violations = verdict.violations.map((violation) => {
     if (violation.brokenConnection !== undefined) return violation;
-    const suspect = suspectOf(violation, faults, history);
+    const suspect = suspectOf(violation, faults);
     if (suspect === undefined) return violation;
 
     const withFullStop = violation.message.endsWith(".") ? violation.message : `${violation.message}.`;

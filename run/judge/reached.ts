@@ -3,8 +3,9 @@
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
 import type { Verdict } from "../../checker/index.js";
-import { runnerEvents, trialAt, trialsOf, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { runnerEvents, trialAt, trialsOf, type History, type TimeNs } from "../../history/index.js";
 import { countTransitions, type TransitionCounts } from "../../nemesis/index.js";
+import { bitesIn } from "./bites.js";
 
 /** The trials, the workloads and the transitions of one run. */
 export interface Reached {
@@ -14,7 +15,7 @@ export interface Reached {
     readonly family: string;
     readonly begin_ns: TimeNs;
     readonly confirmed: boolean;
-    /** What the trial has done: the kinds of its confirmed faults, and "election" and "snapshot-transfer" if it had one. */
+    /** What the trial has done: the kinds of its confirmed faults, its transitions and its bites (bites.ts). */
     readonly effects?: readonly string[];
     /** Set if an overloaded machine has cost the trial much of its load. It then does not show that a bug is gone. */
     readonly shed_load?: true;
@@ -28,12 +29,17 @@ export interface Reached {
 /** The transitions that count as effects of a trial. Others are so short that whether Minos sees them is chance. */
 const effectTransitions: ReadonlySet<string> = new Set(["election", "snapshot-transfer"]);
 
-/** `events` need not include the operations. `workloadName` is that of the plan. */
-export function reachedBy(verdict: Verdict, events: readonly HistoryEvent[], workloadName: string): Reached {
+/** `workloadName` is that of the plan. */
+export function reachedBy(verdict: Verdict, history: History, workloadName: string): Reached {
+  const events = history.others;
   const begun = trialsOf(events);
   const transitions = runnerEvents(events, "transition").filter(({ detail }) => effectTransitions.has(detail.kind));
-  const transitionsIn = (trial: number): readonly string[] =>
-    transitions.flatMap(({ detail }) => (trialAt(begun, detail.ended_ns)?.trial === trial ? [detail.kind] : []));
+  const consequences = [
+    ...transitions.map(({ detail }) => ({ name: detail.kind, timeNs: detail.ended_ns })),
+    ...bitesIn(history),
+  ];
+  const consequencesIn = (trial: number): readonly string[] =>
+    consequences.flatMap(({ name, timeNs }) => (trialAt(begun, timeNs)?.trial === trial ? [name] : []));
 
   const shedTrials = runnerEvents(events, "shed-load").map(({ detail }) => detail.trial);
   const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
@@ -41,7 +47,7 @@ export function reachedBy(verdict: Verdict, events: readonly HistoryEvent[], wor
     family,
     begin_ns: beginNs,
     confirmed: confirmedKinds.length > 0,
-    effects: [...new Set([...confirmedKinds, ...transitionsIn(trial)])],
+    effects: [...new Set([...confirmedKinds, ...consequencesIn(trial)])],
     ...(shedTrials.includes(trial) && { shed_load: true as const }),
   }));
 

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import type { Verdict } from "../../checker/index.js";
+import { failuresOf, type Verdict } from "../../checker/index.js";
 import type { StatusSample, TraceDocument, TraceEvent, TraceHeader } from "../../cluster/index.js";
 import { openSource, orMalformed, readHistory, type HistoryDocument } from "../../history/index.js";
 import type { ReportInput } from "../../reports/index.js";
@@ -38,10 +38,13 @@ export interface ReportOfRun {
 
 /** Everything that a report shows beside the history. A damaged file is left out, with a warning. */
 export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
-  const { directory, plan, verdict, samples, rerun } = run;
+  const { directory, plan, samples, rerun } = run;
+  // A report tells the story of an overdue suspect like that of a violation, under the heading "Unknown".
+  const verdict = { ...run.verdict, violations: failuresOf(run.verdict) };
   const environment = run.environment instanceof DamagedFile ? null : run.environment;
   // Minos itself writes the logs of simulated nodes, so they would add nothing to the report.
-  const logs = environment?.virtual_time === true ? [] : logsOf(run, environment?.clock_zero_unix_ms ?? null);
+  const logs =
+    environment?.virtual_time === true ? [] : logsOf({ ...run, verdict }, environment?.clock_zero_unix_ms ?? null);
   const trace = orDamage(() => readTrace(directory));
 
   const damagedFiles = [run.environment, trace].filter((part) => part instanceof DamagedFile);

@@ -87,7 +87,7 @@ const workloadSchemas = {
   problems: method,
   create: method,
   ...optional(text, "description"),
-  ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers", "repeatsValues", "keepsToKeys", "asksRule"),
+  ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers", "repeatsValues", "keepsToKeys", "asksRule", "awaitsEffects"),
   ...optional(text, "needsIsolation"),
   ...optional(list, "reads", "overwrites", "ownOptions", "parts"),
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),

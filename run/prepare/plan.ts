@@ -2,7 +2,7 @@
 // Most of its fields come from the table of options in options/table.ts. The folders below run/ do not know this type.
 // Each of them declares the fields that it reads, such as `ClusterPlan` and `ReportPlan`.
 import type { Requirements } from "../../checker/index.js";
-import type { JsonValue } from "../../history/index.js";
+import type { Bound, JsonValue } from "../../history/index.js";
 import type { StoredSchedule } from "../../nemesis/index.js";
 import type { PlanOptions } from "./options/options.js";
 
@@ -18,6 +18,17 @@ export interface Plan extends PlanOptions {
    * The default requirements that this run is not held to, by name. Each value is the reason, which the verdict quotes.
    */
   readonly requirements_not_asked?: { readonly [requirement: string]: string };
+  /**
+   * Equal to `recovery_bound_ms` if that is only a default for an application, and nobody has promised it. What misses
+   * such a bound is a suspect, and no violation.
+   */
+  readonly assumed_recovery_bound_ms?: number;
   /** The limits of time and memory for checking the history. */
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }
+
+/** The recovery bound of a plan, in the form in which the history records a wait for it. */
+export const boundOf = (plan: Pick<Plan, "recovery_bound_ms" | "assumed_recovery_bound_ms">): Bound => ({
+  bound_ms: plan.recovery_bound_ms,
+  ...(plan.assumed_recovery_bound_ms === plan.recovery_bound_ms && { is_bound_assumed: true }),
+});

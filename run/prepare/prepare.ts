@@ -223,6 +223,19 @@ function runNameOf({ name }: Workload): string {
     .slice(0, maxNameLength);
 }
 
+/**
+ * Whether the test has an application whose user has not said how long it may take. The bound of a third party's server
+ * says nothing about the application on top of it.
+ */
+function isBoundAssumed({ system, workload, load }: CompleteTest): boolean {
+  const hasApplication =
+    system.clientCommand !== undefined || workload.functions.includes("submit") || workload.leaseMsOf !== undefined;
+  if (!hasApplication || load?.recoveryBoundMs !== undefined) return false;
+
+  const isThirdParty = system.buildHash === null && system.version !== "";
+  return isThirdParty || system.defaults?.recovery_bound_ms === undefined;
+}
+
 /** Writes the plan. A field that has its default is left out, and the order of the fields is that of plan files. */
 function planOf(
   test: CompleteTest & { readonly nemesis: Nemesis },
@@ -250,6 +263,7 @@ function planOf(
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,
     ...numbers,
+    ...(isBoundAssumed(test) && { assumed_recovery_bound_ms: numbers.recovery_bound_ms }),
     workload: { name: workload.name, options },
     ...consistencyOf(workload, system, test.consistency),
     ...convergenceOf(test),
@@ -406,9 +420,8 @@ function numbersOf(test: CompleteTest): PlanNumbers {
   const { defaults } = test.system;
   const { prefers } = test.workload;
   const { load = {} } = test;
-  const defaultOf = (
-    name: "replication" | "time_limit_ms" | "keys" | "operation_timeout_ms" | "recovery_bound_ms",
-  ): number => defaults?.[name] ?? optionTable[name].default;
+  const defaultOf = (name: "replication" | "time_limit_ms" | "keys" | "operation_timeout_ms"): number =>
+    defaults?.[name] ?? optionTable[name].default;
   const nodes = nodeCountOf(test);
   // If a system has `defaults` without a replication, all its nodes form one group.
   const replication = defaults === undefined ? defaultOf("replication") : (defaults.replication ?? nodes);
@@ -433,7 +446,11 @@ function numbersOf(test: CompleteTest): PlanNumbers {
     concurrency: load.concurrency ?? defaultConcurrencyOf(test),
     keys: load.keys ?? Math.max(preferredKeys, minKeys),
     operation_timeout_ms: load.operationTimeoutMs ?? defaultOf("operation_timeout_ms"),
-    recovery_bound_ms: load.recoveryBoundMs ?? defaultOf("recovery_bound_ms"),
+    recovery_bound_ms:
+      load.recoveryBoundMs ??
+      defaults?.recovery_bound_ms ??
+      defaults?.assumed_recovery_bound_ms ??
+      optionTable.recovery_bound_ms.default,
   };
 }
 

@@ -33,6 +33,7 @@ export const planSchema = v.object({
     faults: v.optional(v.array(v.object({}))),
   }),
   requirements: v.record(text, number),
+  assumed_recovery_bound_ms: v.optional(v.number()),
   requirements_not_asked: v.optional(v.record(text, text)),
   checker: v.object({ time_ms: number, memory_mb: number }),
 });

@@ -1,7 +1,7 @@
 // Turns the answer of a client's own rule into a result. A checker must be pure, and the client has ended by the time of
 // the verdict. So the run asks the client at its end, and records the answer in the history, where this checker reads it.
 import { packedRunOf, unknownReason, validityOf, withCommonestError } from "../../checker/index.js";
-import type { Checker, UnknownReason } from "../../checker/index.js";
+import type { Checker, UnknownReason, Violation } from "../../checker/index.js";
 import { settledFunction } from "../../cluster/index.js";
 import { plural } from "../../common/index.js";
 import { runnerEvents, type History, type RuleJudgement } from "../../history/index.js";
@@ -22,7 +22,7 @@ export const ruleChecker: Checker = {
       };
 
     const { checked } = judgement;
-    const violations = judgement.violations.map((violation) => withDoubtOfTime(violation, history));
+    const violations = judgement.violations.map((violation) => violationOf(violation, history));
     const reasons = [whyRuleFailed(judgement), whyUnsettled(history), whyNothingChecked(judgement)];
     const unknown = reasons.filter((reason) => reason !== null);
     return {
@@ -35,16 +35,34 @@ export const ruleChecker: Checker = {
   },
 };
 
-/**
- * A report tells the faults just before the operations that a violation names. If those are all final reads, the damage
- * may be much older, and the reader must know that before blaming the last fault.
- */
-function withDoubtOfTime(violation: RuleViolation, history: History): RuleViolation {
-  const isOfFinalReads = violation.operations.every((index) => history.phase(index) === "final-read");
-  if (!isOfFinalReads) return violation;
+/** The run has found out between which moments the rule broke (run/execute/collectors/rule-judgement.ts). */
+function violationOf(reported: RuleViolation, history: History): Violation {
+  const { class: name, operations, count = 1, held_ns: heldNs = 0, broken_ns: toNs = history.endNs } = reported;
+  const ofLoad = operations.filter((index) => history.phase(index) !== "final-read" && history.callNs(index) <= toNs);
 
-  const doubt = "The rule names only final reads, so any fault of the run may be the cause, and not only the last one.";
-  return { ...violation, message: `${violation.message} ${doubt}` };
+  // A single operation may be a read that has only met the damage, so it says nothing about when that was done.
+  const [first] = ofLoad;
+  const firstNs = first === undefined ? heldNs : history.callNs(first);
+  const fromNs = operations.length > 1 ? firstNs : Math.min(firstNs, heldNs);
+
+  // An operation that a fault has hit may do its harm much later, for example through a retry in the background.
+  const broken = new Set(runnerEvents(history.others, "broken-connection").map(({ detail }) => detail.operation));
+  const disturbed = ofLoad.find((index) => history.outcome(index) !== "ok" || broken.has(index));
+  const likelyNs = disturbed === undefined ? Math.max(firstNs, heldNs) : history.callNs(disturbed);
+
+  const sentence = /[.?!]$/.test(reported.message) ? reported.message : `${reported.message}.`;
+  const message = count > 1 ? `${sentence} The rule has found ${count} such cases.` : reported.message;
+  return {
+    class: name,
+    checker: "rule",
+    message,
+    key: history.at(operations.at(-1) ?? 0)?.key ?? null,
+    operations,
+    timeNs: toNs,
+    window: { fromNs, likelyNs, toNs },
+    ...(count > 1 && { count }),
+    fingerprint: `${name}/rule`,
+  };
 }
 
 function whyRuleFailed({ error }: RuleJudgement): UnknownReason | null {

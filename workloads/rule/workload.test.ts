@@ -95,14 +95,12 @@ test("a rule that holds in some cases is valid, and the verdict says in how many
   });
 });
 
-test("a violation that names only final reads says that any fault may be its cause", () => {
+test("a violation that names only final reads may have its cause anywhere in the run", () => {
   const judgement = { checked: 1, violations: [{ class: "short", message: "A unit is missing.", operations: [0] }] };
 
-  const duringLoad = resultFor(judgement)?.violations[0];
   const atEnd = resultFor(judgement, true, "final-read")?.violations[0];
 
-  expect(duringLoad?.message).toBe("A unit is missing.");
-  expect(atEnd?.message).toMatch(/^A unit is missing\. .* any fault of the run may be the cause/);
+  expect(atEnd?.window?.fromNs).toBe(0);
 });
 
 test.each([

@@ -109,6 +109,11 @@ const isId = (entry: JsonValue): boolean =>
 
 const declared = declareFunctions({
   submit: { effect: anyAnswer },
+  settled: {
+    reads: true,
+    effect: anyAnswer,
+    answer: (output) => (typeof output === "boolean" ? null : "but settled answers true or false"),
+  },
   effects: {
     reads: true,
     effect: anyAnswer,
@@ -130,6 +135,7 @@ export const effects = generatedWorkload(
     ...declared,
     functions: ["submit"],
     createsKeys: true,
+    awaitsEffects: true,
     prefers: { keys: 4 },
     readsOf: (keys, options) => (isListing(options) ? keys.map(listingOf) : []),
     notTested: { "stale-reads": "effects may come late, so no read is required to be fresh" },

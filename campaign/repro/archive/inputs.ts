@@ -55,7 +55,7 @@ const maxFilesInFolder = 200;
 const maxFileBytes = 20 * 2 ** 20;
 
 /** Matches the folders of version control, of installed packages and of build output, which nobody misses. */
-const generatedName = /^(?:\.git|\.venv|node_modules|__pycache__|venv|target)$/;
+export const generatedName = /^(?:\.git|\.venv|node_modules|__pycache__|venv|target)$/;
 const envFileName = /^\.env(?:\.|$)|\.env$/;
 
 export const isText = (content: Buffer): boolean => isUtf8(content) && !content.includes(0);

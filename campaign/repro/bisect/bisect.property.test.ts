@@ -135,3 +135,18 @@ test("the recorded schedule makes a commit bad by reproducing the failure, and n
   const { outcome } = await search(createRandom(12, "bisect"), world);
   expect(outcome).toMatchObject({ kind: "found", commit: { subject: "change 6" } });
 });
+
+test("a commit is in doubt if its parent has another failure, unless the good commit has that too", async () => {
+  const withOtherFrom = async (first: number) => {
+    const world = {
+      commits: 10,
+      culprit: 6,
+      rateAt: () => 0.3,
+      otherAt: (commit: number) => (commit >= first ? 0.33 : 0),
+    };
+    return (await search(createRandom(1, "bisect"), world)).outcome;
+  };
+
+  expect(await withOtherFrom(3)).toHaveProperty("doubt");
+  expect(await withOtherFrom(0)).not.toHaveProperty("doubt");
+});

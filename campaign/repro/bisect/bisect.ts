@@ -27,7 +27,7 @@ import type { Plan } from "../../../run/index.js";
 import type { Repro } from "../repro.js";
 import type { Signature } from "../signature.js";
 import { nextSuspect, rangeOf, type CommitState } from "./commit-search.js";
-import { isHopeless, tallyOf, withFingerprints, type SeedResult } from "./evidence.js";
+import { doubtOfGood, isHopeless, tallyOf, withFingerprints, type SeedResult } from "./evidence.js";
 import { shortHash, type Commit } from "./repository.js";
 import { itemAt } from "../../../history/index.js";
 
@@ -94,8 +94,17 @@ export interface CommitEntry {
 }
 
 export type BisectOutcome =
-  /** `commit` is the first bad commit, and `before` its good parent. `confidence` is a probability. */
-  | { readonly kind: "found"; readonly commit: Commit; readonly before: Commit; readonly confidence: number }
+  /**
+   * `commit` is the first bad commit, and `before` its good parent. `confidence` is a probability. With a `doubt`, which
+   * is the summary of a run, the parent has failed in another way, so the commit may only have changed the symptom.
+   */
+  | {
+      readonly kind: "found";
+      readonly commit: Commit;
+      readonly before: Commit;
+      readonly confidence: number;
+      readonly doubt?: string;
+    }
   /** The remaining suspects cannot be tested. */
   | { readonly kind: "cannot narrow"; readonly commits: readonly Commit[]; readonly confidence: number }
   /** The user's good commit is not good, the bad one is not bad, or one of them cannot be tested. */
@@ -306,8 +315,15 @@ class Bisection {
       }
 
       const confidence = this.#confidenceIn(lastGood);
+      const doubt = doubtOfGood(lastGood.results, this.#suspectAt(0).results);
       if (range.bad === range.good + 1)
-        return { kind: "found", commit: firstBad.commit, before: lastGood.commit, confidence };
+        return {
+          kind: "found",
+          commit: firstBad.commit,
+          before: lastGood.commit,
+          confidence,
+          ...(doubt !== null && { doubt }),
+        };
       return { kind: "cannot narrow", commits: this.#remainingCommits(), confidence };
     }
   }

@@ -1,5 +1,7 @@
 // Evaluates the runs that a bisection has made on one commit. A signature (`../signature.ts`) says which violations are
 // the failure that is looked for. The recorded run is the failed run from which the bisection started.
+import { causeOf, failuresOf } from "../../../checker/index.js";
+import { kindOfRun, rulesOutGreen } from "../../batch/account.js";
 import { inconclusiveRuns, noRuns, rateOf, reproductionIn, withRun, type Result, type Tally } from "../repeat.js";
 import { matches, type Signature } from "../signature.js";
 
@@ -22,6 +24,20 @@ export function isHopeless(tally: Tally, minInconclusive: number): boolean {
   return inconclusive >= minInconclusive && rateOf(tally).runs * 10 < inconclusive;
 }
 
+const symptomOf = (result: SeedResult): string | undefined =>
+  failuresOf(result)[0]?.class ?? result.unknown?.map(causeOf)[0];
+
+/**
+ * The summary of a run that keeps a commit with enough clean runs from being green, or null. Another violation or a
+ * suspect may be the same bug with another symptom, unless the commit that the user has called good shows it too.
+ */
+export function doubtOfGood(results: readonly SeedResult[], ofGoodCommit: readonly SeedResult[]): string | null {
+  const oldSymptoms = new Set(ofGoodCommit.filter(({ valid }) => valid !== true).map(symptomOf));
+  return (
+    results.find((result) => rulesOutGreen(kindOfRun(result)) && !oldSymptoms.has(symptomOf(result)))?.summary ?? null
+  );
+}
+
 /**
  * Narrows a signature that has only classes to fingerprints, so that another bug of the same class does not mislead
  * the search. The fingerprints come from the recorded run if other seeds reproduce them too, and otherwise from the
@@ -30,8 +46,8 @@ export function isHopeless(tally: Tally, minInconclusive: number): boolean {
 export function withFingerprints(signature: Signature, results: readonly SeedResult[]): Signature {
   if (signature.fingerprints !== undefined) return signature;
 
-  const narrowedTo = ({ violations = [] }: SeedResult): Signature => {
-    const matching = violations.filter((violation) => matches(signature, violation));
+  const narrowedTo = (result: SeedResult): Signature => {
+    const matching = failuresOf(result).filter((violation) => matches(signature, violation));
     const fingerprints = matching.map(({ fingerprint }) => fingerprint).filter((text) => text !== undefined);
     return { ...signature, fingerprints: [...new Set(fingerprints)] };
   };

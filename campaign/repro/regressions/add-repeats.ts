@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 import { formatDuration, plural, UsageError } from "../../../common/index.js";
 import { allowingCode, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
 import { quoted, type Plan } from "../../../run/index.js";
-import { readRepro, type StoredRepro } from "../repro.js";
+import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
 import { classesOfSignature } from "../signature.js";
 import { planFileFor } from "../trials/candidate.js";
 import { readFind, type Find } from "../trials/find.js";
@@ -38,7 +38,7 @@ const triesOnKnownBad = 3;
 export async function createRepeatsRegression(repro: StoredRepro, options: RepeatsOptions): Promise<RegressionDraft> {
   const { knownBad, resultsFolder, executable, signal } = options;
   const plan = withRelativePaths({ ...withKnownBad(repro.plan, null), build: null });
-  const failed = repro.valid === false ? repro : await failureOnKnownBad(repro.path, plan, options);
+  const failed = hasFailure(repro) ? repro : await failureOnKnownBad(repro.path, plan, options);
   const find = await readFind({ ...failed, plan: { ...plan, seed: failed.plan.seed } });
 
   // The rate must be that of the build which the regression has to detect. So a known-bad build is measured anew.

@@ -57,7 +57,7 @@ export type Outcome =
     }
   /** The check would not have seen its bug. For example, a build that is known to have the bug passes it too. */
   | { readonly kind: "ineffective"; readonly why: string }
-  /** The current build got no verdict for a reason in the system, which `--allow-unknown` does not tolerate. */
+  /** The current build got no verdict for a reason that may hide a bug, which `--allow-unknown` does not tolerate. */
   | { readonly kind: "suspect"; readonly why: string; readonly runs?: number }
   /** The current build got no verdict for another reason, in all runs or in `share` of them. */
   | { readonly kind: "undecided"; readonly why: string; readonly share?: number; readonly runs?: number }

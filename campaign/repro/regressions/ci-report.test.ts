@@ -92,7 +92,7 @@ test.each([
   expect(exitCodeOfCi(results, allowed)).toBe(code);
   const lines = ciLines(results, allowed);
   expect(lines[0]).toMatch(code === 0 ? /^PASSED/ : /^(?:UNKNOWN|CRASH)/);
-  expect(lines.join("\n")).toMatch(/^unknown {2}\d.* % of the runs have no verdict; --allow-unknown/m);
+  expect(lines.join("\n")).toMatch(/^unknown {2}\d.* % of the checks have no verdict; --allow-unknown/m);
 });
 
 test("a skipped optional check is reported and does not count as unknown", () => {

@@ -177,7 +177,7 @@ function percent(share: number): string {
 
 function unknownLine({ share, allowed }: UnknownShare): string {
   const rule = allowed === 0 ? "--allow-unknown permits none" : `--allow-unknown permits up to ${percent(allowed)}`;
-  return `unknown  ${percent(share)} of the runs have no verdict; ${rule}`;
+  return `unknown  ${percent(share)} of the checks have no verdict; ${rule}`;
 }
 
 function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {

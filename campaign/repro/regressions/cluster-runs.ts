@@ -2,6 +2,7 @@
 import { plural } from "../../../common/index.js";
 import { flagsOfKnownBad, readPlanFields } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
+import { kindOfRun, rulesOutGreen } from "../../batch/account.js";
 import { batch } from "../../batch/batch.js";
 import { isStarved, type Parallel } from "../../batch/parallel.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
@@ -98,6 +99,6 @@ function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
   // A run that ends with the exit code of a violation, and names none, is a failure of Minos.
   if (exitCode === exitCodes.violation) return { kind: "crashed", why, exitCode: exitCodes.crash };
   if (exitCode !== exitCodes.unknown || run.error !== undefined) return { kind: "crashed", why, exitCode };
-  if (suspicionOf(run) !== null) return { kind: "suspect", why };
+  if (suspicionOf(run) !== null || rulesOutGreen(kindOfRun(run))) return { kind: "suspect", why };
   return { kind: isStarved(run) ? "starved" : "undecided", why };
 }

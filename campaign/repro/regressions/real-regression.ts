@@ -8,10 +8,11 @@ import { formatDuration, plural } from "../../../common/index.js";
 import { readPlanFile, sourceOf } from "../../../plan/index.js";
 import type { Plan } from "../../../run/index.js";
 import { countTrials, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
-import { outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
+import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { runOnClusters, type CiContext } from "./cluster-runs.js";
 import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
+import { addUp, countKinds, kindOfRun } from "../../batch/account.js";
 import { roomForRepeats } from "../../batch/machine-room.js";
 
 /** A check gives up once the runs without a verdict are this many, and outnumber those with one. */
@@ -108,6 +109,8 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
     showProgress();
     for await (const run of runOnClusters(neededRuns(), context, workers)) {
       underWay -= 1;
+      if (context.signal.aborted && kindOfRun(run) === "unjudged") continue;
+
       series.runs.push({ ...outcomeOf(run, faults ?? [], { classes, fingerprints }), outcome: run.outcome });
       if (isOver()) break;
       if (!series.has(wanted)) showProgress();
@@ -171,17 +174,19 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
   }
   if (last.kind === "crashed" || last.kind === "suspect" || last.kind === "skipped") return last;
 
-  if (series.has(wanted)) {
+  const kinds = countKinds(runs.map(({ end }) => kindOfEnd[end]));
+  if (addUp(kinds, { hasEnoughClean: series.has(wanted), isCutShort: context.signal.aborted }) === true) {
+    const replaced = series.unknownRuns === 0 ? "" : `, besides ${plural(series.unknownRuns, "inconclusive run")}`;
     const passed = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
     const withBug = `with the bug, ${measured.failures} of ${measured.trials} failed`;
     return {
       kind: "passed",
-      why: `fixed with ${fixedConfidence * 100} % confidence: ${passed}; ${withBug}`,
+      why: `fixed with ${fixedConfidence * 100} % confidence: ${passed}${replaced}; ${withBug}`,
       runs: runs.length,
     };
   }
   if (series.isIdle) {
-    const advice = `if that is intended, remove it from "effects" in ${join(folder, "regression.json")}`;
+    const advice = `the fault may no longer bite, so make it longer in ${join(folder, "plan.json")}; if the change is intended, remove it from "effects" in ${join(folder, "regression.json")}`;
     return {
       kind: "ineffective",
       why: `its trials no longer have the effects that they had when the regression was added: ${series.describeLacking()}; ${advice}`,

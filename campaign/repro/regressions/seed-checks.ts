@@ -5,8 +5,9 @@ import { availableParallelism } from "node:os";
 import { simulateAndJudge } from "../../../plan/index.js";
 import { plural } from "../../../common/index.js";
 import { noRequirements } from "../../../run/index.js";
+import { kindOfRun, rulesOutGreen } from "../../batch/account.js";
 import { batch } from "../../batch/batch.js";
-import { isOnlySmall, smallRunCodes, suspicionOf, type RunSummary } from "../../batch/run-summary.js";
+import { isOnlySmall, smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
 import type { Hunt } from "../../hunt/hunt.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
 import { processorMsSince } from "./regressions.js";
@@ -115,7 +116,7 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
   const crashed = withoutVerdict.find(({ valid }) => valid === undefined);
   if (crashed !== undefined)
     return { kind: "crashed", why: `seed ${crashed.seed}: ${crashed.summary}`, exitCode: crashed.exit_code };
-  const suspect = withoutVerdict.find((run) => suspicionOf(run) !== null);
+  const suspect = withoutVerdict.find((run) => rulesOutGreen(kindOfRun(run)));
   if (suspect !== undefined) return { kind: "suspect", why: `seed ${suspect.seed}: ${suspect.summary}`, runs };
 
   const [first] = withoutVerdict;

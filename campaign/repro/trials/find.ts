@@ -25,10 +25,11 @@ import {
   type RunDirectory,
 } from "../../../run/index.js";
 import { sharesOf } from "../../../workloads/index.js";
+import { codeUnderTest } from "../code-under-test.js";
 import { injectedFaults, type InjectedFault } from "../injected-faults.js";
 import { commandOfRegression } from "../regressions/regressions.js";
 import { assertViolation, type StoredRepro } from "../repro.js";
-import { firstSeenMs, matches, signatureOf, type Signature } from "../signature.js";
+import { certainByMs, matches, signatureOf, type Signature } from "../signature.js";
 
 /** How a failure shows: the class of its violation, and the workload that has seen it if the run had several. */
 export interface Symptom {
@@ -49,6 +50,8 @@ export interface Find {
   readonly injected: readonly InjectedFault[];
   /** When the violation showed, in milliseconds since the run began. Infinity if it has no such time. */
   readonly seenMs: number;
+  /** The trial that fits the window of the violation best, and the last one that fits at all. Absent without trials. */
+  readonly suspectedTrials?: { readonly best: number; readonly last: number };
   readonly limits: ScheduleLimits;
   /** How many clients and keys each workload has had. Empty if the run had only one workload. */
   readonly sizesByWorkload: ReadonlyMap<string, Pick<Plan, "concurrency" | "keys">>;
@@ -94,11 +97,13 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
   const matching = violations.filter((violation) => matches(signature, violation));
 
   // Faults that began after the violation cannot have caused it.
-  const seenMs = firstSeenMs(matching);
+  const seenMs = certainByMs(matching);
   const all = existsSync(directory.faultsFile) ? faultsOfRun(directory, limits.kinds) : plannedFaults(plan);
   const injected = withPlaces(all, plan).filter(({ startNs }) => startNs / 1e6 < seenMs + 1);
 
-  const { build, system_version: version, settings } = prepared.plan;
+  const { trial, window } = matching[0] ?? {};
+  const { system_version: version, settings } = prepared.plan;
+  const build = (await codeUnderTest([prepared.plan])).id;
   return {
     folder: directory.path,
     plan,
@@ -107,6 +112,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     symptom: symptomOf(matching[0] ?? { class: "violation" }),
     injected,
     seenMs,
+    ...(trial && { suspectedTrials: { best: trial.trial, last: (window?.trials?.at(-1) ?? trial).trial } }),
     limits,
     sizesByWorkload: sizesByWorkloadOf(prepared, limits),
     hasFixedTimes: prepared.workload.ownFaults != null || plan.nemesis.type === "overlapping",

@@ -46,8 +46,8 @@ test("damage that shows again and again is one failure, in the trial in which it
   expect([end, trials.length]).toEqual(["failed", 2]);
 });
 
-test("a lost write is dated by when it was written, so it is attributed to the last trial", () => {
-  const lost = violationAt(21, { checker: "acknowledged" });
+test("a failure counts for the last trial of its window", () => {
+  const lost = violationAt(21, { window: { fromNs: 21e9, likelyNs: 21e9, toNs: 900e9 } });
 
   expect(outcomeOf(runWith(lost), faults, signature)).toMatchObject({ trials: { length: 5 }, seenAfterTrials: null });
 });

@@ -6,18 +6,31 @@
 // This run has made three trials, of which one failed. Only the first failure of a run counts, and nothing after it,
 // because the damage that it has done may last and would show again and again. A plan without a loop is one trial.
 import * as v from "valibot";
+import { failuresOf } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { parseTrials } from "../../../nemesis/index.js";
 import type { Reached } from "../../../run/index.js";
 import { exitCodes } from "../../../run/index.js";
+import { kindOfRun, rulesOutGreen, type RunKind } from "../../batch/account.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { firstSeenMs, matches, type Signature } from "../signature.js";
+import { certainByMs, damagedByMs, matches, type Signature } from "../signature.js";
 import { symptomOf, type Symptom } from "./find.js";
 
 /**
- * The ways in which such a run ends. With `other`, it had only another failure. Minos has `refused` an invalid plan.
+ * The ways in which such a run ends. With `other`, it had only another violation. With `suspect`, it had no verdict, and
+ * may have hidden the failure. Minos has `refused` an invalid plan.
  */
-export const ends = ["failed", "clean", "other", "unknown", "refused"] as const;
+export const ends = ["failed", "clean", "other", "suspect", "unknown", "refused"] as const;
+
+/** What each end means for the question whether the failure is gone. */
+export const kindOfEnd = {
+  failed: "violation",
+  clean: "clean",
+  other: "violation",
+  suspect: "suspect",
+  unknown: "inconclusive",
+  refused: "inconclusive",
+} as const satisfies Record<(typeof ends)[number], RunKind>;
 
 export interface Outcome {
   readonly end: (typeof ends)[number];
@@ -60,20 +73,22 @@ function loopOf(trials: readonly JsonValue[]): Loop {
 
 /** `trials` is the list in the plan file of the run. */
 export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signature: Signature): Outcome {
-  const violations = run.valid === false ? (run.violations ?? []) : [];
+  const violations = failuresOf(run);
   const matching = violations.filter((violation) => matches(signature, violation));
   const [failure] = matching;
 
-  // A violation without a time is blamed on the last trial. That can only make the failure seem rarer than it is.
-  const seenMs = firstSeenMs(failure === undefined ? violations : matching);
-  const begun = (run.reached?.trials ?? []).filter(({ begin_ns: beginNs }) => beginNs / 1e6 <= seenMs);
+  // The failure counts for the last trial of its window. That can only make it seem rarer than it is.
+  const decisive = failure === undefined ? violations : matching;
+  const begunBy = (timeMs: number) => (run.reached?.trials ?? []).filter((trial) => trial.begin_ns / 1e6 <= timeMs);
+  const seenMs = certainByMs(decisive);
+  const begun = begunBy(seenMs);
   const loop = loopOf(trials);
   const isInFirstPass =
     seenMs < Infinity && run.reached !== undefined && begun.length < loop.firstTrial + loop.trialsPerPass;
 
   return {
     end: failure === undefined ? endWithoutFailure(run) : "failed",
-    trials: run.valid === undefined ? [] : effectsByPass(begun, loop),
+    trials: run.valid === undefined ? [] : effectsByPass(begunBy(damagedByMs(decisive)), loop),
     seenAfterTrials: isInFirstPass ? begun.length : null,
     symptom: failure === undefined ? null : symptomOf(failure),
     tookMs: run.duration_ms,
@@ -82,9 +97,10 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
   };
 }
 
-function endWithoutFailure({ valid, exit_code: exitCode }: RunSummary): Outcome["end"] {
+function endWithoutFailure(run: RunSummary): Outcome["end"] {
+  const { valid, exit_code: exitCode } = run;
   if (exitCode === exitCodes.usage) return "refused";
-  if (typeof valid !== "boolean") return "unknown";
+  if (typeof valid !== "boolean") return rulesOutGreen(kindOfRun(run)) ? "suspect" : "unknown";
   return valid ? "clean" : "other";
 }
 

@@ -8,11 +8,12 @@
 //                       slow disk   sequence 1   sequence 2 (the last before the violation)
 //                                                step 1   step 2   step 3
 //
-// The guesses follow one rule: what came last before the violation is most likely needed.
+// The guesses begin at the trial that fits the violation's window best. Apart from that, what came last is most likely
+// needed.
 import { groupBy } from "../../../checker/index.js";
 import type { Random } from "../../../common/index.js";
 import type { InjectedFault } from "../injected-faults.js";
-import { sequencesOf, trialOf, type Candidate } from "./candidate.js";
+import { sequencesOf, trialOf, trialsOf, type Candidate } from "./candidate.js";
 import type { Find } from "./find.js";
 
 export type Key = string;
@@ -90,13 +91,27 @@ function chanceAt(index: number, count: number, { last, previous, anyEarlier }: 
 /** The chance of each of several things, if nothing tells them apart and about one of them is needed. */
 const equalChance = (count: number): number => Math.min(0.5, 1.3 / count);
 
+/** The chances that a failure needs any trial after the one that fits best: within its window, and after that. */
+const chancesOfLaterTrials = { fitting: 0.4, afterWindow: 0.1 };
+
+function chancesOfEachTrial({ seenMs, suspectedTrials }: Find, trials: readonly number[]): readonly number[] {
+  if (seenMs === Infinity) return trials.map(() => equalChance(trials.length));
+
+  const { best = Infinity, last = Infinity } = suspectedTrials ?? {};
+  const countUpToBest = trials.includes(best) ? trials.indexOf(best) + 1 : trials.length;
+  return trials.map((trial, index) => {
+    if (index < countUpToBest) return chanceAt(index, countUpToBest, chancesOfTrials);
+    return chancesOfLaterTrials[trial <= last ? "fitting" : "afterWindow"] / (trials.length - countUpToBest);
+  });
+}
+
 /** Returns a function that draws one guess at all that the failure needs of a candidate. */
-export function guesserFor({ seenMs, symptom }: Find, candidate: Candidate): (random: Random) => readonly Key[] {
+export function guesserFor(find: Find, candidate: Candidate): (random: Random) => readonly Key[] {
+  const { symptom } = find;
   const { injected, workloads, keepsTimes } = candidate;
   const trials = [...groupBy(injected, trialOf).values()].map(sequencesOf);
 
-  const chanceOfTrial = (index: number): number =>
-    seenMs === Infinity ? equalChance(trials.length) : chanceAt(index, trials.length, chancesOfTrials);
+  const chances = chancesOfEachTrial(find, trialsOf(candidate));
   const chanceOfWorkload = (name: string): number => {
     if (symptom.workload === null) return equalChance(workloads.length);
     const { witness, anyOther } = chancesOfWorkloads;
@@ -104,7 +119,7 @@ export function guesserFor({ seenMs, symptom }: Find, candidate: Candidate): (ra
   };
 
   return (random) => [
-    ...trials.flatMap((trial, index) => (random.chance(chanceOfTrial(index)) ? guessInTrial(trial, random) : [])),
+    ...trials.flatMap((trial, index) => (random.chance(chances[index] ?? 0) ? guessInTrial(trial, random) : [])),
     ...workloads.filter((name) => random.chance(chanceOfWorkload(name))).map(keyOfWorkload),
     ...(keepsTimes && random.chance(chanceOfRecordedTimes) ? [keyOfRecordedTimes] : []),
   ];

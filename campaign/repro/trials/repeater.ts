@@ -15,7 +15,7 @@ import { scratchFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import { writeJson } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
-import type { RunSummary } from "../../batch/run-summary.js";
+import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
 import { planFileFor, type CandidatePlan } from "./candidate.js";
 import { isExactEnough, measurementOf, type Measurement } from "./measurement.js";
 import { outcomeOf } from "./outcome.js";
@@ -166,8 +166,8 @@ export class Repeater {
         underWay.delete(planned.step);
 
         const { best } = search;
-        // An interrupted run is no evidence, unless it had already shown a violation.
-        if (!this.isInterrupted || run.valid === false) this.#learnFrom(planned, run);
+        // An interrupted run is no evidence, unless it had already shown a violation or a suspicion.
+        if (!this.isInterrupted || run.valid === false || suspicionOf(run) !== null) this.#learnFrom(planned, run);
 
         const isRepeated = planned.step.stage === "repeating" && search.attempts.at(-1)?.end === "failed";
         if (search.best !== best || isRepeated) break;

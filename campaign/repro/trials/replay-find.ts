@@ -8,7 +8,9 @@
 //                     |-- with the bug --|              |--- clean trials, which it continues ---|
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import type { Validity } from "../../../checker/index.js";
 import { readStoredText } from "../../../run/index.js";
+import { addUp, countKinds } from "../../batch/account.js";
 import type { Find } from "./find.js";
 import { journalIn, shrinkJournalOf, type Entry } from "./journal.js";
 import {
@@ -21,11 +23,14 @@ import {
   type Measurement,
   type TrialCounts,
 } from "./measurement.js";
+import { kindOfEnd } from "./outcome.js";
 import { measuringAttemptsIn, Repeater, type RepeaterOptions } from "./repeater.js";
 import { isSameCandidate, Search, type Attempt, type NextRun } from "./search.js";
 
 export interface Replayed {
   readonly end: Repeater["end"];
+  /** True if the failure is gone, and false if it or another one has shown. */
+  readonly valid: Validity;
   /** The runs of this replay, with those of the interrupted one that it has continued. */
   readonly attempts: readonly Attempt[];
   /** The run that has shown a violation, which may be another one than the find's. Null if none has. */
@@ -101,13 +106,17 @@ export async function replayFind(find: Find, options: ReplayOptions): Promise<Re
   const failed = attempts.find(isFailure);
   if (!repeater.isInterrupted || failed !== undefined) progress.finish();
   const withBug = failed === undefined ? known : measureWith(attempts);
+  const confidence = failed === undefined ? confidenceSoFar() : null;
+  const kinds = countKinds(attempts.map(({ end }) => kindOfEnd[end]));
+
   return {
     end: repeater.end,
+    valid: addUp(kinds, { hasEnoughClean: (confidence ?? 0) >= fixedConfidence, isCutShort: repeater.isInterrupted }),
     attempts,
     violated: failed ?? attempts.find(({ end }) => end === "other") ?? null,
     counted: countedSoFar(),
     withBug: withBug?.failures === 0 ? null : withBug,
-    confidence: failed === undefined ? confidenceSoFar() : null,
+    confidence,
   };
 }
 

@@ -152,7 +152,7 @@ export class Search {
   #noteVariation({ candidate, end }: Attempt, name: string): void {
     const isLarger = candidate.injected.length > this.best.injected.length;
     // A plan that comes to no verdict, for example because its rate is too low, could never show that the bug is fixed.
-    const isUseless = end === "refused" || end === "unknown";
+    const isUseless = end === "refused" || end === "unknown" || end === "suspect";
     const judgement = isUseless
       ? "no better"
       : judgeVariation(this.#yieldOf(candidate), this.#yieldOf(this.best), isLarger);

@@ -103,6 +103,10 @@ const answerSchema = v.nullable(
 /** Requests that belong to the protocol itself. A client lists them among its functions, but no workload calls them. */
 const protocolFunctions = ["describe", "open", "setup", "status", "digest", "admin", "draw", settledFunction, "judge"];
 
+/** Without a rule, `settled` is a function like any other, which tells the workload `effects` that no work is left. */
+const settlesEffects = (name: string, functions: readonly string[]): boolean =>
+  name === settledFunction && functions.includes("submit") && !functions.includes("judge");
+
 /** The time limit for the answer of the first process. It is long, because the command may first compile the client. */
 const firstStartMs = 180_000;
 /**
@@ -155,7 +159,7 @@ export async function describeClient(command: string, options: DescribeOptions =
       ...otherFields,
       command,
       environment,
-      functions: functions.filter((functionName) => !protocolFunctions.includes(functionName)),
+      functions: functions.filter((name) => !protocolFunctions.includes(name) || settlesEffects(name, functions)),
       hasSetUp: functions.includes("setup"),
       hasStatus: functions.includes("status"),
       hasDigest: functions.includes("digest"),
@@ -236,6 +240,8 @@ function problemOfRule({
 
   if (functions.includes("judge"))
     return called.length > reads.length ? null : "but a rule needs a function that changes something";
-  const partOfRule = ["draw", settledFunction].find((functionName) => functions.includes(functionName));
+  const partOfRule = ["draw", settledFunction].find(
+    (name) => functions.includes(name) && !settlesEffects(name, functions),
+  );
   return partOfRule === undefined ? null : `but ${partOfRule} belongs to a rule of your own, which also needs judge`;
 }

@@ -55,7 +55,7 @@ test("a rule gets the history in the words of the protocol, and its violations e
   const violation = { class: "sold twice", message: "Seat 12 was sold twice.", operations: [1, 0] };
   const { judge, requests } = ruleOf(() => ({ ok: { checked: 2, violations: [violation] } }));
 
-  expect(await judge()).toEqual({ checked: 2, violations: [{ ...violation, operations: [0, 1] }] });
+  expect(await judge()).toEqual({ checked: 2, violations: [{ ...violation, count: 1, operations: [0, 1] }] });
   const first = { index: 0, process: 2, node: "n1", f: "book", key: "run-k0", input: 12, outcome: "unknown" };
   expect(requests()[0]?.["input"]).toContainEqual({
     ...first,

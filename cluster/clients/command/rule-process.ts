@@ -121,7 +121,7 @@ export class RuleProcess implements ClientRule {
     const violations = value.violations.slice(0, maxViolations).map((violation) => ({
       class: printable(violation.class),
       message: printable(violation.message, maxMessageLength),
-      // The last operation gives a violation its time, and so its trial.
+      count: value.violations.filter((other) => other.class === violation.class).length,
       operations: [...new Set(violation.operations)].toSorted((one, other) => one - other),
     }));
     return { checked: value.checked, violations };

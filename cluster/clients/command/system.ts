@@ -96,7 +96,7 @@ export function systemOfClient(name: string, described: DescribedClient): System
     defaults: {
       rate_per_s: 100,
       operation_timeout_ms: defaultTimeoutMs,
-      recovery_bound_ms: defaultRecoveryMs,
+      assumed_recovery_bound_ms: defaultRecoveryMs,
       ...defaultsOf(described),
     },
     ...adminActionsOf(described),

@@ -1,11 +1,10 @@
 // The sentences that answer a maintainer's first questions about a violation: what was tested, on which versions,
 // and which promise (guarantee) was broken. The report and an issue's Markdown (`reports/issue.ts`) both show them.
-import type { Violation } from "../../../checker/index.js";
+import type { CauseWindow, Violation } from "../../../checker/index.js";
 import { fieldOf } from "../../../history/field-of.js";
 import { keysOf, outcomeOk } from "../../encoding/columns.js";
 import { isRecorded, type Payload } from "../../payload.js";
 import { isolationOf, stillHolding, systemOfPlan } from "../../verdict-labels.js";
-import type { Span } from "./faults.js";
 import { count, duration, plural, seconds } from "./format.js";
 import { operationOf, type Run } from "./run.js";
 import { levelMeanings } from "./transactions/levels.js";
@@ -100,6 +99,9 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
     ["crash", "no node ends or panics by itself"],
     ["assertion", "the system's own assertions hold"],
     ["unavailable", `the system recovers ${bound} after the last fault has ended`],
+    ["stuck work", `the system finishes its work ${bound} after the last fault has ended`],
+    ["no leader", `a candidate leads ${bound} after the last lease has ended`],
+    ["stuck replica", `each replica follows its group ${bound} after the last fault has ended`],
     ["replica divergence", "all replicas agree on their data"],
   ]);
 
@@ -112,24 +114,10 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
   return [`The promise that was tested: ${promise}`, ...stillHolding(verdict)].join(" ");
 }
 
-/**
- * The time in which a violation happened: from the call of the operation that shows it until it was certain. A lost
- * effect happened between its submit and the time at which it was due.
- */
-export function spanOf(run: Run, violation: Violation): Span {
-  const { operations, timeNs } = violation;
-  const culprit = violation.culprit ?? operations.at(-1);
-  const culpritOperation =
-    culprit === undefined || violation.class === "unavailable" ? null : operationOf(run, culprit);
-
-  // The checker `acknowledged` finds lost writes, and the time of its violation is that of the write. The fault that
-  // lost the write came later, so the span is extended to the end of the run in order to include that fault.
-  if (violation.checker === "acknowledged") return { fromNs: culpritOperation?.callNs ?? 0, toNs: run.endNs };
-
-  const toNs = violation.happenedByNs ?? timeNs ?? culpritOperation?.endNs ?? run.endNs;
-  if (violation.class === "lost effect") return { fromNs: operationOf(run, operations[0] ?? 0).callNs, toNs };
-
-  return { fromNs: Math.min(culpritOperation?.callNs ?? toNs, toNs), toNs };
+/** The window of a violation's cause. A verdict that `judge` has not made has none, and gets the violation's moment. */
+export function windowOf(run: Run, { window, timeNs }: Violation): CauseWindow {
+  const atNs = timeNs ?? run.endNs;
+  return window ?? { fromNs: atNs, likelyNs: atNs, toNs: atNs };
 }
 
 /** A shorter time without success is not worth calling an outage. */
@@ -144,7 +132,7 @@ const lastComma = /, (?!.*,)/;
 export function outageOf(run: Run, violation: Violation): { fromNs: number; message: string } | null {
   if (violation.class !== "unavailable" || violation.operations.length === 0) return null;
   const { operations, payload } = run;
-  const atNs = spanOf(run, violation).toNs;
+  const atNs = windowOf(run, violation).toNs;
 
   // Only a successful operation that resembles the violation's operations ends the outage. It must have the same
   // function, because some functions succeed without reaching the system. If there are several replica groups, it must

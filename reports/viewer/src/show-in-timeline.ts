@@ -29,7 +29,7 @@ export function showViolation(run: Run, viewModel: ViewModel, index = 0): void {
   if (violation === undefined) return;
 
   const callsNs = violation.operations.map((row) => run.operations.callNs[row] ?? 0);
-  const toNs = violation.happenedByNs ?? Math.max(violation.timeNs ?? 0, ...callsNs);
+  const toNs = violation.window?.toNs ?? Math.max(violation.timeNs ?? 0, ...callsNs);
   const fromNs = Math.min(toNs, ...callsNs);
   const marginNs = Math.max((toNs - fromNs) * 0.3, 5e6);
   viewModel.set({ key: null, violation: index });

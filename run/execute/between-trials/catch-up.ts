@@ -16,6 +16,7 @@
 import { bootsPerRestart, violationOfLaggingReplica } from "../../../checker/index.js";
 import type { GroupLayout, NodeName, NodeStatus, Runtime } from "../../../cluster/index.js";
 import type { RunnerDetails } from "../../../history/index.js";
+import { boundOf } from "../../prepare/plan.js";
 import type { TrialCheck } from "./check.js";
 
 const statusTimeoutMs = 2_000;
@@ -41,7 +42,9 @@ export const catchUpCheck: TrialCheck = {
     return {
       async afterTrial({ signal }) {
         const lagging = await wait.untilCaughtUp(aftermath.groupsThatMustCatchUp().filter(canLag), signal);
-        for (const detail of lagging) recording.record({ type: "runner", what: "lagging-replica", detail });
+        const { bound_ms: _boundMs, ...assumption } = boundOf(plan);
+        for (const replica of lagging)
+          recording.record({ type: "runner", what: "lagging-replica", detail: { ...replica, ...assumption } });
 
         const violations = lagging.map((detail) =>
           violationOfLaggingReplica(detail, recording.nowNs(), watch.groups()),

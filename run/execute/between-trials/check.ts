@@ -8,13 +8,15 @@
 //   beforeIdleSequence ─► faults ─► afterSequence ─► the system serves ─► whenServed ─► … ─► afterTrial
 import type { Checker, Violation } from "../../../checker/index.js";
 import type { Cluster, Runtime } from "../../../cluster/index.js";
-import type { HistoryEvent } from "../../../history/index.js";
+import type { History, HistoryEvent } from "../../../history/index.js";
 import type { Paused, Sequence, TimeForChecks } from "../../../nemesis/index.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import type { Recording } from "../recording.js";
 import type { StatusWatch } from "../status-watch.js";
 import type { Aftermath } from "./aftermath.js";
 import type { WrittenOnce } from "./written-once.js";
+import type { Questions } from "./questions.js";
+import type { RunningWorkload } from "../../prepare/sharing.js";
 
 /** One row of the list of checks. */
 export interface TrialCheck {
@@ -47,6 +49,10 @@ export interface CheckHooks {
 }
 
 export type CheckOutcome =
+  /** The check has looked and all is well, even if that took longer than `time.signal` allowed. */
+  | "done"
+  /** The check has recorded a wait that was in vain. No further fault begins, because it could repair the system. */
+  | "stalled"
   /** The run ends, and its verdict has this violation. */
   | { readonly violation: Pick<Violation, "class" | "message"> }
   /** The check could not look. The text completes "because …" in the list of what was not tested. */
@@ -66,8 +72,37 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   readonly bootMs: number;
   /** The keys that are written only once, if the run has any. */
   readonly writtenOnce: Pick<WrittenOnce, "keys" | "beginSweep"> | undefined;
+  /** The growing history, and the workloads that fill it. */
+  readonly history: History;
+  readonly workloads: readonly RunningWorkload[];
+  /** Makes requests beside the load. Only a run whose system works in the background has it (progress.ts). */
+  readonly questions?: Pick<Questions, "ask" | "untilIdle"> | undefined;
+  /** Makes a load that rests between its bursts send some operations. */
+  readonly requestBurst: () => void;
   /** Lets that part of the load rest, until the returned function is called. */
   readonly pauseLoad: (of: Paused) => () => void;
   /** Ends the run because of a violation that a checker will report, such as the check's own `checker`. */
   readonly onViolation: (violation: Violation) => void;
+}
+
+/** A wait that has taken this share of the bound, and this long, has probably met something that is stuck. */
+const suspiciousWait = { shareOfBound: 0.25, minMs: 3_000 };
+
+/**
+ * The signal for a wait that begins now. The fixed time of the next fault ends a short wait. After a long one, that
+ * fault is postponed instead, because it could repair what is stuck.
+ */
+export function signalOfWait(
+  { signal, stopped }: TimeForChecks,
+  { plan, runtime }: Pick<CheckContext, "plan" | "runtime">,
+): AbortSignal {
+  if (signal.aborted) return signal;
+  const suspiciousFromMs =
+    runtime.nowMs() + Math.max(suspiciousWait.minMs, suspiciousWait.shareOfBound * plan.recovery_bound_ms);
+
+  const cutShort = new AbortController();
+  signal.addEventListener("abort", () => {
+    if (runtime.nowMs() < suspiciousFromMs) cutShort.abort();
+  });
+  return AbortSignal.any([stopped, cutShort.signal]);
 }

@@ -56,6 +56,7 @@ function begin(members: readonly NodeName[] = nodes, groupCount = 1, rows = [cat
         },
       },
       recording: { nowNs: () => world.nowMs * 1e6, record: (record: OtherRecord) => world.records.push(record) },
+      requestBurst: () => undefined,
       pauseLoad() {
         world.pauses += 1;
         return () => {
@@ -245,6 +246,19 @@ describe("the comparison of replicas", () => {
     world.digestOf = (node) => digestOf(node, world.nowMs);
     await world.checks.afterTrial(1, ampleTime);
     expect(world.violations).toEqual([]);
+  });
+
+  test.for<[string, (nowMs: number) => number, boolean]>([
+    ["a replica that never moves while the others do ends the trials", () => 0, true],
+    ["a replica that is behind and moves does not", (nowMs) => Math.floor(nowMs / 2_000), false],
+  ])("%s", async ([, positionOfN2, hasStalled]) => {
+    const world = begin();
+    world.digestOf = (node) => ({ ...right, position: node === "n2" ? positionOfN2(world.nowMs) : 5 + world.nowMs });
+
+    await world.checks.afterTrial(1, ampleTime);
+
+    expect(world.checks.hasStalled).toBe(hasStalled);
+    expect(world.details("stalled")).toMatchObject(hasStalled ? [{ of: "replica", node: "n2" }] : []);
   });
 
   test("digests without a position do not count as compared", async () => {

@@ -28,7 +28,8 @@ import {
   type ComparisonOptions,
   type Replica,
 } from "../replica-comparison.js";
-import type { CheckContext, CheckHooks, CheckOutcome, TrialCheck } from "./check.js";
+import { signalOfWait, type CheckContext, type CheckHooks, type CheckOutcome, type TrialCheck } from "./check.js";
+import { recordStuckReplicas } from "./stuck-replicas.js";
 
 export const digestCheck: TrialCheck = {
   name: digestCheckerName,
@@ -57,6 +58,8 @@ class DigestComparisons implements CheckHooks {
   /** How often a whole group had restarted at the last comparison. After a further restart, one is due at once. */
   #groupRestartCount = 0;
   #nextDueMs = 0;
+  /** When all replicas were last seen at one position. */
+  #wellNs = 0;
   /** Set while the load rests across a restart. */
   #restart: { readonly before: readonly Replica[]; readonly resumeLoad: () => void } | null = null;
   readonly #violations: Violation[] = [];
@@ -84,7 +87,8 @@ class DigestComparisons implements CheckHooks {
   }
 
   /** Compares the replicas with each other, if that is due. */
-  async afterTrial({ signal, stopped }: TimeForChecks): Promise<CheckOutcome | undefined> {
+  async afterTrial(time: TimeForChecks): Promise<CheckOutcome | undefined> {
+    const { signal, stopped } = time;
     const { runtime, aftermath } = this.context;
     const groups = aftermath.intactGroups().filter(({ members }) => members.length > 1);
     if (groups.length === 0) return undefined;
@@ -102,7 +106,18 @@ class DigestComparisons implements CheckHooks {
     this.#nextDueMs = beganMs + (runtime.nowMs() - beganMs) / maxShareOfTime;
 
     if (comparison.coverage === null) return { skippedBecause: noPositions };
-    if (comparison.coverage.incomplete === undefined) return undefined;
+    if (comparison.coverage.incomplete === undefined) {
+      this.#wellNs = this.context.recording.nowNs();
+      return undefined;
+    }
+
+    const isStuck = await recordStuckReplicas(
+      this.context,
+      comparison.replicas,
+      this.#wellNs,
+      signalOfWait(time, this.context),
+    );
+    if (isStuck) return "stalled";
     return { skippedBecause: "not all of them gave a digest of the same position" };
   }
 

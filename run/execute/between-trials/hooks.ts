@@ -16,6 +16,9 @@ import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "./written-
 import type { StatusWatch } from "../status-watch.js";
 import { SweptLoad, type SweptWorkload } from "./swept-load.js";
 import type { Bursts } from "../load/bursts.js";
+import { notServing } from "../phases.js";
+import { worksInBackground } from "./progress.js";
+import { Questions } from "./questions.js";
 
 interface RunContext extends Omit<WrittenOnceOptions, "writesRest"> {
   readonly changes: Pick<LoadChanges, "pause" | "paused">;
@@ -28,7 +31,7 @@ interface RunContext extends Omit<WrittenOnceOptions, "writesRest"> {
   /** How long the first boot of the cluster took. */
   readonly bootMs: number;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
-  readonly recorder: Pick<Recorder, "subscribe">;
+  readonly recorder: Pick<Recorder, "subscribe" | "history">;
   readonly recording: Recording;
   /** Whether a check of the growing history has seen a violation. */
   readonly isViolated: () => boolean;
@@ -92,8 +95,13 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
   if (writtenOnce !== undefined) recorder.subscribe((event) => writtenOnce.see(event));
   if (!hasTrials) return { run, writtenOnce, hooks: { untilServed: async () => true } };
 
+  const questions =
+    noSweeps === null && context.workloads.some(worksInBackground) ? questionsOf(test, context) : undefined;
   const checks = new TrialChecks({
     ...context,
+    history: recorder.history,
+    questions,
+    requestBurst: () => bursts.request("workload"),
     plan,
     system,
     isVirtual: on.isVirtual === true,
@@ -147,10 +155,19 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
 
       await checks.afterTrial(detail.trial, time);
       if (!time.stopped.aborted) recording.record({ type: "runner", what: "trial-end", detail });
-      return goesOn();
+      if (checks.hasStalled) recording.cut({ reason: "the system has made no progress", cause: "violation" });
+      return goesOn() && !checks.hasStalled;
     },
   };
-  return { run: load === null ? run : withLoad(run, load), hooks, writtenOnce, checks };
+  return { run: load === null ? run : withLoad(run, questions?.mixedInto(load) ?? load), hooks, writtenOnce, checks };
+}
+
+function questionsOf(test: PreparedTest, { runtime, leaders, removedNodes }: RunContext): Questions {
+  const { servers, onlyLeaderServes } = servingIn(test);
+  const cluster = { system: { onlyLeaderServes }, nodes: servers, groups: leaders.groups, statusOf: leaders.statusOf };
+
+  const excusedNodes = () => notServing(cluster, new Set(removedNodes()));
+  return new Questions({ runtime, boundMs: test.plan.recovery_bound_ms, excusedNodes });
 }
 
 /** A machine that stays busy for another reason must not keep a run from its trials. */

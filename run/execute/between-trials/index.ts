@@ -7,13 +7,14 @@ import { Aftermath } from "./aftermath.js";
 import { catchUpCheck } from "./catch-up.js";
 import type { CheckContext, CheckHooks, TrialCheck } from "./check.js";
 import { digestCheck } from "./digests.js";
+import { progressCheck } from "./progress.js";
 import { rereadCheck } from "./rereads.js";
 
 /**
  * Each hook is called in this order, and for one check at a time. The wait for catch-ups needs the load, so it comes
  * before any check that lets the load rest.
  */
-const allChecks: readonly TrialCheck[] = [catchUpCheck, digestCheck, rereadCheck];
+const allChecks: readonly TrialCheck[] = [catchUpCheck, progressCheck, digestCheck, rereadCheck];
 
 /** Why a check was left out, and what would make room for it. */
 export type Obstacle = Pick<SkippedCheck, "because" | "advice">;
@@ -29,6 +30,8 @@ export const needNotRecover: Obstacle = { because: "the system does not promise 
 export class TrialChecks {
   /** What was left out after each trial. The judge lists it as not tested. */
   readonly skipped: SkippedCheck[] = [];
+  /** Whether a check has waited in vain for progress. */
+  hasStalled = false;
   readonly #context: CheckContext;
   readonly #checks: readonly { readonly row: TrialCheck; readonly hooks: CheckHooks }[];
   /** The first violation that each check has returned, by the check's name. */
@@ -92,7 +95,7 @@ export class TrialChecks {
       if (hooks.afterTrial === undefined) continue;
 
       const obstacle = this.#obstacleToAll(time) ?? (await this.#check(row, hooks, time));
-      if (this.#hasSeenViolation || time.stopped.aborted) return;
+      if (this.#hasSeenViolation || this.hasStalled || time.stopped.aborted) return;
       if (obstacle !== null) this.skipped.push({ trial, task: row.task, ...obstacle });
     }
   }
@@ -109,6 +112,8 @@ export class TrialChecks {
     const { recording, onViolation } = this.#context;
     const outcome = await hooks.afterTrial?.(time);
     if (outcome === undefined) return time.signal.aborted ? nextFaultWasDue : null;
+    this.hasStalled ||= outcome === "stalled";
+    if (typeof outcome === "string") return null;
     if ("skippedBecause" in outcome) return { because: outcome.skippedBecause };
 
     const { class: className, message } = outcome.violation;

@@ -95,7 +95,16 @@ export class WrittenOnceChecker {
       if (first === undefined) continue;
       const name = this.#classOf(first, isUnsettled);
       if (name === null) continue;
-      violations.push(systemViolation(name, this.name, "get", first.callNs, describeMiss(first, alike.length - 1)));
+      const { callNs, written, hasVanished } = first;
+      const window = {
+        fromNs: written.acknowledgedNs,
+        likelyNs: hasVanished ? callNs : written.acknowledgedNs,
+        toNs: callNs,
+      };
+      violations.push({
+        ...systemViolation(name, this.name, "get", callNs, describeMiss(first, alike.length - 1)),
+        window,
+      });
     }
 
     const figures = [{ name: "keys written once and read", value: this.shown.size }];

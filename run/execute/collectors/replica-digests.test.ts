@@ -36,6 +36,7 @@ async function compare(digest?: (node: string, atS: number) => unknown, more: ob
     violations,
     isBoundByTime: result?.isBoundByTime,
     notes,
+    suspicion: result?.unknown[0]?.message,
     ...(result?.valid === true && { result }),
     tookS: nowMs / 1000,
   };
@@ -75,7 +76,6 @@ test.each([
 });
 
 test.each<[string, () => unknown, string]>([
-  ["lags", () => ({ ...wrong, position: 6 }), "n2 was at position 6, and n1 at 7"],
   ["does not answer", () => Promise.reject(new Error("refused")), "n2 gave no digest: refused"],
   [
     "misspells its position",
@@ -129,4 +129,12 @@ test.each([
   ["the run ends early", { recording: { stop: { signal: AbortSignal.abort() } } }],
 ])("nothing is compared if %s", async (_, more) => {
   expect(await compare(withWrongN2, more)).toEqual({ notes: [], tookS: 0 });
+});
+
+test("a replica that stays at another position for the whole bound is a suspect", async () => {
+  expect(await compare((node) => ({ ...right, position: node === "n2" ? 6 : 7 }))).toMatchObject({
+    violations: [],
+    suspicion: expect.stringContaining("n2 was at position 6, and n1 at 7"),
+    tookS: 20,
+  });
 });

@@ -1,6 +1,6 @@
 // Compares the replicas after the final reads, by the digest that each node gives of its data. ../replica-comparison.ts
 // says when a difference is a violation.
-import { endsUnsettled, resultOf, type Checker } from "../../../checker/index.js";
+import { endsUnsettled, resultOf, unknownReason, type Checker } from "../../../checker/index.js";
 import type { Runtime } from "../../../cluster/index.js";
 import type { Recording } from "../recording.js";
 import {
@@ -9,8 +9,10 @@ import {
   mustConverge,
   violationOfDifference,
   type ComparedRun,
+  type Comparison,
 } from "../replica-comparison.js";
 import type { Collector, CollectorContext, EndOfLoad } from "./collector.js";
+import { unevenShardsOf } from "../between-trials/stuck-replicas.js";
 
 export function collectReplicaDigests({ test, cluster, runtime, recording }: CollectorContext): Collector {
   const { plan, system } = test;
@@ -40,17 +42,27 @@ export async function compareAtEnd(input: ComparisonInput): Promise<Checker | un
 
   const groups = input.groups.filter(({ members }) => members.length > 1);
   const options = { groups, damaged: heal.corrupt, patienceMs, extensionMs: 2 * plan.recovery_bound_ms };
-  const comparison = await compareReplicas(input, options, signal);
+  const isUneven = (found: Comparison | null): boolean =>
+    found !== null && found.differences.length === 0 && unevenShardsOf(found.replicas).length > 0;
+
+  let comparison = await compareReplicas(input, options, signal);
+  const furtherMs = plan.recovery_bound_ms - patienceMs;
+  if (isUneven(comparison) && furtherMs > 0)
+    comparison = await compareReplicas(input, { ...options, patienceMs: furtherMs }, signal);
   if (comparison === null) return undefined;
 
   const { differences, warnings, coverage } = comparison;
   if (coverage !== null) recording.record({ type: "runner", what: "replicas-compared", detail: coverage });
-  if (differences.length === 0 && warnings.length === 0) return undefined;
+
+  // Without a load, nothing shows that a replica would stay behind for ever, so this is only a suspicion.
+  const message = `the replicas did not come to one position after the load had ended: ${coverage?.incomplete}`;
+  const unknown = isUneven(comparison) ? [unknownReason("not-settled", message)] : [];
+  if (differences.length + warnings.length + unknown.length === 0) return undefined;
 
   const violations = differences.map((difference) => violationOfDifference(difference, history.endNs));
   // Without a position, a replica that a busy machine has slowed down looks like one that differs. So such a result is
   // marked as depending on time.
   const timing = differences.every(({ position }) => position === null) ? ({ isBoundByTime: true } as const) : {};
   const name = digestCheckerName;
-  return { name, check: () => ({ ...resultOf(name, violations), ...timing, warnings }) };
+  return { name, check: () => ({ ...resultOf(name, violations, undefined, unknown), ...timing, warnings }) };
 }

@@ -6,13 +6,15 @@ import type { Collector, CollectorContext } from "./collector.js";
 export function collectServiceCalls({ test, cluster, recording }: CollectorContext): Collector | null {
   const { workload, plan, system } = test;
   const desk = cluster.outsideService?.desk;
-  const submitting = partsOf(workload).find(({ name }) => name === "effects");
+  const submitting = partsOf(workload).find(({ awaitsEffects }) => awaitsEffects);
   if (desk === undefined && submitting === undefined) return null;
 
   return {
     beforeLoad() {
-      if (desk !== undefined)
+      if (desk !== undefined) {
         desk.onCall = (detail) => recording.record({ type: "runner", what: "service-call", detail });
+        desk.onAbandoned = (detail) => recording.record({ type: "runner", what: "abandoned-call", detail });
+      }
       if (submitting === undefined) return;
 
       const own = workload === submitting ? plan.workload.options : ownOptionsOf(submitting, plan.workload.options);

@@ -169,7 +169,11 @@ export function Why({ run, story, viewModel }: SectionProperties) {
   const outcome = story?.outcome.join(" ") ?? "";
   const shown = showsAll ? violations : violations.slice(0, initiallyShown);
   return (
-    <Section id="why" title="Why" about={plural(violations.length, "violation")}>
+    <Section
+      id="why"
+      title="Why"
+      about={plural(violations.length, run.payload.verdict.valid === false ? "violation" : "suspicion")}
+    >
       {shown.map((violation, index) => (
         <ViolationDetails
           key={index}

@@ -5,12 +5,15 @@ import { resolve } from "node:path";
 
 export const settings = { app: "none" };
 
+// With BOUND=none, the module promises no bound, and lets Minos wait only briefly.
+const bound = process.env.BOUND === "none" ? { assumed_recovery_bound_ms: 5_000 } : { recovery_bound_ms: 30_000 };
+
 export default ({ app }) => ({
   name: "case",
   functions: ["get", "put"],
   electsLeaders: false,
   timing: { electionTimeoutMs: 500, bootTimeoutMs: 20_000, loadAfterReturnMs: 1_000 },
-  defaults: { nodes: 1, rate_per_s: 20, concurrency: 2, keys: 2, recovery_bound_ms: 30_000 },
+  defaults: { nodes: 1, rate_per_s: 20, concurrency: 2, keys: 2, ...bound },
   launch: ({ listen, dataDirectory }) => ({
     program: { kind: "executable", path: "python3" },
     args: [

@@ -1,0 +1,32 @@
+// What one run that is not clean means for a series whose other runs are.
+import { expect, test } from "vitest";
+import { unknownReason, type Cause, type Validity } from "../../checker/index.js";
+import { addUp, countKinds, kindOfRun, type AccountedRun } from "./account.js";
+
+const unknownBy = (...causes: readonly Cause[]): AccountedRun => ({
+  valid: "unknown",
+  unknown: causes.map((cause) => unknownReason(cause, cause)),
+});
+const acceptedBug = { valid: false, violations: [{ class: "crash", known: { isAccepted: true } }] };
+
+test.each<readonly [string, AccountedRun, Validity]>([
+  ["clean runs make up for a busy machine", unknownBy("runner-starved"), true],
+  ["clean runs make up for a boot that failed", { error: { code: "system", message: "no boot" } }, true],
+  ["an accepted bug does not count", acceptedBug, true],
+  ["any other violation is red", { valid: false, violations: [{ class: "crash" }] }, false],
+  ["a suspect is never green", unknownBy("overdue"), "unknown"],
+  ["a rule that threw is never green", unknownBy("checker-failed"), "unknown"],
+  ["a busy machine does not excuse a rule that threw", unknownBy("runner-starved", "checker-failed"), "unknown"],
+  ["an accepted bug does not excuse a rule that threw", { ...unknownBy("checker-failed"), ...acceptedBug }, "unknown"],
+  ["a malformed answer is never green", unknownBy("client-broke-contract"), "unknown"],
+  ["a run that a signal has ended is never green", unknownBy("cut-short"), "unknown"],
+  ["a run that hung is never green", { error: { code: "hung", message: "no end" } }, "unknown"],
+])("%s", (_, run, valid) => {
+  const counts = countKinds([{ valid: true }, run, { valid: true }].map(kindOfRun));
+
+  expect(addUp(counts, { hasEnoughClean: true })).toBe(valid);
+});
+
+test("an interrupted series is unknown, although all its runs were clean", () => {
+  expect(addUp({ clean: 100 }, { hasEnoughClean: true, isCutShort: true })).toBe("unknown");
+});

@@ -1,0 +1,76 @@
+// Judges the waits for progress that were in vain (history/progress.ts).
+//
+// Work that stays stuck, an election that nobody wins and a replica that never moves again are never valid. Each is a
+// violation if it has missed a bound that the user has stated. Otherwise the system may only be slower than Minos has
+// assumed, and the run is a suspect.
+import { formatDuration } from "../../common/index.js";
+import { runnerEvents, type RunnerEvent, type Stall } from "../../history/index.js";
+import type { Checker } from "../common/checker.js";
+import type { PackedRun } from "../common/packed-run.js";
+import { overdueReason, resultOf, systemViolation, type UnknownReason, type Violation } from "../common/verdict.js";
+import { seconds } from "../explain/moments.js";
+import { whyNoViolation } from "./symptom.js";
+
+const name = "progress";
+
+interface Row {
+  readonly class: string;
+  /** What was seen, as the beginning of a sentence without its capital letter. */
+  readonly seen: (stall: Stall) => string;
+  /** Present if such a stall breaks no promise, whatever the bound. It is then always a suspect, with this advice. */
+  readonly advice?: string;
+}
+
+const rows: Readonly<Record<Stall["of"], Row>> = {
+  work: { class: "stuck work", seen: () => "the client's function settled did not answer true" },
+  election: { class: "no leader", seen: () => "no candidate led" },
+  replica: {
+    class: "stuck replica",
+    seen: ({ node }) => `the replica on ${node} stayed at one position while another went on`,
+  },
+  application: {
+    class: "stopped application",
+    seen: () => "the application caused no effect for the ids that it had accepted last",
+    advice:
+      "an application that does nothing keeps at most once, so that promise is not tested; minos logs --errors may show why it has stopped",
+  },
+  client: {
+    class: "stuck client",
+    seen: () => "only a restart of the clients ended the errors that they had got",
+    advice: "look in your client for a lock, a transaction or a broken connection that it keeps after an error",
+  },
+};
+
+function judgeStall({ time, detail }: RunnerEvent<"stalled">, run: PackedRun): Violation | UnknownReason {
+  const { of, began_ns: beganNs, well_ns: wellNs = beganNs } = detail;
+  const row = rows[of];
+  const seen = `${row.seen(detail)}, from ${seconds(beganNs)} to ${seconds(time)}`;
+
+  const hasHadFault = run.faults.some(({ confirmedOn }) => confirmedOn !== null);
+  const doubt = hasHadFault || row.advice !== undefined ? null : "no fault came before it";
+  const excuse = whyNoViolation({ seen, doubt }, run);
+  if (excuse !== null) return excuse;
+
+  const isPromised = detail.is_bound_assumed !== true && row.advice === undefined;
+  const promise = isPromised ? `, and the system must recover within ${formatDuration(detail.bound_ms)}` : "";
+  const message = `${seen.charAt(0).toUpperCase()}${seen.slice(1)}. All faults were healed${promise}.`;
+  const window = { fromNs: wellNs, likelyNs: wellNs, toNs: beganNs };
+  const violation = { ...systemViolation(row.class, name, of, time, message), window };
+
+  if (isPromised) return violation;
+  return { ...overdueReason(violation, seen), ...(row.advice !== undefined && { advice: row.advice }) };
+}
+
+/** The checker of a run's stalls, or none if it had none. */
+export function stallCheckers(run: PackedRun): readonly Checker[] {
+  const stalls = runnerEvents(run.history.others, "stalled");
+  if (stalls.length === 0) return [];
+
+  const check: Checker["check"] = () => {
+    const judged = stalls.map((stall) => judgeStall(stall, run));
+    const violations = judged.filter((finding) => "class" in finding);
+    const reasons = judged.filter((finding) => "code" in finding);
+    return { ...resultOf(name, violations, undefined, reasons), isBoundByTime: true };
+  };
+  return [{ name, check }];
+}

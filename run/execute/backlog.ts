@@ -1,0 +1,90 @@
+// Reads from a growing history what an application still owes: effects that are missing, and retries that may yet come.
+import { effectsIn, missingEffects, type Effects } from "../../checker/index.js";
+import { settledFunction } from "../../cluster/index.js";
+import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
+
+export interface Backlog {
+  /** When each id was accepted whose effect is still to come. */
+  readonly owedSinceNs: readonly TimeNs[];
+  /** Whether a call has got no answer, and a retry of it, which could cause a duplicate, has yet to come. */
+  readonly awaitsRetry: boolean;
+  /** For each submitted id, how many calls have named it, or how often one listing has had it at most. */
+  readonly mentions: ReadonlyMap<string, number>;
+}
+
+/** When the last fault so far ended, or 0. */
+export const calmSinceNs = ({ others }: History): TimeNs =>
+  others.findLast((event) => event.type === "fault")?.time ?? 0;
+
+/** Whether each node's last answer to `settled` since this time is true. Undefined if no node was asked. */
+export function isSettledSince(history: History, sinceNs: TimeNs): boolean | undefined {
+  const questions = history.where(
+    (index) => history.callNs(index) >= sinceNs && history.function(index) === settledFunction,
+  );
+  const lastByNode = new Map(Array.from(questions, ({ node, output }) => [node, output]));
+  return lastByNode.size === 0 ? undefined : [...lastByNode.values()].every((output) => output === true);
+}
+
+/** Only the listings since `sinceNs` count. */
+export function backlogOf(history: History, sinceNs: TimeNs): Backlog {
+  const isRelevant = (index: number): boolean =>
+    history.function(index) === "submit" || (history.function(index) === "effects" && history.callNs(index) >= sinceNs);
+  const effects = effectsIn(history.where(isRelevant), history.others);
+
+  return {
+    owedSinceNs: owedIn(effects, calmSinceNs(history)).map(({ accepted }) => accepted.returnNs ?? 0),
+    awaitsRetry: effects.promise.delivery !== "at-least-once" && hasUnansweredCall(effects, history),
+    mentions: mentionsOf(effects),
+  };
+}
+
+/**
+ * An application that promises at most once may drop ids, but it must not stop working. So it owes only the ids that it
+ * has accepted since the last fault, and only until a later id of the same key has its effect.
+ */
+function owedIn(effects: Effects, calmNs: TimeNs): ReturnType<typeof missingEffects> {
+  const missing = missingEffects(effects, () => true);
+  if (effects.promise.delivery !== "at-most-once") return missing;
+
+  const withoutEffect = new Set(missing.map(({ submission }) => submission));
+  const done = effects.submissions.all.filter(
+    (submission) => submission.accepted !== null && !withoutEffect.has(submission),
+  );
+  const lastDoneNs = new Map(done.map(({ key, submits }) => [key, submits[0].callNs]));
+  return missing.filter(
+    ({ submission: { key, submits } }) => submits[0].callNs > Math.max(calmNs, lastDoneNs.get(key) ?? 0),
+  );
+}
+
+/** Whether the last call of some id has left its caller without a success. Calls before the last full wait are over. */
+function hasUnansweredCall({ calls, promise, submissions }: Effects, { others }: History): boolean {
+  const awaitedNs = runnerEvents(others, "effects-awaited").at(-1)?.time ?? 0;
+  const recent = calls.filter(({ timeNs }) => timeNs > awaitedNs);
+  const lastCalls = new Map(recent.flatMap((call) => call.ids.map((id) => [id, call] as const)));
+  const abandoned = runnerEvents(others, "abandoned-call");
+
+  return [...lastCalls].some(([id, { trouble }]) => {
+    if (trouble === undefined || submissions.find(String(id), null) === undefined) return false;
+    // The retry of a refused call is the first effect at the service, but may be the second one that the client lists.
+    if (trouble !== "hold") return trouble === "lose-answer" || promise.source === "client";
+
+    const heldCount = calls.filter((call) => call.trouble === "hold" && call.ids.includes(id)).length;
+    return abandoned.filter(({ detail }) => detail.ids.includes(id)).length >= heldCount;
+  });
+}
+
+function mentionsOf({ promise, calls, sequences, submissions }: Effects): ReadonlyMap<string, number> {
+  const lists =
+    promise.source === "service"
+      ? [calls.flatMap(({ ids }) => ids.map(String))]
+      : sequences.map(({ occurrences }) => occurrences.map(({ id }) => id));
+
+  const mentions = new Map<string, number>();
+  for (const ids of lists) {
+    const counts = new Map<string, number>();
+    for (const id of ids) counts.set(id, (counts.get(id) ?? 0) + 1);
+    for (const [id, count] of counts)
+      if (count > (mentions.get(id) ?? 0) && submissions.find(id, null) !== undefined) mentions.set(id, count);
+  }
+  return mentions;
+}

@@ -1,0 +1,195 @@
+// Judges after each trial whether an application gets on with its work, and whether an election has a winner.
+//
+// The next fault could repair what the last one has broken: a kill frees a job that was claimed for ever, and a closed
+// connection frees a leaked lock. So no further fault begins until the work of this trial is done, or the bound has
+// passed. That also ties each loss to its trial.
+//
+//   trial 1 ─► the system serves ─► its effects arrive ─► trial 2 ─► the system serves ─► ··· the bound ··· ─► ✗
+//
+// This file only waits and records. checker/effects/ and checker/recovery/stalls.ts judge the records.
+import { canonical, leadsFunction } from "../../../checker/index.js";
+import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
+import { runnerEvents, type Operation, type Stall, type TimeNs } from "../../../history/index.js";
+import { boundOf } from "../../prepare/plan.js";
+import type { RunningWorkload } from "../../prepare/sharing.js";
+import { backlogOf, calmSinceNs, isSettledSince } from "../backlog.js";
+import { awaitLateEffects, hasWaitedInVain } from "../late-effects.js";
+import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
+
+/** Whether the system under this workload goes on working after its answers. */
+export const worksInBackground = ({ workload }: RunningWorkload): boolean =>
+  workload.awaitsEffects === true || workload.asksRule === true || workload.leaseMsOf !== undefined;
+
+export const progressCheck: TrialCheck = {
+  name: "progress",
+  task: "wait until the system had finished its work",
+  create(context) {
+    const workload = context.questions && context.workloads.find(worksInBackground);
+    if (workload === undefined) return null;
+
+    const waits = new ProgressWaits(context, workload);
+    return {
+      async afterTrial(time) {
+        const signal = signalOfWait(time, context);
+        await waits.afterTrial(signal);
+        if (hasWaitedInVain(context.history)) return "stalled";
+        return signal.aborted ? undefined : "done";
+      },
+    };
+  },
+};
+
+/** Effects get this long under load. After that the load rests, so that a slow application can work its backlog off. */
+const underLoadMs = 2_000;
+/** After a rest, the load runs for as long again, but at most for this time, so that the next fault meets some work. */
+const maxWarmUpMs = 1_000;
+/** A lease may have to run out before anybody can lead again, so that wait is longer than the bound by this many. */
+const leasesToRecover = 2;
+const pausesMs = { first: 50, longest: 500 };
+
+class ProgressWaits {
+  /** When the last wait ended that has seen progress. */
+  #wellNs = 0;
+
+  constructor(
+    private readonly context: CheckContext,
+    private readonly running: RunningWorkload,
+  ) {}
+
+  async afterTrial(signal: AbortSignal): Promise<void> {
+    const { workload, options } = this.running;
+    const leaseMs = workload.leaseMsOf?.(options.own);
+
+    if (leaseMs !== undefined) await this.#untilElected(leaseMs, signal);
+    else if (workload.asksRule === true) await this.#atRest(() => this.#untilSettled(signal), signal);
+    else await this.#untilEffects(signal);
+
+    if (!signal.aborted) this.#wellNs = this.context.recording.nowNs();
+  }
+
+  /**
+   * A leader that has lost its lease may go on believing in it. So a yes counts only if its tenure is newer than the
+   * last fault, or if a whole lease has passed since then.
+   */
+  async #untilElected(leaseMs: number, signal: AbortSignal): Promise<void> {
+    const { history, recording, plan } = this.context;
+    const beganNs = recording.nowNs();
+    const faultEvents = history.others.filter((event) => event.type === "fault");
+    const faultNs = faultEvents.findLast(({ stage }) => stage === "requested")?.time ?? 0;
+    const trustedFromNs = calmSinceNs(history) + leaseMs * 1e6;
+
+    const yesesBetween = (fromNs: TimeNs, toNs: TimeNs): readonly Operation[] =>
+      [...history.where((index) => history.callNs(index) >= fromNs && history.callNs(index) < toNs)].filter(
+        (answer) => answer.function === leadsFunction && answer.outcome === "ok" && answer.output !== null,
+      );
+    const tenureOf = ({ process, key, output }: Operation): string => canonical([process, key, output]);
+    const oldTenures = new Set(yesesBetween(faultNs - leaseMs * 1e6, faultNs).map(tenureOf));
+
+    const hasLeaders = (): boolean => {
+      const yeses = yesesBetween(beganNs, Infinity).filter(
+        (yes) => yes.callNs >= trustedFromNs || !oldTenures.has(tenureOf(yes)),
+      );
+      return this.running.keys().every((key) => yeses.some((yes) => yes.key === key));
+    };
+    if (await this.#holdsWithin(plan.recovery_bound_ms + leasesToRecover * leaseMs, hasLeaders, signal)) return;
+
+    // An election that has never had a winner is a mistake in the set-up, which its checker reports.
+    if (yesesBetween(0, beganNs).length > 0) this.#recordStall("election", beganNs, signal);
+  }
+
+  /** Returns the index of the first read of the settled system, or undefined if there are no such reads. */
+  async #untilSettled(signal: AbortSignal): Promise<number | undefined> {
+    const { history, recording, plan, system } = this.context;
+    const beganNs = recording.nowNs();
+
+    const isSettled = async (): Promise<boolean> => {
+      await this.#ask([{ function: settledFunction, key: null, input: null }], signal);
+      return isSettledSince(history, beganNs) !== false;
+    };
+    if (system.clientRule?.settles === true && !(await this.#holdsWithin(plan.recovery_bound_ms, isSettled, signal))) {
+      this.#recordStall("work", beganNs, signal);
+      return undefined;
+    }
+
+    const firstRead = history.length;
+    return (await this.#readAll(signal)) && !signal.aborted ? firstRead : undefined;
+  }
+
+  async #untilEffects(signal: AbortSignal): Promise<void> {
+    const { history, recording, runtime, plan, system } = this.context;
+    const beganNs = recording.nowNs();
+    const isAtMostOnce = runnerEvents(history.others, "effects-promise")[0]?.detail.delivery === "at-most-once";
+
+    // The ids that the load submits meanwhile are not waited for, or the wait would never end.
+    const hasArrived = async (withRetries: boolean): Promise<boolean> => {
+      await this.#readAll(signal);
+      const { owedSinceNs, awaitsRetry } = backlogOf(history, beganNs);
+      return owedSinceNs.every((sinceNs) => sinceNs > beganNs) && !(withRetries && awaitsRetry);
+    };
+
+    // Only new ids can show that an application which may drop ids works again, so that wait needs the load.
+    if (isAtMostOnce && !(await this.#holdsWithin(plan.recovery_bound_ms, () => hasArrived(false), signal))) {
+      if (backlogOf(history, beganNs).mentions.size > 0) this.#recordStall("application", beganNs, signal);
+      return;
+    }
+    if ((await this.#holdsWithin(underLoadMs, () => hasArrived(true), signal)) || signal.aborted) return;
+
+    const look = async (): Promise<void> => {
+      await this.#ask(questionsOnWork(system.functions, this.running), signal);
+      await this.#readAll(signal);
+    };
+    const delay = (ms: number): Promise<void> => runtime.delay(ms, signal);
+    const options = { history, recording, bound: boundOf(plan), leaseMs: system.timing.leaseMs, isLast: false };
+    await this.#atRest(() => awaitLateEffects({ ...options, delay, look, interrupted: signal }), signal);
+  }
+
+  /** Lets the load rest during `wait`, which may return the index of its first read of the state at rest. */
+  async #atRest(wait: () => Promise<number | undefined | void>, signal: AbortSignal): Promise<void> {
+    const { recording, runtime, questions, pauseLoad, history } = this.context;
+    const beganNs = recording.nowNs();
+
+    const resumeLoad = pauseLoad("all");
+    await questions?.untilIdle(signal);
+    const firstRead = await wait().finally(resumeLoad);
+    const detail = { began_ns: beganNs, ...(typeof firstRead === "number" && { first_read: firstRead }) };
+    recording.record({ type: "runner", what: "checkpoint", detail });
+
+    if (!hasWaitedInVain(history))
+      await runtime.delay(Math.min(maxWarmUpMs, (recording.nowNs() - beganNs) / 1e6), signal);
+  }
+
+  async #holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>, signal: AbortSignal): Promise<boolean> {
+    const { runtime } = this.context;
+    const giveUpMs = runtime.nowMs() + limitMs;
+
+    for (let pauseMs = pausesMs.first; !signal.aborted; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
+      const askedMs = runtime.nowMs();
+      if (await holds()) return true;
+      if (askedMs >= giveUpMs) break;
+      await runtime.delay(pauseMs, signal);
+    }
+    return false;
+  }
+
+  async #ask(requests: readonly ClientRequest[], signal: AbortSignal): Promise<boolean> {
+    return (await this.context.questions?.ask(requests, this.running, signal)) ?? false;
+  }
+
+  #readAll(signal: AbortSignal): Promise<boolean> {
+    const { workload, options } = this.running;
+    return this.#ask(workload.readsOf?.(this.running.keys(), options) ?? [], signal);
+  }
+
+  /** A wait that was cut short proves nothing, and is not recorded. */
+  #recordStall(of: Stall["of"], beganNs: TimeNs, signal: AbortSignal): void {
+    if (signal.aborted) return;
+    const detail = { of, well_ns: this.#wellNs, began_ns: beganNs, ...boundOf(this.context.plan) };
+    this.context.recording.record({ type: "runner", what: "stalled", detail });
+  }
+}
+
+/** Asks an application whether it has work left, if its client can tell. The key says which workload asks. */
+export const questionsOnWork = (functions: readonly string[], effects: RunningWorkload): readonly ClientRequest[] =>
+  functions.includes(settledFunction)
+    ? [{ function: settledFunction, key: effects.keys()[0] ?? null, input: null }]
+    : [];

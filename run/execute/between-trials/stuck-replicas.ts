@@ -1,0 +1,58 @@
+// Follows up the replicas that a comparison of digests has had to leave out, because they were at another position.
+//
+// Such a replica may only lag. But one that never moves again would be left out of every comparison, and the run would
+// look healthy. So Minos asks for the digests again under load, until each replica has moved. A position may be any
+// value, so this tells only whether it has changed. catch-up.ts does more for a system whose statuses have positions.
+import { bootsPerRestart, canonical, groupBy } from "../../../checker/index.js";
+import type { TimeNs } from "../../../history/index.js";
+import { boundOf } from "../../prepare/plan.js";
+import { compareReplicas, setIdOf, type Replica } from "../replica-comparison.js";
+import type { CheckContext } from "./check.js";
+
+/** If no replica has moved after this time, the load does not reach them, and nothing can be said. */
+const idleMs = 3_000;
+const pausesMs = { first: 100, longest: 1_000 };
+
+const shardOf = ({ group, shard = null }: Replica): string => canonical([group, shard]);
+const standingOf = (replica: Replica): string => `${replica.node} ${setIdOf(replica)}`;
+
+/** The replicas of each shard whose replicas are not all at one position. */
+export const unevenShardsOf = (replicas: readonly Replica[]): readonly (readonly Replica[])[] =>
+  [...groupBy(replicas, shardOf).values()].filter((peers) => new Set(peers.map(setIdOf)).size > 1);
+
+/** Records each replica that stays where it is in `before` for the whole bound. Returns whether there was one. */
+export async function recordStuckReplicas(
+  context: CheckContext,
+  before: readonly Replica[],
+  wellNs: TimeNs,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { plan, runtime, recording, aftermath, bootMs, requestBurst } = context;
+  const standings = new Set(unevenShardsOf(before).flat().map(standingOf));
+  const stands = (replica: Replica): boolean => standings.has(standingOf(replica));
+  const boundMs = Math.max(plan.recovery_bound_ms, bootsPerRestart * bootMs);
+  const beganNs = recording.nowNs();
+
+  for (let pauseMs = pausesMs.first; standings.size > 0; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
+    requestBurst();
+    await runtime.delay(pauseMs, signal);
+
+    const waitedMs = (recording.nowNs() - beganNs) / 1e6;
+    const options = { groups: aftermath.groupsThatMustCatchUp(), patienceMs: 0, extensionMs: 0, needsPositions: true };
+    const shards = unevenShardsOf((await compareReplicas(context, options, signal))?.replicas ?? []);
+
+    // A replica that stands still may also be ahead, while another one catches up with it.
+    const isPassed = (replica: Replica, peers: readonly Replica[]): boolean =>
+      peers.some((peer) => !stands(peer) && !(Number(peer.position) <= Number(replica.position)));
+    const stuck = shards.flatMap((peers) => peers.filter((replica) => stands(replica) && isPassed(replica, peers)));
+    if (!shards.flat().some(stands) || (stuck.length === 0 && waitedMs >= idleMs)) return false;
+    if (stuck.length === 0 || waitedMs < boundMs) continue;
+
+    for (const node of new Set(stuck.map((replica) => replica.node))) {
+      const detail = { of: "replica", node, well_ns: wellNs, began_ns: beganNs, ...boundOf(plan) } as const;
+      recording.record({ type: "runner", what: "stalled", detail });
+    }
+    return true;
+  }
+  return false;
+}

@@ -1,0 +1,48 @@
+// Says whether the faults that only delay something have bitten.
+//
+// A call that Minos holds for 3 s makes a caller with a time-out of 1 s try again. If somebody raises that time-out to
+// 5 s, the same fault is still confirmed, and tests nothing any more. The bug of the retry is still there. So a
+// regression requires of each trial what its faults did while they showed the bug (campaign/repro/trials/measurement.ts).
+import { faultSpans } from "../../checker/index.js";
+import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
+
+export interface Bite {
+  /** Regressions store this name, so it must not be reworded. */
+  readonly name: "abandoned call" | "call taken over" | "abandoned request";
+  readonly timeNs: TimeNs;
+}
+
+/** A second worker has made a call for an id while Minos held the call of the first one. */
+function takeoversIn({ others }: History): readonly Bite[] {
+  const calls = runnerEvents(others, "service-call");
+  const holds = faultSpans(others).filter(({ kind }) => kind === "outside-service");
+
+  return holds.flatMap(({ requested, confirmedOff }) => {
+    const during = calls.filter(({ time }) => time >= (requested ?? Infinity) && time <= (confirmedOff ?? Infinity));
+    const held = during.filter(({ detail }) => detail.trouble === "hold");
+    const heldIds = new Set(held.flatMap(({ detail }) => detail.ids));
+    const takeover = during.find(
+      ({ detail }) => detail.caller !== held[0]?.detail.caller && detail.ids.some((id) => heldIds.has(id)),
+    );
+    return takeover === undefined ? [] : { name: "call taken over", timeNs: takeover.time };
+  });
+}
+
+/** A client has stopped waiting on a connection that Minos had made silent. */
+function abandonedRequestsIn(history: History): readonly Bite[] {
+  return runnerEvents(history.others, "broken-connection").flatMap(
+    ({ detail: { how, operation, new_connections } }) => {
+      const isSilence = how === "request-withheld" || how === "answer-withheld";
+      const hasGivenUp = new_connections > 0 || history.outcome(operation) !== "ok";
+      return isSilence && hasGivenUp ? { name: "abandoned request", timeNs: history.callNs(operation) } : [];
+    },
+  );
+}
+
+export function bitesIn(history: History): readonly Bite[] {
+  const abandonedCalls = runnerEvents(history.others, "abandoned-call").map(({ time }): Bite => ({
+    name: "abandoned call",
+    timeNs: time,
+  }));
+  return [...abandonedCalls, ...takeoversIn(history), ...abandonedRequestsIn(history)];
+}

@@ -1,0 +1,18 @@
+// A restart of the candidates would free a lock that one of them has leaked, so Minos must judge the election first.
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+import { entryNamed } from "../../plan/index.js";
+import { describeInstalled } from "../../system/testing/installed.js";
+import { projectOf } from "./project.js";
+
+await describeInstalled(await entryNamed("postgresql"), "an election on an advisory lock", () => {
+  test("has no leader after a candidate has stepped down and kept the lock", async () => {
+    const project = projectOf("election");
+    execFileSync("python3", ["-m", "pip", "install", "--quiet", "--target", project.folder, "pg8000==1.31.2"]);
+    const options = "--system postgresql --seed 1 --set MISTAKE=keeps-lock --plan close-then-stall.yaml".split(" ");
+
+    const { out } = await project.minos(["run", "--client", "python3 candidate.py", ...options]);
+
+    expect(project.verdict().violations[0], out).toMatchObject({ class: "no leader", trial: { trial: 2 } });
+  });
+});

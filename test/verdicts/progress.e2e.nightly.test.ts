@@ -1,0 +1,101 @@
+// What stands still is judged before the next fault can repair it, and what is only late is not called lost.
+import { expect, test } from "vitest";
+import { failuresOf } from "../../checker/index.js";
+import { onLocalNode, projectOf } from "./project.js";
+
+const onThreeNodes = "--nodes 3 --concurrency 3 --nemesis explore,restarts --time-limit 10s";
+
+interface Case {
+  /** The program, and then the options of its run. */
+  readonly run: readonly [string, string];
+  readonly environment?: Record<string, string>;
+  readonly code: number;
+  readonly failure?: string;
+}
+
+test.each<readonly [string, Case]>([
+  [
+    "a retry after 20 s is a duplicate, although the load has long ended",
+    {
+      run: ["double_charge", "--plan lose-answer.yaml"],
+      environment: { VARIANT: "backoff" },
+      code: 1,
+      failure: "duplicate effect",
+    },
+  ],
+  [
+    "a replica whose digest never moves again misses a stated bound",
+    { run: ["stuck_replica", `${onThreeNodes} --recovery-bound 4s`], code: 1, failure: "stuck replica" },
+  ],
+  [
+    "a stuck replica is a suspect if no bound is stated",
+    { run: ["stuck_replica", onThreeNodes], environment: { BOUND: "none" }, code: 2, failure: "stuck replica" },
+  ],
+  [
+    "at most once is not tested by an application that has stopped",
+    { run: ["worker_stops", "--plan lose-answer.yaml --time-limit 12s"], code: 2, failure: "stopped application" },
+  ],
+  [
+    "a kill waits until a stopped indexer is judged",
+    { run: ["indexer_stops", "--plan pause-then-kill.yaml --recovery-bound 10s"], code: 1, failure: "stuck work" },
+  ],
+  [
+    "a lock that only the restart of a client frees is a suspect",
+    { run: ["client_keeps_lock", "--plan pause.yaml --recovery-bound 6s --keys 4"], code: 2, failure: "stuck client" },
+  ],
+  [
+    "workers that leak one by one lose their effects",
+    {
+      run: ["job_queue", "--plan refuse.yaml --recovery-bound 5s"],
+      environment: { VARIANT: "leaks-worker" },
+      code: 1,
+      failure: "lost effect",
+    },
+  ],
+  ["delayed work is awaited", { run: ["job_queue", "--plan refuse.yaml"], environment: { BOUND: "none" }, code: 0 }],
+  [
+    "an effect is lost without any bound if no work is left",
+    {
+      run: ["job_queue", "--plan refuse.yaml"],
+      environment: { BOUND: "none", VARIANT: "drops" },
+      code: 1,
+      failure: "lost effect",
+    },
+  ],
+  [
+    "a late retry with a new key is a duplicate",
+    {
+      run: ["job_queue", "--plan lose-answer.yaml --time-limit 2s"],
+      environment: { VARIANT: "new-key" },
+      code: 1,
+      failure: "duplicate effect",
+    },
+  ],
+])("%s", async (_, { run, environment, code, failure }) => {
+  const project = projectOf("local");
+
+  const ended = await project.minos(onLocalNode("run", ...run), environment);
+
+  expect(ended.code, ended.out + ended.err).toBe(code);
+  expect(failuresOf(project.verdict())[0]?.class, ended.out).toBe(failure);
+});
+
+test("an overdue effect has a story, and can be shrunk and kept as a regression", async () => {
+  const project = projectOf("local");
+  const broken = { BOUND: "none", VARIANT: "dead-letter" };
+  const check = ["ci", "--only", "overdue-effect-seed-1"];
+
+  const run = await project.minos(onLocalNode("run", "job_queue", "--plan refuse.yaml"), broken);
+  expect(run).toMatchObject({ code: 2, out: expect.stringMatching(/overdue effect[^]*trial\s+1[^]*minos shrink/) });
+
+  for (const command of [
+    ["shrink", "--budget", "90s"],
+    ["ci", "add"],
+  ]) {
+    const ended = await project.minos([...command, "store/latest", "--allow-code"], broken);
+    expect(ended.code, ended.out + ended.err).toBe(0);
+  }
+
+  expect(await project.minos(check, broken)).toMatchObject({ code: 2, out: expect.stringContaining("suspect") });
+  expect(await project.minos(check, { BOUND: "none" })).toMatchObject({ code: 0 });
+});
