@@ -1,7 +1,7 @@
 // The contract of a cluster: the running nodes of one run, and what can be done to them. It takes the place of Jepsen's
 // control connection, `Net` and `OS`. Local processes, containers and the simulation each implement it.
 import type { Checker } from "../checker/index.js";
-import type { JsonValue } from "../history/index.js";
+import type { JsonValue, ProcessStatus } from "../history/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
 import type { UnknownEnd } from "./crashes.js";
@@ -102,8 +102,8 @@ export interface Panic {
   readonly line: string;
   /** Only a dying process prints such a line. If false, a process may also log the line and live on. */
   readonly isCertain: boolean;
-  /** The line shows an uncaught exception, which in some languages is the normal way to give up. */
-  readonly isException: boolean;
+  /** A `mistake` is a bug that the runtime has found, such as a null pointer. The program raises an `error` on purpose. */
+  readonly cause: "mistake" | "lost-connection" | "error";
 }
 
 /** The message with which a process has ended, as far as its log shows (common/last-words.ts). */
@@ -158,13 +158,16 @@ export type ClusterEvent =
     }
   /** A line that the run prints for the user at once. The history does not record it. */
   | { readonly type: "output"; readonly line: string }
-  /** A line in the node's log means a crash, although the process may live on. */
+  /** A process inside the node has crashed, or a line in its log is declared to mean that. The node may live on. */
   | {
       readonly type: "panic";
       readonly node: NodeName;
       readonly line: string;
-      readonly isException?: true;
-      /** A clause that says why the process may have ended for another reason (real/panic-reader.ts). */
+      /** The process that has ended, if one is known. */
+      readonly process?: ProcessStatus;
+      /** Absent unless `line` is the panic of a runtime. */
+      readonly cause?: Panic["cause"] | undefined;
+      /** A clause that says why the process may have ended for another reason (real/exits/process-ends.ts). */
       readonly doubt?: string;
       /** Absent if the line matches one of the system's own crash patterns. */
       readonly lastWords?: LastWords;
@@ -172,11 +175,14 @@ export type ClusterEvent =
     }
   /** The node's log shows a panic, and no process has ended with it. */
   | { readonly type: "caught-panic"; readonly node: NodeName; readonly line: string }
+  /** A process inside the node has failed in a way that proves no crash. */
+  | { readonly type: "process-failed"; readonly node: NodeName; readonly process: ProcessStatus }
+  /** Minos cannot see the exit statuses of the processes inside the node. `why` is a clause. */
+  | { readonly type: "exits-unseen"; readonly node: NodeName; readonly why: string }
   /** An assertion in the node's code has changed its state. Only a failure has a `line`. */
   | Readonly<{ type: "assertion"; node: NodeName; id: string; state: AssertionState; line?: string }>
   /**
-   * A supervisor inside the node has restarted a server process that had ended by itself. The event has no exit code,
-   * because only the supervisor has seen it.
+   * A supervisor inside the node has restarted a server process that had ended by itself.
    */
   | { readonly type: "server-replaced"; readonly node: NodeName; readonly server: string }
   | { readonly type: "proxy-died"; readonly detail: string }

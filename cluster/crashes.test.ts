@@ -16,8 +16,11 @@ const exit = (how: number | string, more: Partial<Exit> = {}): NodeEnd => ({
 });
 const saying = (...logTail: string[]) => ({ logTail });
 const line: NodeEnd = { type: "panic", node, line: "panic: bad index" };
-const panic = { panic: { line: "panic: bad index", isCertain: true, isException: false } };
-const exception = { panic: { line: "KeyError: 3", isCertain: false, isException: true } };
+const panic = { panic: { line: "panic: bad index", isCertain: true, cause: "mistake" } } as const;
+const exception = { panic: { line: "LeaseLost", isCertain: false, cause: "error" } } as const;
+const raised = (cause: "error" | "lost-connection") => ({ panic: { ...panic.panic, cause } });
+const worker = { ...line, process: { program: "db", code: 1, signal: null } };
+const segfault = { ...line, process: { program: "db", code: null, signal: "SIGSEGV" } };
 const policy: Evidence = { restartPolicy: "always", isDuringFault: true };
 const job: Evidence = { isDeclaredServer: false, hasListened: false };
 const companion = (code: number) => saying(`minos: companion 1 ended with code ${code}`);
@@ -58,7 +61,16 @@ test.for<[string, NodeEnd, Evidence, string]>([
     "expected",
   ],
   ["an uncaught exception with mayExit", exit(1, exception), { mayExit: true }, "expected"],
-  ["a panic with mayExit", exit(2, panic), { mayExit: true }, "violation"],
+  ["a deliberate panic with mayExit", exit(2, raised("error")), { mayExit: true }, "expected"],
+  ["a panic over a lost connection under a policy", exit(2, raised("lost-connection")), policy, "may-exit-by-design"],
+  ["a worker's fatal signal with mayExit", segfault, { mayExit: true, isDuringFault: true }, "violation"],
+  ["a worker's mistake with mayExit", { ...worker, cause: "mistake" }, { mayExit: true }, "violation"],
+  ["a worker's deliberate exception with mayExit", { ...worker, cause: "error" }, { mayExit: true }, "expected"],
+  ["that exception during a fault", { ...worker, cause: "error" }, { isDuringFault: true }, "violation"],
+  ["a supervised server's bare code during a fault", worker, { isDuringFault: true }, "expected"],
+  ["that code without a fault", worker, {}, "violation"],
+  ["a declared line with mayExit", line, { mayExit: true }, "violation"],
+  ["a panic over a mistake with mayExit", exit(2, panic), { mayExit: true }, "violation"],
   ["a fatal signal with mayExit", exit(134), { mayExit: true }, "violation"],
   ["a panic after an interrupted call", line, { interruptedCall: "recently" }, "call-interrupted"],
   ["an abort right after an interrupted call", exit("SIGABRT"), { interruptedCall: "at-exit" }, "call-interrupted"],

@@ -15,8 +15,13 @@ import { constants } from "node:os";
 import type { Cause } from "../checker/index.js";
 import type { ClusterEvent } from "./cluster.js";
 
-/** An exit, or a line in a node's log that means a panic. */
+/** The exit of a node, or the crash of a process inside it. */
 export type NodeEnd = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
+
+export interface ExitStatus {
+  readonly code: number | null;
+  readonly signal: string | null;
+}
 
 /** Why an exit or a panic says nothing about the system, and so makes the run unknown. */
 export type UnknownEnd = {
@@ -73,6 +78,10 @@ export type Judgement =
 const outsideSignals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGXCPU", "SIGXFSZ"] as const;
 /** Signals that a bug in the program raises. */
 const fatalSignals = ["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", "SIGTRAP", "SIGSYS"] as const;
+
+/** The fatal signal of which a process has died, if any. A shell reports the signal n as the code 128 + n. */
+export const fatalSignalOf = ({ code, signal }: ExitStatus): string | undefined =>
+  fatalSignals.find((name) => signal === name || code === 128 + constants.signals[name]);
 
 // The next four patterns match lines of a node's log. The log is the only evidence of trouble that Minos cannot observe
 // itself, such as a full disk that it does not watch, or a stop signal that the node has caught.
@@ -138,20 +147,16 @@ function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
 
 /** Judges an end that is, or may be, part of the node's design. Returns null for any other end. */
 function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
-  if (end.type === "panic") {
-    if (evidence.mayExit === true && end.isException === true) return { is: "expected", as: "design" };
-    return end.doubt === undefined ? null : unknown("may-be-caught", end.doubt);
-  }
+  if (end.type === "panic") return byDesignOfProcess(end, evidence);
 
   const { mayExit, restartPolicy, isDuringFault, isDeclaredServer = true, hasListened } = evidence;
   const { code, signal } = statusOf(end);
   const panic = codesOfPanics.has(code) || end.panic?.isCertain === true ? end.panic : undefined;
   if (signal !== null) return null;
 
-  // A node that may exit by design may also do so by an uncaught exception, because that is the normal way to give up
-  // in Python, Java or Node.js. Any other kind of panic is still a crash.
-  if (mayExit === true && (panic?.isException ?? true)) return { is: "expected", as: "design", restarts: true };
-  if (panic !== undefined) return null;
+  // An uncaught exception or a panic is a normal way to give up, unless the runtime has raised it over a mistake.
+  if (mayExit === true && panic?.cause !== "mistake") return { is: "expected", as: "design", restarts: true };
+  if (panic !== undefined && panic.cause !== "lost-connection") return null;
 
   if (code === 0 && hasListened === false && !isDeclaredServer)
     return { is: "expected", as: "job", ...(restartPolicy === "always" && { restarts: true }) };
@@ -164,6 +169,19 @@ function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   const isServer = hasListened ?? isDeclaredServer;
   if (code !== 0 || isServer) return null;
   return unknown("may-be-a-job", "it was never seen to listen on a port, so it may be a job");
+}
+
+/** Does the same as `byDesign` for a process inside the node, whose supervisor takes the place of a restart policy. */
+function byDesignOfProcess(end: Extract<NodeEnd, { type: "panic" }>, evidence: Evidence): Judgement | null {
+  const { process, cause, doubt } = end;
+  const isDeclaredLine = process === undefined && cause === undefined;
+  const isBySignal = process !== undefined && fatalSignalOf(process) !== undefined;
+
+  const mayHaveGivenUp = !isDeclaredLine && !isBySignal && cause !== "mistake";
+  const mayGiveUp = evidence.mayExit === true || (evidence.isDuringFault === true && cause !== "error");
+  if (mayHaveGivenUp && mayGiveUp) return { is: "expected", as: "design" };
+
+  return doubt === undefined ? null : unknown("may-be-caught", doubt);
 }
 
 /** Judges an end that may follow from a system call that the interceptor made fail. Returns null for any other end. */

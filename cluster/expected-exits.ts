@@ -90,7 +90,8 @@ export class ExpectedExits {
 
     // `server-replaced` means that a supervisor inside the node has restarted a server process, which normally shows a
     // crash. But if the whole node may end now, that process may end too, so the event is dropped.
-    if (event.type === "server-replaced" && this.#rulesInForce(event.node).length > 0) return [];
+    const isEndOfProcess = event.type === "server-replaced" || event.type === "process-failed";
+    if (isEndOfProcess && this.#rulesInForce(event.node).length > 0) return [];
 
     // A node that may end now may also panic and stop serving, so a caught panic is then only noted.
     if (event.type === "caught-panic" && this.#rulesInForce(event.node).length > 0)
@@ -126,6 +127,10 @@ export class ExpectedExits {
     }
 
     if (event.type === "panic") {
+      // Nobody has declared that this process may give up, so the user should hear of it.
+      if (rule === undefined && evidence.mayExit !== true && event.process !== undefined)
+        return [{ type: "process-failed", node, process: event.process }];
+
       const report = rule === undefined ? panicAsNotice("by design") : rule.report;
       return report?.(event) ?? [];
     }

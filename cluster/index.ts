@@ -29,6 +29,7 @@ export * from "./expected-exits.js";
 export * from "./clients/library-client.js";
 export * from "./real/limited-file.js";
 export * from "./real/log-follower.js";
+export type { LogFinding } from "./real/panic-reader.js";
 export { isReportOfDeath } from "./real/panics.js";
 export * from "./real/log-times.js";
 export * from "./real/loop-disk.js";

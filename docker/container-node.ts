@@ -270,6 +270,10 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     };
   }
 
+  get isRemote(): boolean {
+    return this.#cgroups === null;
+  }
+
   async pids(): Promise<readonly number[]> {
     return (this.#cgroups && processesOf(this.#cgroups)) ?? [];
   }

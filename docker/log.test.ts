@@ -22,7 +22,7 @@ async function crashesIn(pattern: RegExp, frames: readonly Buffer[], path?: stri
   const follower = new LogFollower(
     path ?? join(folder, "log.txt"),
     [pattern],
-    ({ line }) => crashes.push(line),
+    (finding) => crashes.push("line" in finding ? finding.line : finding.type),
     ignore,
   );
   const log = new ContainerLog(follower.path, ignore, follower);

@@ -15,7 +15,13 @@ import {
   type NoEffect,
   type PowerCutRecord,
 } from "./evidence.js";
-import { assertionStates, type NodeDetails, type OutsideCause, type LastWords } from "./node-event.js";
+import {
+  assertionStates,
+  type NodeDetails,
+  type OutsideCause,
+  type LastWords,
+  type ProcessStatus,
+} from "./node-event.js";
 import { breakages, transitionKinds, transitionSigns, type RuleJudgement, type RunnerDetails } from "./runner-event.js";
 import {
   isBoolean,
@@ -99,6 +105,7 @@ export const faultEvidenceShape = object<FaultEvidence>({
 });
 
 const outsideCauseShape = object<OutsideCause>({ cause: isString, why: isString });
+const processShape = object<ProcessStatus>({ program: isString, code: orNull(isInteger), signal: orNull(isString) });
 const lastWordsShape = object<LastWords>({ line: isString, lines: listOf(isString), ms_ago: isInteger });
 
 export const nodeDetailShapes: ShapesOf<NodeDetails> = {
@@ -112,6 +119,7 @@ export const nodeDetailShapes: ShapesOf<NodeDetails> = {
   }),
   panic: object<NodeDetails["panic"]>({
     line: isString,
+    process: optional(processShape),
     last_words: optional(lastWordsShape),
     unknown: optional(outsideCauseShape),
   }),
@@ -226,6 +234,8 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     arrived_after: optional(isInteger),
   }),
   "resumed-session": object<RunnerDetails["resumed-session"]>({ operation: isInteger, moved_from: optional(isString) }),
+  "process-failed": object<RunnerDetails["process-failed"]>({ node: isString, process: processShape }),
+  "exits-unseen": object<RunnerDetails["exits-unseen"]>({ node: isString, why: isString }),
   "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),
   "effects-promise": object<RunnerDetails["effects-promise"]>({
     delivery: oneOf(deliveries),

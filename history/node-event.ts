@@ -30,6 +30,21 @@ export type LastWords = {
   readonly ms_ago: number;
 };
 
+/** How a process inside a node has ended. Code and signal are both null if Minos could not see them. */
+export type ProcessStatus = {
+  /** The name of the executable. It is empty if the process was gone before Minos could read it. */
+  readonly program: string;
+  readonly code: number | null;
+  readonly signal: string | null;
+};
+
+/** Describes such an end, as in "the process nginx died of SIGSEGV". */
+export function describeProcessEnd({ program, code, signal }: ProcessStatus): string {
+  const subject = program === "" ? "a process" : `the process ${program}`;
+  if (signal !== null) return `${subject} died of ${signal}`;
+  return code === null ? `${subject} ended` : `${subject} ended with code ${code}`;
+}
+
 /** The detail of each kind of node event. */
 export interface NodeDetails {
   /** A process of the node has started. `incarnation` identifies this start, and differs even if the pid is reused. */
@@ -46,9 +61,11 @@ export interface NodeDetails {
     readonly unknown?: OutsideCause | undefined;
   };
 
-  /** The node's log shows a panic. The event is `expected` if the program has survived it, and a crash otherwise. */
+  /** A crash inside a node that may live on. An `expected` event is a panic in the log that the program has survived. */
   readonly panic: {
+    /** The panic in the log. If the process has logged none, this describes its end. */
     readonly line: string;
+    readonly process?: ProcessStatus | undefined;
     /** Absent if the program has survived, or if the line matches one of the system's own crash patterns. */
     readonly last_words?: LastWords | undefined;
     readonly unknown?: OutsideCause | undefined;

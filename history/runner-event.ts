@@ -3,7 +3,7 @@
 // has.
 import type { EffectsAwaited, EffectsPromise, ServiceCall } from "./effects.js";
 import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
-import type { OutsideCause } from "./node-event.js";
+import type { OutsideCause, ProcessStatus } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 import type { Checkpoint, Stall } from "./progress.js";
 
@@ -220,6 +220,10 @@ export interface RunnerDetails {
   readonly "resumed-session": ResumedSession;
   /** A supervisor inside a node has replaced a server program that ended by itself. */
   readonly "server-replaced": { readonly node: string; readonly program: string };
+  /** A process inside a node has failed in a way that proves no crash. */
+  readonly "process-failed": { readonly node: string; readonly process: ProcessStatus };
+  /** Minos could not see how the processes inside a node end. `why` is a clause that can follow "because". */
+  readonly "exits-unseen": { readonly node: string; readonly why: string };
 
   /** What an application promises of its effects, the calls that it makes, and how long the run has waited for them. */
   readonly "effects-promise": EffectsPromise;

@@ -46,6 +46,8 @@ function testInterceptors(name: string, expectedPoint: RegExp, ...more: readonly
         (event.type === "exited" && event.expected) ||
         // Python and Java have handlers without SA_RESTART, so Minos notes a call that a signal interrupts.
         (event.type === "notice" && event.cause === "call-interrupted") ||
+        // A backend of PostgreSQL ends with code 1 when it loses its connection.
+        (event.type === "process-failed" && event.process.program === "postgres") ||
         // Patroni restarts PostgreSQL by design.
         (event.type === "server-replaced" && name === "patroni");
       expect(bench.events.filter((event) => !isDefault(event))).toEqual([]);

@@ -39,3 +39,5 @@ jobs:
         working-directory: cluster/real/boot/program
       - run: sha256sum sockets-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
         working-directory: cluster/real/os/program
+      - run: sha256sum exits-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
+        working-directory: cluster/real/exits/program

@@ -8,7 +8,7 @@
 //
 // So a run is unknown if a node served until its panic, and then answered nothing although no fault was active.
 import { kindOfCrash, plural } from "../../common/index.js";
-import { nodeEvents, type History, type NodeEvent, type TimeNs } from "../../history/index.js";
+import { nodeEvents, runnerEvents, type History, type NodeEvent, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { faultSpans } from "../common/faults.js";
 import { firstOfEach } from "../common/values.js";
@@ -29,9 +29,11 @@ const quoteOf = ({ detail }: NodeEvent<"panic">): string => detail.line.trim().s
 /** One warning for each kind of panic. */
 export function warnOfCaughtPanics(history: History): readonly string[] {
   const panics = firstOfEach(caughtPanicsIn(history), ({ detail }) => kindOfCrash(detail.line));
+  const areExitsSeen = runnerEvents(history.others, "exits-unseen").length === 0;
+  const outcome = areExitsSeen ? "did not end" : "Minos cannot see whether a process died of it";
   const warnings = panics
     .slice(0, maxWarnings)
-    .map((panic) => `${panic.node} logged a panic at ${seconds(panic.time)}, and did not end: ${quoteOf(panic)}`);
+    .map((panic) => `${panic.node} logged a panic at ${seconds(panic.time)}, and ${outcome}: ${quoteOf(panic)}`);
 
   if (panics.length <= maxWarnings) return warnings;
   return [

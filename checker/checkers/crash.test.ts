@@ -100,3 +100,20 @@ test("a leader that logs an exception as it steps down, and then refuses clients
   expect(check([...refuses, ...callsTo("n2", "ok", 4.5)]).valid).toBe(true);
   expect(check(refuses).valid).toBe("unknown");
 });
+
+test("the crash of a worker names its program and its signal", () => {
+  const process = { program: "php", code: null, signal: "SIGSEGV" };
+  const detail = { line: "the process php died of SIGSEGV", process };
+
+  expect(check([nodeEvent("panic", "n1", 2e9, { expected: false, detail })]).violations).toMatchObject([
+    { message: "Node n1 failed at 2.000 s (the process php died of SIGSEGV)." },
+  ]);
+});
+
+test("a warning does not claim that a panic was survived if Minos could not see that", () => {
+  const unseen: HistoryEvent = { type: "runner", time: 3e9, what: "exits-unseen", detail: { node: "n1", why: "x" } };
+
+  expect(check([caught, unseen]).warnings).toEqual([
+    "n1 logged a panic at 2.000 s, and Minos cannot see whether a process died of it: lock poisoned",
+  ]);
+});

@@ -6,6 +6,7 @@
 // ended no process. In a run that is faster than normal, an end that a delay may explain is unknown too (../speed.ts).
 import { isChatter, kindOfCrash, lastWordsIn } from "../../common/index.js";
 import {
+  describeProcessEnd,
   runnerEvents,
   speedIn,
   type History,
@@ -17,6 +18,7 @@ import {
 import { seconds } from "../explain/moments.js";
 import { causeOf, unknownReason, type Cause } from "../common/causes.js";
 import { startOfPhase } from "../common/events.js";
+import { firstOfEach } from "../common/values.js";
 import {
   resultOf,
   systemViolation,
@@ -61,7 +63,11 @@ export function checkCrashes(history: History): CheckerResult {
 
   const result = resultOf("crash", violations, undefined, [...reasons.values(), ...hangsAfterPanics(history)]);
   if (violations.length > 0) return result;
-  return withWarnings(result, [...warnOfCaughtPanics(history), ...warnOfReplacedServers(events)]);
+  return withWarnings(result, [
+    ...warnOfCaughtPanics(history),
+    ...warnOfFailedProcesses(events),
+    ...warnOfReplacedServers(events),
+  ]);
 }
 
 /** A message that is older than this at an exit may have nothing to do with it, and the violation says so. */
@@ -78,7 +84,7 @@ function crashViolation(event: NodeEnd, history: History): Violation {
     const quote = logLine === "" ? "" : ` ${intro}: ${logLine}`;
     message = `Node ${node} ${describeEnd(event)}, which was not requested.${quote}`;
   } else {
-    const quote = logLine === "" ? "" : `: ${logLine}`;
+    const quote = logLine === "" || isBareEnd(event) ? "" : `: ${logLine}`;
     message = `Node ${node} ${describeEnd(event)}${quote}.`;
   }
 
@@ -86,10 +92,16 @@ function crashViolation(event: NodeEnd, history: History): Violation {
   return { ...systemViolation("crash", "crash", `${what} ${kindOfCrash(logLine)}`, time, message), logLine };
 }
 
+/** Whether a process inside the node has ended without a panic, so that the event has no line of the log to quote. */
+function isBareEnd({ what, detail }: NodeEnd): boolean {
+  return what === "panic" && detail.process !== undefined && detail.line === describeProcessEnd(detail.process);
+}
+
 /** The signals that end a program in the middle of its work, each with the code by which a shell reports it. */
 const suddenSignals: Readonly<Record<string, number>> = { SIGBUS: 135, SIGFPE: 136, SIGSEGV: 139 };
 
-function isSudden({ detail: { signal, code } }: NodeEvent<"exited">): boolean {
+function isSudden({ what, detail }: NodeEnd): boolean {
+  const { signal, code } = (what === "exited" ? detail : detail.process) ?? {};
   return Object.entries(suddenSignals).some(([name, shellCode]) => signal === name || code === shellCode);
 }
 
@@ -120,7 +132,8 @@ const signsOfDelay: readonly RegExp[] = [
  * a reason which has nothing to do with time.
  */
 function mayHaveTimedOut(event: NodeEnd, history: History): boolean {
-  if (event.what === "exited" && isSudden(event)) return false;
+  if (isSudden(event)) return false;
+  if (isBareEnd(event)) return true;
 
   const line = lastWordsOf(event)?.line ?? "";
   return line === "" || isSilentExit(event, history) || signsOfDelay.some((sign) => sign.test(line));
@@ -153,18 +166,40 @@ function hasServedAfterLastWords(end: NodeEnd, history: History): boolean {
 
 function doubtfulEndReason(event: NodeEnd, { cause, why }: KnownOutsideCause): UnknownReason {
   const logLine = logLineOf(event);
-  const quote = logLine === "" ? "" : ` (its log says: ${logLine})`;
+  const quote = logLine === "" || isBareEnd(event) ? "" : ` (its log says: ${logLine})`;
   return unknownReason(cause, `${event.node} ${describeEnd(event)}, which need not be a crash, because ${why}${quote}`);
 }
 
 /** How and when the node ended, such as "exited at 3.2 s with code 1". */
 function describeEnd(event: NodeEnd): string {
   const time = seconds(event.time);
-  if (event.what === "panic") return `panicked at ${time}`;
+  if (event.what === "panic") {
+    const { process } = event.detail;
+    if (process === undefined) return `panicked at ${time}`;
+    return `${isBareEnd(event) ? "failed" : "panicked"} at ${time} (${describeProcessEnd(process)})`;
+  }
 
   const { signal, code } = event.detail;
   if (signal !== null) return `exited at ${time} by ${signal}`;
   return code === null ? `exited at ${time}` : `exited at ${time} with code ${code}`;
+}
+
+/** The most kinds of failed processes that the warning names. */
+const maxNamedFailures = 3;
+
+/** Warns once of all processes whose failure proves no crash (cluster/real/exits/process-ends.ts). */
+function warnOfFailedProcesses(events: readonly HistoryEvent[]): readonly string[] {
+  const failures = firstOfEach(runnerEvents(events, "process-failed"), ({ detail }) =>
+    describeProcessEnd(detail.process),
+  );
+  if (failures.length === 0) return [];
+
+  const sentences = failures
+    .slice(0, maxNamedFailures)
+    .map(({ time, detail }) => `In ${detail.node}, ${describeProcessEnd(detail.process)} at ${seconds(time)}.`);
+  return [
+    `${sentences.join(" ")} A correct process may end like that, so Minos counts no crash. The log may say more.`,
+  ];
 }
 
 /**
@@ -181,7 +216,7 @@ function warnOfReplacedServers(events: readonly HistoryEvent[]): readonly string
   const { node, program } = first.detail;
   const total = replacements.length > 1 ? ` Servers were replaced ${replacements.length} times in all.` : "";
   return [
-    `A server in ${node} (${shorten(program)}) ended by itself, and was replaced at ${seconds(first.time)}.${total} A supervisor hides the exit code, so this may be a crash: read the node's log, or start the server without its supervisor.`,
+    `A server in ${node} (${shorten(program)}) ended by itself, and was replaced at ${seconds(first.time)}.${total} Nothing proves a crash, so read the node's log, or start the server without its supervisor.`,
   ];
 }
 

@@ -120,10 +120,10 @@ export const causes = {
     owner: "system",
     code: "node-ended",
     meaning:
-      "A node logged a panic, and one of its processes ended. That process may only have been a helper, so this " +
-      "need not be a crash.",
+      "A process inside a node may have crashed. Either Minos could not see its exit status, or that status also fits " +
+      "a process that ends by design.",
     advice:
-      "read the node's log at that time; if the line means a crash, add a pattern for it to `x-minos.crash_patterns`, or to `crashPatterns` in a module",
+      "read the node's log at that time; if a line means a crash, add a pattern for it to `x-minos.crash_patterns`, or to `crashPatterns` in a module; if the process gives up by design, list its node in `x-minos.may_exit`, or set `mayExit`",
   },
   "may-exit-by-design": {
     owner: "system",

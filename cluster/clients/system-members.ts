@@ -127,13 +127,16 @@ export class SystemMembers implements Members {
   /** Whether an exit or a logged panic is allowed for a node that leaves or joins. It may exit, but must not crash. */
   #isOrderly(end: NodeEnd): boolean {
     const { mayEndWith } = this.#membership;
-    if (end.type === "panic") return mayEndWith?.test(end.line) === true;
+    // A process inside the node that has logged no panic is judged by its status, like the node itself.
+    const hasPanicked = end.type === "panic" && (end.process === undefined || end.cause !== undefined);
+    if (hasPanicked) return mayEndWith?.test(end.line) === true;
+    const signal = end.type === "panic" ? (end.process?.signal ?? null) : end.signal;
 
     // `mayEndWith` matches the log lines with which such a node may give up, and a program may call abort() after such
     // a line. So if the system declares the pattern, SIGABRT is allowed. That hides no other panic, because a panic in
     // the log is judged separately, by the test above.
-    if (end.signal === "SIGABRT") return mayEndWith !== undefined;
-    return !crashSignals.has(end.signal);
+    if (signal === "SIGABRT") return mayEndWith !== undefined;
+    return !crashSignals.has(signal);
   }
 
   #standingOf(node: NodeName): Standing {

@@ -4,15 +4,14 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { LogFollower, readTail, tailLines, type LogFinding } from "./log-follower.js";
-import { unwatchedProcesses } from "./panic-reader.js";
+import { endOf } from "./exits/testing/ends.js";
+import { LogFollower, readTail, tailLines } from "./log-follower.js";
+import type { LogFinding } from "./panic-reader.js";
 
 const untroubled = (detail: unknown) => expect.fail(JSON.stringify(detail));
-const crashesInto =
-  (lines: string[]) =>
-  ({ type, line }: LogFinding) => {
-    if (type === "panic") lines.push(line);
-  };
+const crashesInto = (lines: string[]) => (finding: LogFinding) => {
+  if (finding.type === "panic") lines.push(finding.line);
+};
 const killed = { code: null, signal: "SIGKILL" };
 let directory = "";
 let log = "";
@@ -74,10 +73,7 @@ const panic = "panic: bad\n\ngoroutine 1 [running]:\nmain.f()\n";
 
 test("only a certain panic counts while a node is stopped, and none while Minos takes its memory", async () => {
   const seen: string[] = [];
-  const follower = new LogFollower(log, [], crashesInto(seen), untroubled, null, () => ({
-    ...unwatchedProcesses,
-    hasServerEnded: () => true,
-  }));
+  const follower = new LogFollower(log, [], crashesInto(seen), untroubled);
   for (const [how, text] of [
     ["signal", "Traceback (most recent call last):\n  f()\nKeyboardInterrupt\n"],
     ["out-of-memory", panic.replace("bad", "no thread")],
@@ -126,15 +122,16 @@ test("an exit has the lines and the panic of its own life only", async () => {
 
 test.for([
   ["python", 5_000, ["KeyError: 3"]],
-  ["python", 10_000, []],
-  ["postgres", 1_500, []],
+  ["python", 10_000, ["the process python ended with code 1"]],
+  ["postgres", 1_500, ["the process postgres ended with code 1"]],
 ] as const)("if %s ends %d ms after a traceback, the crashes are %j", async ([program, ms, lines]) => {
   const seen: string[] = [];
   const follower = new LogFollower(log, [], crashesInto(seen), untroubled);
   appendFileSync(log, 'Traceback (most recent call last):\n  File "a.py"\nKeyError: 3\n');
   await follower.stop();
   await vi.advanceTimersByTimeAsync(ms);
-  follower.reportEndOfServer(program, unwatchedProcesses);
+  follower.takeEnd(endOf(1, { program, isServer: true }));
+  await vi.advanceTimersByTimeAsync(500);
   expect(seen).toEqual(lines);
 });
 

@@ -2,7 +2,7 @@
 //
 // The node writes to a file and not to a pipe, so a busy or dead Minos never blocks it. Minos polls the file. Two kinds
 // of lines are reported: those that match one of the system's `crashPatterns`, and the panics of common runtimes, which
-// panic-reader.ts sorts into crashes and caught ones. One file holds all lives of a node; a life lasts from one start to
+// panic-reader.ts pairs with the ends of processes. One file holds all lives of a node; a life lasts from one start to
 // the next exit.
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
@@ -10,15 +10,12 @@ import { StringDecoder } from "node:string_decoder";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import { kindOfCrash } from "../../common/index.js";
+import { describeProcessEnd } from "../../history/index.js";
 import type { ClusterEvent } from "../cluster.js";
+import type { ExitStatus } from "../crashes.js";
+import type { ProcessEnd } from "./exits/process-ends.js";
 import { steadyUnixMs, type LogTimes } from "./log-times.js";
-import {
-  PanicReader,
-  unwatchedProcesses,
-  type ExitStatus,
-  type JudgedPanic,
-  type ProcessEnds,
-} from "./panic-reader.js";
+import { PanicReader, type LogFinding } from "./panic-reader.js";
 
 const pollEveryMs = 100;
 /** The most that is read in one turn of the event loop. With smaller chunks, a busy Minos falls seconds behind. */
@@ -34,6 +31,8 @@ const maxReports = 20;
 const maxKinds = 100;
 /** The wait after the first line of a panic. By then the process has printed its stack trace and ended. */
 const panicWithinMs = 500;
+/** The last lines of a process are in the log within this time after its end. */
+const linesWithinMs = 250;
 /** A container engine may report an exit this long after the end of the processes. */
 const exitWithinMs = 3_000;
 /**
@@ -63,10 +62,15 @@ export function poll(check: () => void): () => void {
   };
 }
 
-/** A panic in a log, as the event of its node without the node's name. */
-export type LogFinding =
-  | Omit<Extract<ClusterEvent, { type: "panic" }>, "node">
-  | Omit<Extract<ClusterEvent, { type: "caught-panic" }>, "node">;
+/** What is known of the processes of a node. */
+export interface ProcessView {
+  /** Whether Minos learns the exit status of each process. */
+  seesExits(): boolean;
+  /** Whether all known processes have ended, so that the exit of the node is about to be reported. */
+  haveAllEnded(): boolean;
+}
+
+const unwatchedProcesses: ProcessView = { seesExits: () => false, haveAllEnded: () => false };
 
 /** What a log says about an exit. */
 export type ExitFindings = Pick<Extract<ClusterEvent, { type: "exited" }>, "logTail" | "panic" | "lastWords">;
@@ -81,16 +85,18 @@ export class LogFollower {
   /** How many bytes of the file have been read. */
   #offset = 0;
   #partialLine = "";
-  /** The kind of each crash that this life has reported, and that of each caught panic. */
-  #reported: Record<LogFinding["type"], string[]> = { panic: [], "caught-panic": [] };
-  readonly #panics = new PanicReader();
+  /** The kind of each crash that this life has reported, and that of each warning. */
+  #reported: Record<LogFinding["type"], string[]> = { panic: [], "caught-panic": [], "process-failed": [] };
+  readonly #panics = new PanicReader(() => this.processes.seesExits());
   #panicTimer: NodeJS.Timeout | undefined;
   /** The offset in the file at which the current life of the node begins. */
   #lifeOffset = 0;
   /** How Minos is ending the current life, or null if it is not. */
   #requestedEnd: "signal" | "out-of-memory" | null = null;
-  /** The status with which the node has ended while Minos stopped it. */
-  #stopStatus: ExitStatus | undefined;
+  /** Whether the exit of the current life has been judged. */
+  #hasExited = false;
+  /** When a line has last matched a crash pattern. */
+  #matchedAtMs = -Infinity;
   /** The last pieces of text that were read, each with the time of its read. */
   #recent: { readonly text: string; readonly atMs: number }[] = [];
   /**
@@ -107,8 +113,7 @@ export class LogFollower {
 
   /**
    * `patterns` are the system's crash patterns. `onFinding` gets the crashes and the caught panics. `onTrouble` gets
-   * errors of reading. `times` records when the log has grown. `processes` returns what has become of the node's
-   * processes by now.
+   * errors of reading. `times` records when the log has grown.
    */
   constructor(
     readonly path: string,
@@ -116,7 +121,7 @@ export class LogFollower {
     private readonly onFinding: (finding: LogFinding) => void,
     private readonly onTrouble: (detail: string) => void,
     private readonly times: LogTimes | null = null,
-    private readonly processes: () => ProcessEnds = () => unwatchedProcesses,
+    private readonly processes: ProcessView = unwatchedProcesses,
   ) {
     this.#stopPolling = poll(() => {
       if (this.#reading === null && this.#hasGrown()) void this.catchUp();
@@ -167,15 +172,15 @@ export class LogFollower {
 
     this.#panics.beginLife();
     this.#lifeOffset = this.#offset;
-    this.#reported = { panic: [], "caught-panic": [] };
+    this.#reported = { panic: [], "caught-panic": [], "process-failed": [] };
     this.#requestedEnd = null;
-    this.#stopStatus = undefined;
+    this.#hasExited = false;
     this.#recent = [];
   }
 
   /**
-   * Call this before Minos ends the node. From then on, the end of a process proves nothing, so a panic is a crash only
-   * if its text or the node's status shows that. None is reported at all if Minos makes the node run out of memory.
+   * Call this before Minos ends the node. From then on, an error code proves nothing, so only a fatal signal or
+   * the status of a panic is a crash. None is reported at all if Minos makes the node run out of memory.
    */
   expectEnd(cause: "signal" | "out-of-memory" = "signal"): void {
     void this.catchUp();
@@ -192,10 +197,12 @@ export class LogFollower {
     this.#deferredMatches = deferredMatches;
     // If a fault has ended the node, the rest of the log is read in the background. A long log would delay the fault.
     if (this.#requestedEnd !== null) {
-      this.#stopStatus = status;
+      this.#panics.takeStop(status);
+      this.#judgeSoon();
       void this.finishLine();
     } else await this.finishLine();
 
+    this.#hasExited = true;
     const { others = [], ...findings } = this.#requestedEnd === null ? this.#panics.judgeExit(status) : {};
     report({ logTail: await this.tail(), ...findings });
     this.#deferredMatches = null;
@@ -203,23 +210,42 @@ export class LogFollower {
     for (const line of deferredMatches) this.#report({ type: "panic", line });
   }
 
-  /** Reports the panics in the lines so far, without waiting for more of them. */
-  reportPanics(): void {
+  /** Call this when a process inside the node has ended. */
+  takeEnd(end: ProcessEnd): void {
+    if (this.#hasExited) return;
+
+    this.#panics.takeEnd(this.#requestedEnd === null ? end : { ...end, stage: "stopping" });
+    if (this.#panicTimer === undefined && this.#panics.hasUnjudgedEnds) this.#judgeSoon();
+  }
+
+  /** Reports the panics in the lines so far, and the processes that have ended by `untilMs`, without waiting for more. */
+  reportPanics(untilMs = Infinity): void {
     clearTimeout(this.#panicTimer);
-    const panics = this.#panics.judge(this.#requestedEnd === null ? this.processes() : unwatchedProcesses);
+    this.#panicTimer = undefined;
+    const findings = this.#panics.judge(untilMs);
+    if (this.#panics.hasUnjudgedEnds) this.#judgeSoon();
     if (this.#requestedEnd === "out-of-memory") return;
 
-    // A node that is being stopped may well log an exception such as KeyboardInterrupt, which deserves no warning.
-    for (const panic of panics) if (panic.isFatal || this.#requestedEnd === null) this.#reportJudged(panic);
+    // A node that is being stopped may well log an exception, which deserves no warning.
+    for (const finding of findings)
+      if (finding.type === "panic" || this.#requestedEnd === null) this.#reportJudged(finding);
+  }
 
-    const duringStop = this.#stopStatus && this.#panics.panicDuringStop(this.#stopStatus);
-    if (duringStop !== undefined) this.#reportJudged(duringStop);
+  #judgeSoon(): void {
+    clearTimeout(this.#panicTimer);
+    this.#panicTimer = setTimeout(() => this.#reportUnlessExiting(), panicWithinMs).unref();
   }
 
   /** If the whole node has ended, its panic belongs to its exit, so that gets some time to be reported. */
   #reportUnlessExiting(): void {
-    if (this.processes().haveAllEnded) this.#panicTimer = setTimeout(() => this.reportPanics(), exitWithinMs).unref();
-    else this.reportPanics();
+    if (this.processes.haveAllEnded()) {
+      this.#panicTimer = setTimeout(() => this.reportPanics(), exitWithinMs).unref();
+      return;
+    }
+
+    // On a busy machine, this timer may fire before the poll that would read the last lines of a process.
+    void this.catchUp();
+    this.reportPanics(steadyUnixMs() - linesWithinMs);
   }
 
   /** Whether Minos itself is ending the node. */
@@ -227,28 +253,20 @@ export class LogFollower {
     return this.#requestedEnd !== null;
   }
 
-  /**
-   * Call this when the last server of a program has ended. If it logged a panic some seconds earlier, that panic did
-   * not count as a crash then, because the process still ran. So it is reported now.
-   */
-  reportEndOfServer(program: string, processes: ProcessEnds): void {
-    const panic = this.#requestedEnd === null ? this.#panics.panicBeforeEndOf(program, processes) : undefined;
-    if (panic !== undefined) this.#reportJudged(panic);
-  }
+  #reportJudged(finding: LogFinding): void {
+    // `judge` has reported each line that matches a crash pattern. Such a line also stands for the end that follows it.
+    const isBareEnd = finding.type === "panic" && finding.cause === undefined;
+    if (isBareEnd && steadyUnixMs() - this.#matchedAtMs < recentMs) return;
+    if (finding.type !== "process-failed" && this.#matchesCrashPattern(finding.line)) return;
 
-  #reportJudged({ line, isFatal, isException, lastWords, doubt }: JudgedPanic): void {
-    // If the line matches a crash pattern, `judge` has reported it already, and it must not be reported twice.
-    if (this.#matchesCrashPattern(line)) return;
-    const details = { lastWords, ...(isException && { isException }), ...(doubt !== undefined && { doubt }) };
-    if (isFatal) this.#report({ type: "panic", line, ...details });
-    else this.#report({ type: "caught-panic", line });
+    this.#report(finding);
   }
 
   #report(finding: LogFinding): void {
     const kinds = this.#reported[finding.type];
     if (kinds.length >= maxKinds) return;
 
-    const kind = kindOfCrash(finding.line);
+    const kind = finding.type === "process-failed" ? describeProcessEnd(finding.process) : kindOfCrash(finding.line);
     const allowsRepeats = finding.type === "panic" && kinds.length < maxReports;
     if (!allowsRepeats && kinds.includes(kind)) return;
     kinds.push(kind);
@@ -323,11 +341,11 @@ export class LogFollower {
     if (this.notes.has(line)) return;
     for (const listener of this.lineListeners) listener(line);
 
-    if (this.#panics.take(line))
-      this.#panicTimer = setTimeout(() => this.#reportUnlessExiting(), panicWithinMs).unref();
+    if (this.#panics.take(line)) this.#judgeSoon();
     if (this.#panics.isFull) this.reportPanics();
 
     if (!this.#matchesCrashPattern(line)) return;
+    this.#matchedAtMs = steadyUnixMs();
     const match = line.slice(0, maxLineLength);
     if (this.#deferredMatches === null) this.#report({ type: "panic", line: match });
     else if (this.#deferredMatches.length < maxKinds) this.#deferredMatches.push(match);

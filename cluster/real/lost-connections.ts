@@ -1,4 +1,4 @@
-// Decides whether an uncaught exception is about a lost or refused connection, for panics.ts.
+// Decides whether a panic or an uncaught exception is about a lost connection or shows a mistake, for panics.ts.
 //
 // Faults break connections on purpose, so a program that exits with such an exception has no bug. But the code that
 // handles a lost connection seldom runs, and often has a mistake. Its exception may then mention the first one:
@@ -14,7 +14,7 @@
  * because it may just be the name of a variable in another error.
  */
 const wordsOfLostConnection =
-  /connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|no route to host|fetch failed|server disconnected|failed to respond|while sending to the backend/i;
+  /connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|i\/o timeout|context deadline exceeded|no such host|network is unreachable|broken pipe|socket hang up|no route to host|fetch failed|server disconnected|failed to respond|while sending to the backend/i;
 
 /** Matches the names of the classes and the error codes that stand for a lost connection. */
 const nameOfLostConnection =
@@ -28,8 +28,13 @@ const nameOfLostConnection =
 const nameOfMistake =
   /\b(?:(?:Attribute|Index|Key|Name|Range|Reference|Type|UnboundLocal|ZeroDivision)Error|(?:NullPointer|ClassCast|\w*IndexOutOfBounds)Exception)\b(?!: terminated$)/;
 
+/** Matches the words with which the runtimes of Go, Rust and Ruby report the same mistakes. */
+const wordsOfMistake =
+  /runtime error: |interface conversion: |nil map|(?:closed|nil) channel|panic: sync: |out of (?:bounds|range for)|on a `None` value|attempt to .*(?:overflow|zero)|unreachable code|NoMethodError/;
+
 /** A failed assertion is a mistake too. But the program writes its message, which may quote a lost connection. */
-const showsMistake = (line: string): boolean => nameOfMistake.test(line) || /\bAssertionError\b/.test(line);
+export const showsMistake = (line: string): boolean =>
+  nameOfMistake.test(line) || wordsOfMistake.test(line) || /\bAssertionError\b|\b[Aa]ssertion\b.*\bfailed\b/.test(line);
 
 function reportsLostConnection(line: string): boolean {
   const [beforeMistake = ""] = line.split(nameOfMistake);

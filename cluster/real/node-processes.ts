@@ -1,75 +1,41 @@
-// Notices when processes inside a node end, which a supervisor or a start script would otherwise hide.
+// Finds the servers among the processes of a node, and notices when one ends or is replaced.
 //
 // A server is a process that listens on a TCP port. Minos finds the servers by their sockets, and then checks that they
 // live. It cannot read the sockets of another user's process, as in a container if Minos is not root. Every process of
 // such a node may be the server, and the one that ends together with a listening socket was.
-//
-// A worker may start and end between two searches. Linux adds the page faults of an ended child to a counter of its
-// parent, so a change of that counter shows such an end.
+import { basename } from "node:path";
 import { steadyUnixMs } from "./log-times.js";
-import {
-  linkOf,
-  listeningSockets,
-  readProcess,
-  readText,
-  socketInodes,
-  statFields,
-  type TcpSocket,
-} from "./os/index.js";
-import type { ProcessEnds } from "./panic-reader.js";
-
-/** For this long after the end of a server, a panic in the log is attributed to it. */
-const recentMs = 2_000;
-/** Minos may read a line of the log this much later than it notices the end of the process that wrote it. */
-const logLagMs = 500;
-
-/** On a machine that keeps up, Minos reads a line of the log within this time. */
-const readLagMs = 150;
+import { linkOf, listeningSockets, readProcess, readText, socketInodes, type TcpSocket } from "./os/index.js";
+import type { ProcessEnd } from "./exits/process-ends.js";
+import type { FailedProcess } from "./exits/process-tree.js";
 
 const isAlive = (pid: number): boolean => (readProcess(pid)?.state ?? "exited") !== "exited";
 
-/** The page faults of the process's ended children (field 11 of /proc/<pid>/stat), or null if the process is gone. */
-function childFaultsOf(pid: number): string | null {
-  const stat = readText(`/proc/${pid}/stat`);
-  if (stat === null) return null;
-  const field = statFields(stat);
-  return field(3) === "Z" && !isAlive(pid) ? null : field(11);
-}
-
 interface KnownProcess {
-  readonly firstSeenMs: number;
   program: string;
   role: "server" | "maybe-server" | "other";
-  childFaults: string;
   /** The inodes of the sockets on which the process listened at the last search. */
   listeningInodes: readonly string[];
 }
 
-interface EndedServer {
-  readonly program: string;
-  readonly atMs: number;
-  /** Whether another process still had each of the server's listening sockets. */
-  readonly isWorker: boolean;
-}
-
 export interface ProcessListener {
-  /** The last server of a program has ended, and the node runs on. It is normal for one of several workers to end. */
-  onMissing(program: string): void;
+  /** A process that listened has ended with a status that /proc does not show, and the node runs on. */
+  onEnded(end: ProcessEnd): void;
   /** A program that had no server left has one again. */
   onReplaced(program: string): void;
 }
 
 /** The processes of one life of a node. */
-export class NodeProcesses implements ProcessEnds {
+export class NodeProcesses {
   readonly #processes = new Map<number, KnownProcess>();
   /** The inodes of the sockets that listened at the last search. */
   #listeningInodes: readonly string[] = [];
-  /** The servers that have ended within `recentMs`. */
-  #endedServers: EndedServer[] = [];
+  /** The processes that have been seen to listen, including those that have ended since. */
+  readonly #listenerPids = new Set<number>();
   /** The programs of which no server is running any more. */
   readonly #missing = new Set<string>();
-  /** When the end of any process was last noticed. Undefined until a search has found a process. */
-  #lastEndMs: number | undefined;
+  /** Whether a search has found a process. */
+  #hasFoundAny = false;
   /** When the node was first seen to be ready. */
   #readyAtMs = Infinity;
   /** Whether the node has listened on a port. Undefined until a search could look at the sockets of a process. */
@@ -92,15 +58,14 @@ export class NodeProcesses implements ProcessEnds {
     const [firstPid] = livingPids;
     if (firstPid === undefined) return;
 
-    this.#lastEndMs ??= -Infinity;
+    this.#hasFoundAny = true;
     const listeners = listeningSockets(firstPid);
     this.#listeningInodes = listeners.map(({ inode }) => inode);
     for (const pid of livingPids) this.#inspect(pid, listeners);
   }
 
   #inspect(pid: number, listeners: readonly TcpSocket[]): void {
-    const newProcess = { firstSeenMs: steadyUnixMs(), program: "", role: "other", childFaults: "0" } as const;
-    const known: KnownProcess = this.#processes.get(pid) ?? { ...newProcess, listeningInodes: [] };
+    const known: KnownProcess = this.#processes.get(pid) ?? { program: "", role: "other", listeningInodes: [] };
     this.#processes.set(pid, known);
 
     // The executable of another user's process cannot be read, and neither can its sockets.
@@ -122,6 +87,7 @@ export class NodeProcesses implements ProcessEnds {
 
     known.program = executable;
     known.role = "server";
+    this.#listenerPids.add(pid);
     if (this.#missing.delete(executable)) this.listener.onReplaced(executable);
   }
 
@@ -130,18 +96,12 @@ export class NodeProcesses implements ProcessEnds {
     const nowMs = steadyUnixMs();
     const ended: KnownProcess[] = [];
     for (const [pid, known] of this.#processes) {
-      const childFaults = childFaultsOf(pid);
-      if (childFaults !== known.childFaults) this.#lastEndMs = nowMs;
-      if (childFaults !== null) {
-        known.childFaults = childFaults;
-        continue;
-      }
+      if (isAlive(pid)) continue;
       this.#processes.delete(pid);
       ended.push(known);
     }
 
     const servers = ended.filter(({ role }) => role === "server" || (role === "maybe-server" && this.#hasLostSocket()));
-    this.#endedServers = this.#endedServers.filter(({ atMs }) => nowMs - atMs < recentMs);
     for (const server of servers) this.#noteEndOfServer(server, nowMs);
     return servers.length > 0;
   }
@@ -149,15 +109,16 @@ export class NodeProcesses implements ProcessEnds {
   #noteEndOfServer({ program, listeningInodes }: KnownProcess, atMs: number): void {
     const keptInodes = [...this.#processes.values()].flatMap((known) => known.listeningInodes);
     const isWorker = listeningInodes.length > 0 && listeningInodes.every((inode) => keptInodes.includes(inode));
-    this.#endedServers.push({ program, atMs, isWorker });
+    if (this.haveAllEnded) return;
+
+    const unseen = { code: null, signal: null, startedMs: -Infinity, wasRestarted: false };
+    const stage = this.#stageAt(atMs);
+    this.listener.onEnded({ ...unseen, program: basename(program), endedMs: atMs, isServer: !isWorker, stage });
 
     const hasSibling = [...this.#processes.values()].some(
       (known) => known.role === "server" && known.program === program,
     );
-    if (hasSibling || this.haveAllEnded) return;
-
-    this.#missing.add(program);
-    this.listener.onMissing(program);
+    if (!hasSibling) this.#missing.add(program);
   }
 
   /** Whether a socket that listened at the last search is closed. */
@@ -170,40 +131,24 @@ export class NodeProcesses implements ProcessEnds {
   }
 
   get haveAllEnded(): boolean {
-    return this.#lastEndMs !== undefined && this.#processes.size === 0;
+    return this.#hasFoundAny && this.#processes.size === 0;
   }
 
   #possibleServers(): readonly KnownProcess[] {
     return [...this.#processes.values()].filter(({ role }) => role !== "other");
   }
 
-  hasServerEnded(program: RegExp): boolean {
-    return !this.haveAllEnded && this.#endedServers.some((server) => program.test(server.program));
-  }
-
-  haveOnlyWorkersEnded(program: RegExp): boolean {
-    const servers = this.#endedServers.filter((server) => program.test(server.program));
-    return servers.length > 0 && servers.every(({ isWorker }) => isWorker);
-  }
-
   noteReady(): void {
     this.#readyAtMs = Math.min(this.#readyAtMs, steadyUnixMs());
   }
 
-  isStartingAt(atMs: number): boolean {
-    // A node that starts quickly may be seen ready before Minos has read the lines of its start.
-    return atMs < this.#readyAtMs + readLagMs;
+  #stageAt(atMs: number): ProcessEnd["stage"] {
+    return atMs < this.#readyAtMs ? "starting" : "running";
   }
 
-  isServerMissing(program: RegExp): boolean {
-    return !this.haveAllEnded && [...this.#missing].some((missing) => program.test(missing));
-  }
-
-  hasServerSince(atMs: number): boolean {
-    return this.#possibleServers().some(({ firstSeenMs }) => firstSeenMs < atMs);
-  }
-
-  hasAnyEndedSince(atMs: number): boolean | undefined {
-    return this.#lastEndMs === undefined ? undefined : this.#lastEndMs >= atMs - logLagMs;
+  /** Adds to a failed process what its place in the node was. */
+  endOf({ pid, parentPid, ...failure }: FailedProcess): ProcessEnd {
+    const isServer = this.#listenerPids.delete(pid) && !this.#listenerPids.has(parentPid);
+    return { ...failure, isServer, stage: this.#stageAt(failure.endedMs) };
   }
 }

@@ -7,7 +7,7 @@ import type { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { operatingSystem, sendSignal, type ProcessFacts } from "./os/index.js";
 
 /** Shells and other wrappers only wait for their children, so pausing them would test nothing. */
-const wrapperName = /^(?:(?:a|ba|da)?sh|sleep|tini|dumb-init|docker-init|minos-interceptor|minos-boot)$/;
+export const wrapperName = /^(?:(?:a|ba|da)?sh|sleep|tini|dumb-init|docker-init|minos-interceptor|minos-boot)$/;
 
 /** `pidsOf` gives all processes of a node on this machine. */
 export function programsOf(

@@ -2,7 +2,7 @@
 // exit the evidence may be gone: a full disk may have room again, and a supervisor may have replaced a process.
 //
 // A `NodeWatch` follows the node's log and assertions, checks its disks, and tracks its processes
-// (node-processes.ts). A server that ends and is replaced reveals a crash that the node's supervisor would hide.
+// (node-processes.ts). Their exit statuses (exits/) reveal the crashes that the node's supervisor would hide.
 // If a node is designed to exit and be restarted from outside, the watch restarts it.
 import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
@@ -12,6 +12,7 @@ import type { System } from "../system.js";
 import { LoggedAssertions } from "./logged-assertions.js";
 import { assertionsFileIn, followAssertions, type AssertionFollower } from "./assertion-file.js";
 import { lacksRoom } from "./disk-room.js";
+import type { ExitFeed } from "./exits/exit-feed.js";
 import { LogFollower, poll } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile, steadyUnixMs } from "./log-times.js";
 import { NetworkLeftovers } from "./network-leftovers.js";
@@ -31,6 +32,8 @@ const firstSearchMs = 200;
 const maxSearchMs = 2_000;
 /** Leftovers of the network that still count this long after a start may be what keeps the node from serving. */
 const leftoversReportedAfterMs = 1_000;
+/** The kernel's times of forks are rounded, and differ from the clock of Minos by less than this. */
+const clockErrorMs = 1_000;
 
 export interface NodeWatchOptions {
   readonly node: NodeName;
@@ -38,6 +41,7 @@ export interface NodeWatchOptions {
   readonly directory: string;
   readonly crashPatterns: readonly RegExp[];
   readonly assertionPatterns?: System["assertionPatterns"];
+  readonly exitFeed: ExitFeed;
   /** Returns the node itself, which does not exist yet when the watch is created. */
   readonly member: () => RealNode;
   readonly emit: (event: ClusterEvent) => void;
@@ -56,6 +60,11 @@ export class NodeWatch {
   /** The message about the first disk that was seen full. */
   #fullDisk: string | undefined;
   #stopPolling = (): void => undefined;
+  #stopFollowingExits = (): void => undefined;
+  /** A time before the start of the node's current or next life. */
+  #lastExitMs = -Infinity;
+  /** Whether the kernel of another machine runs the node. */
+  #isRemote = false;
   /** The times of the next check of the disks and of the next search for servers, and the interval of searches. */
   #due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
   /** When to report the leftovers of the network. Infinity once that is done for the present life. */
@@ -73,9 +82,12 @@ export class NodeWatch {
       (finding) => emit({ ...finding, node }),
       (detail) => emit({ type: "error", detail }),
       new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail: `${node}: ${detail}` })),
-      () => {
-        this.#updateProcesses();
-        return this.#processes;
+      {
+        seesExits: () => this.#whyExitsUnseen() === undefined,
+        haveAllEnded: () => {
+          this.#updateProcesses();
+          return this.#processes.haveAllEnded;
+        },
       },
     );
     this.#loggedAssertions = new LoggedAssertions(node, options.assertionPatterns, emit);
@@ -102,6 +114,8 @@ export class NodeWatch {
     this.assertions.read(event.type === "exited");
     this.#stopPolling();
     this.#processes = this.#newProcesses();
+    this.#stopFollowingExits();
+    if (event.type === "exited") this.#lastExitMs = steadyUnixMs() - clockErrorMs;
 
     if (event.type === "started") {
       this.#due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
@@ -109,12 +123,22 @@ export class NodeWatch {
       this.#loggedAssertions.beginLife();
       this.#reportLeftoversAtMs = steadyUnixMs() + leftoversReportedAfterMs;
       this.#stopPolling = poll(() => this.#poll());
+      if (event.pid !== null) this.#followExits(event.pid);
     } else if (event.restarts === true) this.#timer = setTimeout(() => this.#restart(), restartAfterMs).unref();
   }
 
   /** Call this whenever the node is seen to be ready. The first call in each life marks the end of its start. */
   noteReady(): void {
     this.#processes.noteReady();
+  }
+
+  /** Call this at the end of a run. Reports the last crashes, and whether any may have gone unseen. */
+  async reportCrashes(): Promise<void> {
+    await this.log.catchUp();
+    this.log.reportPanics();
+
+    const why = this.#whyExitsUnseen();
+    if (why !== undefined) this.options.emit({ type: "exits-unseen", node: this.options.node, why });
   }
 
   /** Call this before a fault starts the node, so that the two starts do not collide. */
@@ -125,7 +149,24 @@ export class NodeWatch {
 
   async close(): Promise<void> {
     await this.cancelRestart();
+    this.#stopFollowingExits();
     this.#stopPolling();
+  }
+
+  #followExits(pid: number): void {
+    const { exitFeed, member } = this.options;
+    this.#isRemote = member().isRemote === true;
+    if (this.#isRemote) return;
+
+    this.#stopFollowingExits = exitFeed.tree.follow(pid, this.#lastExitMs, (failure) =>
+      this.log.takeEnd(this.#processes.endOf(failure)),
+    );
+  }
+
+  #whyExitsUnseen(): string | undefined {
+    return this.#isRemote
+      ? "the containers run outside of the machine that Minos sees"
+      : this.options.exitFeed.whyUnseen;
   }
 
   #restart(): void {
@@ -191,7 +232,9 @@ export class NodeWatch {
 
   #newProcesses(): NodeProcesses {
     return new NodeProcesses({
-      onMissing: (program) => this.log.reportEndOfServer(program, this.#processes),
+      onEnded: (end) => {
+        if (this.#whyExitsUnseen() !== undefined) this.log.takeEnd(end);
+      },
       onReplaced: (program) => {
         const { node, emit } = this.options;
         if (!this.log.isEndRequested) emit({ type: "server-replaced", node, server: basename(program) });

@@ -1,74 +1,28 @@
-// Decides which of the panics in a node's log have ended a process, and which the program has survived.
+// Pairs the panics in a node's log with the ends of its processes.
 //
-// The same text can mean either. "thread 'main' panicked" is the end of most Rust programs, but a single-threaded async
-// runtime catches that panic and serves on. So the reader collects the lines of a log for a moment, finds all panics in
-// them (panics.ts), and then asks what has become of the node's processes (node-processes.ts):
+// The same text can mean a crash or nothing. "thread 'main' panicked" is the end of most Rust programs, but an async
+// runtime catches that panic and serves on. So the reader collects lines and ends for a moment, finds all panics in the
+// lines (panics.ts), and gives each end the last panic that fits it. exits/process-ends.ts says what such a pair proves.
 //
-//   log        ── panic A ───────── panic B ──────────── panic C ──►
-//   server     ─────────────────────────── ✕ (replaced) ───────────►
-//              A is survived        B is a crash         C is survived
+//   log        ── panic A ───────── panic B ───────────────────────────────►
+//   processes  ───── code 0 ────────── code 101 ────────── SIGSEGV ────────►
+//              A is survived        B is a crash           a crash without words
 //
-// A process may take seconds to end after its panic. So the last survived panic is remembered, and becomes a crash after
-// all if its server ends soon.
-//
-// Only a parent learns why a process has ended, and many end by design. So an end proves less in two situations:
-//
-// - The process shared its listening sockets with a process that lives on, as the worker processes of a server do. That
-//   is also true of a child that was forked to write a snapshot. The text of the panic must then show that nobody has
-//   caught it.
-// - The node was still starting. A start script runs commands, probes and temporary servers, which all end. A kind of
-//   panic that the node has logged in its very first start, before any fault, is a normal part of its start.
-//
-// A panic that remains open in these situations is reported with a doubt, which makes the run unknown.
+// A process may take seconds to end after its panic, so a panic that seems survived is remembered for a while.
 import { isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "../../common/index.js";
-import type { LastWords, Panic } from "../cluster.js";
+import { describeProcessEnd } from "../../history/index.js";
+import type { ClusterEvent, LastWords, Panic } from "../cluster.js";
+import { fatalSignalOf, type ExitStatus } from "../crashes.js";
+import { fits, maxDyingMs, mayBeCrash, mayBePartOfStart, unseenStatus, weigh } from "./exits/process-ends.js";
+import type { ProcessEnd, Proof } from "./exits/process-ends.js";
 import { steadyUnixMs } from "./log-times.js";
-import { findPanics, isReportOfAbort, mayBeProbe, suspiciousLine, type LoggedPanic } from "./panics.js";
+import { codeOfRustPanic, findPanics, suspiciousLine, type LoggedPanic } from "./panics.js";
 
-/** What is known of the processes of a node. Times are those of `steadyUnixMs`. */
-export interface ProcessEnds {
-  /** All known processes have ended, so the exit of the node is about to be reported. */
-  readonly haveAllEnded: boolean;
-  /** Whether a server, which is a process that listens on a port, has just ended whose program matches. */
-  hasServerEnded(program: RegExp): boolean;
-  /**
-   * Whether such servers have just ended, and all of them were workers, whose listening sockets another process still has.
-   */
-  haveOnlyWorkersEnded(program: RegExp): boolean;
-  /** Whether the node had not been ready yet at this time. */
-  isStartingAt(atMs: number): boolean;
-  /** Whether the last server of a program that matches has ended, and no replacement has been found. */
-  isServerMissing(program: RegExp): boolean;
-  /** Whether a server that was seen before this time still runs. */
-  hasServerSince(atMs: number): boolean;
-  /** Whether any process has ended at about this time or later. Undefined if Minos cannot see the processes. */
-  hasAnyEndedSince(atMs: number): boolean | undefined;
-}
-
-/** Stands for a node whose processes Minos does not watch. */
-export const unwatchedProcesses: ProcessEnds = {
-  haveAllEnded: false,
-  hasServerEnded: () => false,
-  haveOnlyWorkersEnded: () => false,
-  isStartingAt: () => false,
-  isServerMissing: () => false,
-  hasServerSince: () => false,
-  hasAnyEndedSince: () => undefined,
-};
-
-export interface JudgedPanic extends Panic {
-  /** A process has ended with this panic. */
-  readonly isFatal: boolean;
-  /** A clause that says why the process may have ended for another reason. Absent if there is no such doubt. */
-  readonly doubt?: string;
-  /** The panic with its stack trace. */
-  readonly lastWords: LastWords;
-}
-
-export interface ExitStatus {
-  readonly code: number | null;
-  readonly signal: string | null;
-}
+/** A crash or a warning, as the event of its node without the node's name. */
+export type LogFinding =
+  | Omit<Extract<ClusterEvent, { type: "panic" }>, "node">
+  | Omit<Extract<ClusterEvent, { type: "caught-panic" }>, "node">
+  | Omit<Extract<ClusterEvent, { type: "process-failed" }>, "node">;
 
 /** A panic, with the time at which it was read, and the number of the line of the whole log that follows it. */
 interface ReadPanic extends LoggedPanic {
@@ -92,10 +46,8 @@ const maxLines = 2_000;
 const maxLineLength = 500;
 /** The last words of a process are searched in this many lines, and have no more. */
 const maxLinesOfLastWords = 200;
-/** A process that ends later than this after a message has not ended because of it. */
-const maxDyingMs = 10_000;
-/** The code with which a Rust program exits if a panic unwinds its main thread. */
-const codeOfRustPanic = 101;
+/** The most panics that are remembered for a later end. */
+const maxLeads = 100;
 
 /** Follows the panics in the lines of one log. */
 export class PanicReader {
@@ -107,15 +59,19 @@ export class PanicReader {
   #tail: ReadLine[] = [];
   #lineCount = 0;
   readonly #seenPanics = new Set<string>();
-  #lastSurvived: ReadPanic | undefined;
-  /** Whether a server has ended with a panic in the node's current life. */
-  #hasServerCrashed = false;
+  /** The latest panics with which no process has ended so far. */
+  #leads: ReadPanic[] = [];
+  /** The ends that have not been judged yet. */
+  #ends: ProcessEnd[] = [];
   /** How often the node has been started. */
   #lifeCount = 0;
-  /** The kinds of panics that the node has logged in its first start. */
+  /** The kinds of failures that the node had in its first start, before any fault. */
   readonly #kindsOfFirstStart = new Set<string>();
   /** Whether a process has ended together with a panic in the start of the node's current life. */
   #hasDoubtedStart = false;
+
+  /** `seesExits` says whether `takeEnd` gets the status of every process of the node that fails. */
+  constructor(private readonly seesExits: () => boolean) {}
 
   /** Collects a line. Returns true for the first line that may belong to a panic; call `judge` a moment after that. */
   take(text: string): boolean {
@@ -131,6 +87,24 @@ export class PanicReader {
     return this.#hasSuspect;
   }
 
+  /** Collects the end of a process. Call `judge` a moment later, when its last lines have arrived. */
+  takeEnd(end: ProcessEnd): void {
+    if (mayBeCrash(end)) this.#ends.push(end);
+  }
+
+  /** Collects the status of a node that Minos has stopped, unless it only repeats that of a process inside. */
+  takeStop({ code, signal }: ExitStatus): void {
+    if (this.#ends.some((end) => isSameStatus(end, { code, signal }))) return;
+
+    const life = { startedMs: -Infinity, endedMs: steadyUnixMs(), wasRestarted: false };
+    if (code !== null || signal !== null)
+      this.takeEnd({ code, signal, ...life, program: "", isServer: true, stage: "stopping" });
+  }
+
+  get hasUnjudgedEnds(): boolean {
+    return this.#ends.length > 0;
+  }
+
   /** Whether the reader holds as many lines as it should. Call `judge` then. */
   get isFull(): boolean {
     return this.#unsearched.length >= maxLines;
@@ -139,97 +113,98 @@ export class PanicReader {
   /** Forgets the previous life of the node. */
   beginLife(): void {
     this.#tail = [];
-    this.#hasServerCrashed = false;
-    this.#lastSurvived = undefined;
+    this.#unsearched = [];
+    this.#leads = [];
     this.#lifeCount += 1;
     this.#hasDoubtedStart = false;
   }
 
-  /** Judges all panics in the lines since the last call, in their order. */
-  judge(processes: ProcessEnds): readonly JudgedPanic[] {
-    const panics = this.#search();
-    // One server ends with one panic, so it has survived all but the last.
-    const lastOfServer = panics.findLast((panic) => this.#hasServerEndedWith(panic, processes));
-
-    return panics.map((panic) => {
-      if (this.#lifeCount <= 1 && processes.isStartingAt(panic.atMs))
-        this.#kindsOfFirstStart.add(kindOfCrash(panic.line));
-
-      const hasEnd = panic === lastOfServer || isFatalWithoutServer(panic, processes);
-      const result = hasEnd ? this.#weighEnd(panic, processes) : judged(panic, false);
-      this.#hasServerCrashed ||= panic === lastOfServer && result.isFatal;
-      if (result.isFatal) this.#lastSurvived = undefined;
-      else if (panic.endOf !== undefined) this.#lastSurvived = panic;
-      return result;
-    });
+  /** Judges the panics since the last call, and the processes that have ended by `untilMs`. */
+  judge(untilMs = Infinity): readonly LogFinding[] {
+    return this.#judge(this.#search(), untilMs);
   }
 
-  /** Judges a panic with which some process seems to have ended. The head of this file explains the exceptions. */
-  #weighEnd(panic: ReadPanic, processes: ProcessEnds): JudgedPanic {
-    const crash = judged(panic, true);
-    const isProved = panic.handling === "uncaught" || panic.kind === "fatal" || panic.kind === "reported";
-    if (isProved && !mayBeProbe(panic)) return crash;
+  #judge(panics: readonly ReadPanic[], untilMs: number): readonly LogFinding[] {
+    this.#leads = [...this.#leads.slice(-maxLeads), ...panics];
+    const due = this.#ends.filter(({ endedMs }) => endedMs <= untilMs);
+    this.#ends = this.#ends.filter(({ endedMs }) => endedMs > untilMs);
 
-    if (processes.isStartingAt(panic.atMs)) {
-      if (this.#kindsOfFirstStart.has(kindOfCrash(panic.line))) return judged(panic, false);
-      // A second such end in one start shows a server that its supervisor starts again and again.
-      if (this.#hasDoubtedStart) return crash;
-      this.#hasDoubtedStart = true;
-      return { ...crash, doubt: "the node was starting, and the process that ended may have been a part of that" };
-    }
-
-    const isOfWorker = !isProved && panic.endOf !== undefined && processes.haveOnlyWorkersEnded(panic.endOf);
-    if (!isOfWorker) return crash;
-    if (panic.handling === "caught") return judged(panic, false);
-    return {
-      ...crash,
-      doubt: "the process that ended shared its sockets with another one, and may have been a helper",
-    };
+    // The last end gets the last panic, so the ends are paired from behind.
+    const ofEnds = due.toReversed().flatMap((end) => this.#judgeEnd(end) ?? []);
+    const unpaired = panics.filter((panic) => this.#leads.includes(panic));
+    return [...unpaired.flatMap((panic) => this.#judgeUnpaired(panic) ?? []), ...ofEnds.toReversed()];
   }
 
-  #hasServerEndedWith({ endOf, atMs }: ReadPanic, processes: ProcessEnds): boolean {
-    if (endOf === undefined) return false;
-    if (processes.hasServerEnded(endOf)) return true;
+  #judgeEnd(end: ProcessEnd): LogFinding | undefined {
+    const fitting = this.#leads.filter((lead) => fits(lead, end));
+    // Other processes go on logging the errors that they catch, such as the supervisor that has lost this worker.
+    const lead = fitting.findLast(({ handling }) => handling === "uncaught") ?? fitting.at(-1);
+    const process = { program: end.program, code: end.code, signal: end.signal };
+    const line = lead?.line ?? describeProcessEnd(process);
 
-    // The replacement of a crashed server may start and crash between two searches for servers.
-    return this.#hasServerCrashed && processes.isServerMissing(endOf) && processes.hasAnyEndedSince(atMs) === true;
+    const proof = this.#weigh(end, lead, kindOfCrash(line));
+    if (proof === "nothing") return undefined;
+
+    // A panic that has proved nothing against this process may still be that of another one.
+    if (proof === "crash" || lead?.cause === "lost-connection")
+      this.#leads = this.#leads.filter((other) => other !== lead);
+    if (proof === "warning") return { type: "process-failed", process };
+
+    const lastWords = lead === undefined ? { line, lines: [line], ageMs: 0 } : lastWordsOf(lead);
+    return { type: "panic", line, lastWords, process, cause: lead?.cause, ...(proof !== "crash" && proof) };
   }
 
-  /** Call this when the last server of a program has ended. Returns the panic that it had seemed to survive, if any. */
-  panicBeforeEndOf(program: string, processes: ProcessEnds): JudgedPanic | undefined {
-    const panic = this.#lastSurvived;
-    if (panic?.endOf?.test(program) !== true || steadyUnixMs() - panic.atMs >= maxDyingMs) return undefined;
+  /** A kind of failure that the node had in its very first start, before any fault, is a normal part of its start. */
+  #weigh(end: ProcessEnd, lead: ReadPanic | undefined, kind: string): Proof {
+    const proof = weigh(end, lead);
+    if (proof === "nothing" || proof === "warning" || !mayBePartOfStart(end, lead)) return proof;
 
-    // A later panic in the lines that still wait for their search is nearer to the end.
-    if (this.#hasSuspect && findPanics(this.#unsearched.map(({ text }) => text)).length > 0) return undefined;
+    if (this.#lifeCount <= 1) this.#kindsOfFirstStart.add(kind);
+    if (this.#kindsOfFirstStart.has(kind)) return lead === undefined ? "warning" : "nothing";
 
-    const result = this.#weighEnd(panic, processes);
-    if (!result.isFatal) return undefined;
-    this.#lastSurvived = undefined;
-    this.#hasServerCrashed = true;
-    return result;
+    // A second such end in one start shows a server that its supervisor starts again and again.
+    if (this.#hasDoubtedStart) return proof;
+    this.#hasDoubtedStart = true;
+    return { doubt: "the node was starting, and the process that ended may have been a part of that" };
+  }
+
+  /** Judges a panic with which no process is known to have ended. */
+  #judgeUnpaired(panic: ReadPanic): LogFinding | undefined {
+    const { kind, line, cause, isRepeated } = panic;
+    const crash = { type: "panic", line, cause, lastWords: lastWordsOf(panic) } as const;
+    if (kind === "sanitizer" && !isRepeated) return crash;
+
+    const claimsDeath = (kind === "fatal" || kind === "report") && !isRepeated && cause !== "lost-connection";
+    if (claimsDeath && !this.seesExits()) return { ...crash, ...unseenStatus };
+    return kind === "report" ? undefined : { type: "caught-panic", line };
   }
 
   /**
    * Call this when the whole node has ended by itself. Returns its last words, the `panic` if they are one, and the
-   * other panics of its last moment. Of those, only one whose text shows the death of a process is fatal.
+   * other findings of its last moment.
    */
-  judgeExit(status: ExitStatus): { panic?: Panic; lastWords: LastWords | undefined; others: readonly JudgedPanic[] } {
-    const panics = this.#search();
-    const last = panics.at(-1) ?? this.#lastSurvived;
-    const cause = last !== undefined && this.#hasEndedWith(last, status) ? last : undefined;
-    const others = panics.filter((panic) => panic !== cause).map((panic) => judged(panic, isCertain(panic)));
-    if (cause === undefined) return { lastWords: this.#lastWordsInTail(), others };
+  judgeExit(status: ExitStatus): { panic?: Panic; lastWords: LastWords | undefined; others: readonly LogFinding[] } {
+    const isBySignal = fatalSignalOf(status) !== undefined;
+    const panics = this.#search().filter(({ kind }) => kind !== "report" || !isBySignal);
+    const last = [...this.#leads, ...panics].findLast(({ kind }) => kind !== "report");
+    const own = last !== undefined && this.#hasEndedWith(last, status) ? last : undefined;
 
-    const { line, isException, lastWords } = judged(cause, true);
-    // A node that may exit by design can do so long after a panic that it has caught.
-    const isProved = panics.includes(cause) || status.code === codeOfRustPanic;
-    const panic = isProved && { panic: { line, isCertain: isCertain(cause), isException } };
-    if (isReportOfAbort(cause)) return { ...panic, lastWords: this.#lastWordsInTail(), others };
+    // The node's exit stands for the process whose status it repeats, and for the errors of those that end with it.
+    this.#ends = this.#ends.filter((end) => !isSameStatus(end, status)).map((end) => ({ ...end, stage: "stopping" }));
+    const others = this.#judge(
+      panics.filter((panic) => panic !== own),
+      Infinity,
+    );
+    if (own === undefined) return { lastWords: this.#lastWordsInTail(), others };
 
     // The status of a Rust panic proves the cause, however long ago it was logged.
-    const ageMs = status.code === codeOfRustPanic ? 0 : lastWords.ageMs;
-    return { ...panic, lastWords: { ...lastWords, ageMs }, others };
+    const isOfRust = status.code === codeOfRustPanic;
+    const lastWords = { ...lastWordsOf(own), ...(isOfRust && { ageMs: 0 }) };
+    // A node that may exit by design can do so long after a panic that it has caught.
+    if (!panics.includes(own) && !isOfRust) return { lastWords, others };
+
+    const isCertain = (own.kind === "fatal" || own.kind === "sanitizer") && !own.isRepeated;
+    return { panic: { line: own.line, isCertain, cause: own.cause }, lastWords, others };
   }
 
   /** The last message of the node's current life. Undefined if it has logged nothing. */
@@ -243,22 +218,14 @@ export class PanicReader {
     return { line: words.line, lines: texts.slice(words.start), ageMs };
   }
 
-  /** Call this when the node has ended while Minos stopped it. Returns the panic that its status proves, if any. */
-  panicDuringStop(status: ExitStatus): JudgedPanic | undefined {
-    const panic = this.#lastSurvived;
-    if (panic?.kind !== "main-thread" || status.code !== codeOfRustPanic) return undefined;
-    this.#lastSurvived = undefined;
-    return judged(panic, true);
-  }
-
   /** Whether the node's last panic has ended it: either the status fits the panic, or no other message follows it. */
   #hasEndedWith(panic: ReadPanic, { code, signal }: ExitStatus): boolean {
-    if (code === codeOfRustPanic && panic.kind === "main-thread") return true;
+    if (code === codeOfRustPanic && panic.code === code) return true;
     if (panic.kind === "recovered" || steadyUnixMs() - panic.atMs >= maxDyingMs) return false;
 
     // Go exits with 2, and a shell reports a signal as a code above 128.
     const isAbnormal = signal !== null || code === 2 || (code ?? 0) > 128;
-    if (provesDeath(panic) || (panic.kind === "fatal" && isAbnormal)) return true;
+    if ((panic.kind === "sanitizer" && !panic.isRepeated) || (panic.kind === "fatal" && isAbnormal)) return true;
 
     const laterCount = this.#lineCount - panic.nextLineNumber;
     if (laterCount > this.#tail.length) return false;
@@ -267,9 +234,11 @@ export class PanicReader {
 
   /** Finds the panics in the unsearched lines, and forgets those lines. */
   #search(): readonly ReadPanic[] {
+    if (!this.#hasSuspect) return [];
+
     const lines = this.#unsearched;
     const texts = lines.map(({ text }) => text);
-    const panics = this.#hasSuspect ? findPanics(texts) : [];
+    const panics = findPanics(texts);
     this.#unsearched = [];
     this.#hasSuspect = false;
 
@@ -294,19 +263,9 @@ export class PanicReader {
   }
 }
 
-const provesDeath = ({ kind, isRepeated }: ReadPanic): boolean => kind === "reported" && !isRepeated;
-const isCertain = (panic: ReadPanic): boolean => provesDeath(panic) || (panic.kind === "fatal" && !panic.isRepeated);
+const isSameStatus = (first: ExitStatus, second: ExitStatus): boolean =>
+  (fatalSignalOf(first) ?? first.code) === (fatalSignalOf(second) ?? second.code);
 
-/** Whether a panic has ended a process although no known server has ended, such as a worker or a starting server. */
-function isFatalWithoutServer(panic: ReadPanic, processes: ProcessEnds): boolean {
-  const { kind, atMs, isRepeated } = panic;
-  if (kind === "main-thread") return !processes.hasServerSince(atMs) && processes.hasAnyEndedSince(atMs) === true;
-  if (kind === "fatal") return !isRepeated && processes.hasAnyEndedSince(atMs) !== false;
-  return provesDeath(panic);
-}
-
-function judged(panic: ReadPanic, isFatal: boolean): JudgedPanic {
-  const { line, lines, atMs, isException } = panic;
-  const lastWords = { line, lines, ageMs: Math.round(steadyUnixMs() - atMs) };
-  return { line, isCertain: isCertain(panic), isException, isFatal, lastWords };
+function lastWordsOf({ line, lines, atMs }: ReadPanic): LastWords {
+  return { line, lines, ageMs: Math.round(steadyUnixMs() - atMs) };
 }

@@ -1,22 +1,24 @@
 // Shows that the default patterns find the panics of common runtimes, and nothing that a correct system logs.
 import { describe, expect, test } from "vitest";
-import { PanicReader, unwatchedProcesses, type ProcessEnds } from "./panic-reader.js";
+import { endOf } from "./exits/testing/ends.js";
+import { PanicReader } from "./panic-reader.js";
 import { findPanics } from "./panics.js";
 
-function readerOf(log: string, reader = new PanicReader()): PanicReader {
+function readerOf(log: string, reader = new PanicReader(() => false)): PanicReader {
   for (const line of log.split("\n")) reader.take(line);
   return reader;
 }
 
-/** The line of the first crash in the log. `ended` is the program of a server that has just ended. */
-function panicIn(log: string, ended: string | null = null, reader = new PanicReader()): string | undefined {
-  const processes = {
-    ...unwatchedProcesses,
-    hasServerEnded: (program: RegExp) => ended !== null && program.test(ended),
-  };
-  return readerOf(log, reader)
-    .judge(processes)
-    .find(({ isFatal }) => isFatal)?.line;
+/**
+ * The first panic that is more than a warning on a machine that hides some exits. `ended` is the program of a server
+ * that has just failed.
+ */
+function panicIn(log: string, ended: string | null = null, reader = new PanicReader(() => false)): string | undefined {
+  readerOf(log, reader);
+  if (ended !== null) reader.takeEnd(endOf(1, { program: ended, isServer: true }));
+
+  const crashes = reader.judge().filter((finding) => finding.type === "panic");
+  return crashes.find(({ cause }) => cause !== undefined)?.line;
 }
 
 const go = "panic: bad index\n\ngoroutine 7 [running]:\nmain.f()\n\t/src/main.go:3 +0x1";
@@ -68,6 +70,8 @@ test.for([
   [`10:00:01 db.1 | ${java}`, "java", "IllegalStateException"],
   ["Crash dump is being written to: erl_crash.dump...done", "/erts/beam.smp", "Crash dump"],
   ["thread 'tokio-runtime-worker' panicked at a.rs:1:1:", "/bin/db", "tokio"],
+  ["a.rb:3:in `fetch': key not found: :id (KeyError)", "ruby3.1", "key not found"],
+  ["PHP Fatal error:  Uncaught TypeError: bad in /a.php:3", "php8.2", "TypeError: bad"],
   [rust, "/bin/db", "bad index"],
   ["Assertion failed: n > 0 (log.c: append: 12)", "/bin/db", "n > 0"],
   ["0|db | panic: bad index", "/bin/db", "panic: bad index"],
@@ -229,111 +233,12 @@ test.for([
 });
 
 test("a panic that is printed again counts only if a server ends again", () => {
-  const reader = new PanicReader();
+  const reader = new PanicReader(() => false);
   expect([null, null, "db"].map((ended) => panicIn(go, ended, reader))).toEqual([
     "panic: bad index",
     undefined,
     "panic: bad index",
   ]);
-});
-
-const allAlive: ProcessEnds = {
-  ...unwatchedProcesses,
-  hasServerSince: () => true,
-  hasAnyEndedSince: () => false,
-};
-const outcomesOf = (log: string, processes: ProcessEnds) =>
-  readerOf(log)
-    .judge(processes)
-    .map(({ line, isFatal }) => [line, isFatal ? "crash" : "caught"]);
-
-test.for([
-  rust,
-  "thread 'worker' panicked at a.rs:1:1:\nbad",
-  "2027/01/01 http: panic serving 10.0.0.1:5: bad\ngoroutine 7 [running]:\nnet/http.(*conn).serve.func1()",
-  `Exception in thread Thread-1:\n${python}`,
-  java.replace("main", "pool-1"),
-  assertion,
-])("this is one caught panic if no process ends: %j", (log) => {
-  expect(outcomesOf(log, allAlive)).toEqual([[expect.any(String), "caught"]]);
-});
-
-test("the end of a worker makes its assertion a crash, but not a panic of the server that lives on", () => {
-  const workerEnded = { ...allAlive, hasAnyEndedSince: () => true };
-  expect(outcomesOf(`${rust}\n${assertion}`, workerEnded).map(([, outcome]) => outcome)).toEqual(["caught", "crash"]);
-});
-
-test("a panic of Rust's main thread is a crash if a process ends before any server is known", () => {
-  const starterEnded = { ...allAlive, hasServerSince: () => false, hasAnyEndedSince: () => true };
-  expect(outcomesOf(rust, starterEnded)).toEqual([[expect.stringContaining("bad index"), "crash"]]);
-});
-
-test("each of several crashes is found, and a shell's report of one is no further crash", () => {
-  expect(
-    outcomesOf(`${assertion}\nAborted (core dumped)\nstarted\n${go}\nSegmentation fault`, unwatchedProcesses),
-  ).toEqual([
-    [assertion, "crash"],
-    ["panic: bad index", "crash"],
-  ]);
-});
-
-test("a server that ends has survived all of its tracebacks but the last", () => {
-  expect(
-    outcomesOf(`${python}\n${python.replace("Key", "Index")}`, { ...allAlive, hasServerEnded: () => true }),
-  ).toEqual([
-    ["KeyError: 3", "caught"],
-    ["IndexError: 3", "crash"],
-  ]);
-});
-
-/** What the first panic of the log counts as. */
-function outcomeOf(log: string, processes: ProcessEnds, reader = new PanicReader()): string {
-  const [panic] = readerOf(log, reader).judge(processes);
-  if (panic?.isFatal !== true) return "caught";
-  return panic.doubt === undefined ? "crash" : "doubtful";
-}
-
-const uncaughtPython = python.replace("in f", "in <module>");
-const serverEnded: ProcessEnds = { ...allAlive, hasServerEnded: () => true, hasAnyEndedSince: () => true };
-
-test.for([
-  ["a traceback that a function has caught is no crash", python, "caught"],
-  ["a traceback that nobody has caught is a crash", uncaughtPython, "crash"],
-  ["an assertion of glibc is a crash", assertion, "crash"],
-  ["an assertion in the program's own words is doubtful", "db: assertion failed: n > 0", "doubtful"],
-] as const)("when a process ends whose sockets live on, %s", ([, log, outcome]) => {
-  expect(outcomeOf(log, { ...serverEnded, haveOnlyWorkersEnded: () => true })).toBe(outcome);
-});
-
-const endedDuringStart: ProcessEnds = { ...serverEnded, isStartingAt: () => true };
-
-test.for([rust, python, "Illegal instruction"])("a node may log this in each of its starts: %j", (log) => {
-  const reader = new PanicReader();
-
-  reader.beginLife();
-  expect(outcomeOf(log, endedDuringStart, reader)).toBe("caught");
-  reader.beginLife();
-  expect(outcomeOf(log, endedDuringStart, reader)).toBe("caught");
-});
-
-test.for([go, uncaughtPython, "Segmentation fault"])("this is a crash even in the first start: %j", (log) => {
-  expect(outcomeOf(log, endedDuringStart)).toBe("crash");
-});
-
-test("a panic that only a restart has is doubtful, and a crash if the same start has another", () => {
-  const reader = new PanicReader();
-  reader.beginLife();
-  reader.beginLife();
-
-  expect(outcomeOf(rust, endedDuringStart, reader)).toBe("doubtful");
-  expect(outcomeOf(rust, endedDuringStart, reader)).toBe("crash");
-});
-
-test("a panic of the first start is a crash when it ends a server that was ready", () => {
-  const reader = new PanicReader();
-  outcomeOf(rust, endedDuringStart, reader);
-
-  expect(outcomeOf(rust, serverEnded, reader)).toBe("crash");
 });
 
 const codeOne = { code: 1, signal: null };
@@ -356,7 +261,7 @@ test.for([
 
 test("the code 101 shows that an earlier panic of Rust has ended the node, whatever was logged since", () => {
   const reader = readerOf(rust);
-  reader.judge(allAlive);
+  reader.judge();
   reader.take("waiting for 3 tasks");
 
   expect(reader.judgeExit({ code: 101, signal: null }).panic?.line).toContain("bad index");
@@ -378,17 +283,4 @@ test.for([
   const { lastWords } = readerOf(log).judgeExit({ code: 134, signal: null });
   expect(lastWords?.line).toBe(line);
   expect(lastWords?.lines.join("\n")).not.toContain("survived");
-});
-
-test("the replacement of a crashed server may crash before Minos has found it", () => {
-  const unseenEnd = { ...allAlive, isServerMissing: () => true, hasAnyEndedSince: () => true };
-  const isCrash = (reader: PanicReader, processes: ProcessEnds) =>
-    readerOf(python, reader).judge(processes)[0]?.isFatal;
-  const reader = new PanicReader();
-
-  // Before any crash, the missing server may be one that a start script has used and stopped.
-  expect(isCrash(reader, unseenEnd)).toBe(false);
-  expect(isCrash(reader, { ...allAlive, hasServerEnded: () => true })).toBe(true);
-  expect(isCrash(reader, unseenEnd)).toBe(true);
-  expect(isCrash(reader, { ...unseenEnd, isServerMissing: () => false })).toBe(false);
 });

@@ -18,6 +18,7 @@ import type { Evidence } from "../crashes.js";
 import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage.js";
 import { ExpectedExits } from "../expected-exits.js";
 import type { Machine } from "./boot/machine.js";
+import { ExitFeed } from "./exits/exit-feed.js";
 import { blameInterceptor } from "./interceptor/program.js";
 import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import type { LinkProxies, Recreated, RealNode } from "./real-node.js";
@@ -84,6 +85,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   /** What the system's `launch` was last told about each node, such as its addresses. */
   readonly #contexts = new Map<NodeName, NodeContext>();
   readonly #watches = new Map<NodeName, NodeWatch>();
+  readonly #exitFeed = new ExitFeed();
 
   /**
    * `unsupported` says for each capability that this cluster lacks why it does. `site` overrides the defaults of what
@@ -150,6 +152,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       assertValidOptions(this.clusterOptions);
       await this.versions.open();
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
+      await this.#exitFeed.open();
       await this.#openInterceptors();
       this.clients?.warmUp(this.clusterOptions.plan?.concurrency ?? 1);
 
@@ -203,7 +206,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   async readLogs(): Promise<void> {
-    await Promise.all([...this.#watches.values()].map(({ log }) => log.catchUp().then(() => log.reportPanics())));
+    await Promise.all([...this.#watches.values()].map((watch) => watch.reportCrashes()));
     for (const { assertions } of this.#watches.values()) assertions.read(true);
   }
 
@@ -213,6 +216,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.stage = "torn-down";
 
     await Promise.all([...this.#watches.values()].map((watch) => watch.close()));
+    this.#exitFeed.close();
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
@@ -377,8 +381,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const { crashPatterns, assertionPatterns } = this.clusterOptions.system;
     const emit = (event: ClusterEvent): void => this.emit(event);
     const member = () => this.member(node);
+    const exitFeed = this.#exitFeed;
     const watch =
-      this.#watches.get(node) ?? new NodeWatch({ node, directory, crashPatterns, assertionPatterns, emit, member });
+      this.#watches.get(node) ??
+      new NodeWatch({ node, directory, crashPatterns, assertionPatterns, exitFeed, emit, member });
     this.#watches.set(node, watch);
     return watch;
   }

@@ -13,6 +13,8 @@ export interface RealNode {
    * and may miss some, and `search` looks for all of them.
    */
   pids(lookup: "known" | "search"): Promise<readonly number[]>;
+  /** Whether the pid of the node means nothing on this machine. Default: false. */
+  readonly isRemote?: boolean;
   /** A path on this machine for each disk on which the node writes. A disk that a fault may fill is left out. */
   diskPaths(): readonly string[];
   start(): Promise<void>;

@@ -385,8 +385,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const { restartPolicy, mayExit } = this.exitsByDesignOf(event.node);
     const line = `if ${event.node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
-    // The hint is of no use if the node is listed already, has certainly panicked, or had its disk damaged by a fault.
-    const mayBeDesign = mayExit !== true && event.panic?.isCertain !== true && !this.damaged.has(event.node);
+    // The hint is of no use if the node is listed already, has died of its own mistake, or had its disk damaged by a fault.
+    const mayBeDesign = mayExit !== true && event.panic?.cause !== "mistake" && !this.damaged.has(event.node);
     if (restartPolicy !== undefined && mayBeDesign) this.emit({ type: "output", line });
   }
 

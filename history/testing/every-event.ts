@@ -101,6 +101,8 @@ const runnerDetails: RunnerDetails = {
   stalled: { of: "work", began_ns: 1, bound_ms: 30_000 },
   checkpoint: { began_ns: 1, first_read: 0 },
   "resumed-session": { operation: 0, moved_from: "n2" },
+  "process-failed": { node: "n1", process: { program: "postgres", code: 1, signal: null } },
+  "exits-unseen": { node: "n1", why: "the kernel has dropped some of its reports" },
   "server-replaced": { node: "n1", program: "postgres" },
   "rule-judged": {
     checked: 3,

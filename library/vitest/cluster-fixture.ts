@@ -183,6 +183,7 @@ function problemsIn(event: ClusterEvent): readonly string[] {
     case "exited":
       return event.expected ? [] : [`${event.node} ended by itself (${event.signal ?? `exit code ${event.code}`})`];
     case "panic":
+      if (event.process !== undefined) return [`a process of ${event.node} has crashed: ${event.line}`];
       return [`${event.node} says in its log: ${event.line}`];
     case "proxy-died":
     case "error":
@@ -192,6 +193,8 @@ function problemsIn(event: ClusterEvent): readonly string[] {
     case "assertion":
       return event.state === "failed" ? [`${event.node} failed the assertion ${event.line}`] : [];
     case "caught-panic":
+    case "process-failed":
+    case "exits-unseen":
     case "output":
     case "started":
     case "server-replaced":

@@ -55,8 +55,8 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
     case "exited":
       return { type: "node", node: event.node, what: "exited", expected: event.expected, detail: detailOfExit(event) };
     case "panic": {
-      const { node, line, lastWords, unknown } = event;
-      const detail: NodeDetails["panic"] = { line, last_words: storedLastWords(lastWords), unknown };
+      const { node, line, process, lastWords, unknown } = event;
+      const detail: NodeDetails["panic"] = { line, process, last_words: storedLastWords(lastWords), unknown };
       return { type: "node", node, what: "panic", expected: false, detail };
     }
     case "caught-panic":
@@ -71,6 +71,10 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
     }
     case "output":
       return { type: "runner", what: "note", detail: event.line };
+    case "process-failed":
+      return { type: "runner", what: "process-failed", detail: { node: event.node, process: event.process } };
+    case "exits-unseen":
+      return { type: "runner", what: "exits-unseen", detail: { node: event.node, why: event.why } };
     case "server-replaced":
       return { type: "runner", what: "server-replaced", detail: { node: event.node, program: event.server } };
     case "proxy-died":

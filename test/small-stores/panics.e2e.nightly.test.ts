@@ -67,7 +67,7 @@ test("a probe and a temporary server that are a part of each start are no crashe
   const result = await runSmallStore([...asLocalProcess("busy_start"), "--nemesis", "kill", "--time-limit", "10s"]);
 
   expect(result.valid).toBe(true);
-  expect(result.warnings).toContainEqual(expect.stringContaining("Illegal instruction"));
+  expect(result.warnings).toContainEqual(expect.stringContaining("died of SIGILL"));
 });
 
 test("a known error that the node has survived does not explain its crash", async () => {

@@ -60,7 +60,7 @@ export function testedIn(input: ListInput): TestedLists {
   }
   for (const [id, message] of Object.entries(blindSpots)) notTested.push({ id, topic: wordsOf(id), message });
   if (input.mayMissNodes === true) notTested.push(entriesOfStatuses.otherCopy);
-  notTested.push(...(input.furtherEntries ?? []));
+  notTested.push(...(input.furtherEntries ?? []), ...unseenExitsIn(input));
   for (const [id, entry] of Object.entries(entriesWithoutFault)) notTested.push({ id, ...entry });
   notTested.push(...notTestedByStatuses(input), ...unmetAssertions(input.history.others));
 
@@ -68,6 +68,15 @@ export function testedIn(input: ListInput): TestedLists {
   const mustFlush = input.system.claimsDurability !== false;
   const warnings = mustFlush ? warnOfMissingFlushes(facts, (node) => hasDataOnDisk(node, facts)) : [];
   return { tested, notTested, unknown: whyNothingTested(facts), warnings };
+}
+
+/** The entry for a run in which a supervisor could have hidden a crash. */
+function unseenExitsIn({ history }: ListInput): readonly NotTested[] {
+  const [first] = runnerEvents(history.others, "exits-unseen");
+  if (first === undefined) return [];
+
+  const message = `A worker may have crashed unnoticed. Minos could not see how the processes inside a node end, because ${first.detail.why}.`;
+  return [{ id: "worker-crashes", topic: "crashes under a supervisor", isUnknown: true, message }];
 }
 
 /** What no checker of registers can see under a consistency model that allows stale reads. */
